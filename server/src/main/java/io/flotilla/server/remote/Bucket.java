@@ -8,14 +8,31 @@ import java.util.Optional;
 
 /** One blocking attempt at each request of {@link ObjectStore}. Thread-safe. */
 interface Bucket {
-    int PAGE_ENTRIES = 1_000;
     int BUFFER_BYTES = 128 << 10;
 
     /** A failure that an immediate retry would repeat. */
-    final class RefusedException extends IOException {
+    class RefusedException extends IOException {
         private static final long serialVersionUID = 1;
 
         RefusedException(String message) {
+            super(message);
+        }
+    }
+
+    /** The credentials forbid the request. */
+    final class DeniedException extends RefusedException {
+        private static final long serialVersionUID = 1;
+
+        DeniedException(String message) {
+            super(message);
+        }
+    }
+
+    /** The store has responded, with an error that may pass. */
+    final class BusyException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        BusyException(String message) {
             super(message);
         }
     }
@@ -33,6 +50,11 @@ interface Bucket {
     List<String> listFolders(String folder) throws IOException;
 
     void delete(String key) throws IOException;
+
+    /** Whether permissions caused this failure of a request. */
+    default boolean isDenial(IOException failure) {
+        return failure instanceof DeniedException;
+    }
 
     default void close() {}
 

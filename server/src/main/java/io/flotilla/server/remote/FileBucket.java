@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -123,7 +125,7 @@ final class FileBucket implements Bucket {
     public List<ObjectStore.Entry> list(String folder, String startAfter) throws IOException {
         List<ObjectStore.Entry> page = new ArrayList<>();
         var keys = new PriorityQueue<>(List.of(folder));
-        while (page.size() < PAGE_ENTRIES && !keys.isEmpty()) {
+        while (page.size() < ObjectStore.PAGE_ENTRIES && !keys.isEmpty()) {
             String key = keys.remove();
             if (key.isEmpty() || key.endsWith("/")) {
                 names(resolve(key)).stream()
@@ -171,6 +173,16 @@ final class FileBucket implements Bucket {
             }
         }
         DurableFiles.syncDirectory(root);
+    }
+
+    /** The JDK has no exception for a read-only file system, and its message depends on the locale. */
+    @Override
+    public boolean isDenial(IOException failure) {
+        return failure instanceof AccessDeniedException
+                || (failure instanceof FileSystemException e
+                        && String.valueOf(e.getFile()).startsWith(root.toString())
+                        && Files.isDirectory(root)
+                        && !Files.isWritable(root));
     }
 
     /** A copy of a store may lack the staging folder. */

@@ -5,6 +5,9 @@ import com.google.common.util.concurrent.Uninterruptibles;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.broker.remote.store.ObjectStoreException.Kind;
+import io.flotilla.model.retry.Backoff;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.RemoteConfig;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.metrics.MetricGroup;
@@ -15,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -26,6 +30,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,7 +42,9 @@ public final class ObjectStoreClient implements ObjectStore, MetricGroup, AutoCl
     private static final int TIMEOUT_MS = 30_000;
     private static final int PROGRESS_BYTES_MIN = 64 << 10;
     private static final int ATTEMPTS = 3;
-    private static final int BACKOFF_MS = 100;
+    private static final Backoff.Limits BACKOFF = new Backoff.Limits(100, 5_000);
+    private static final Duration COMMAND_PATIENCE = Duration.ofMinutes(10);
+    private static final long NOTE_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private final Operation puts = new Operation("put", 16);
     private final Operation gets = new Operation("get", 32);
@@ -51,12 +58,34 @@ public final class ObjectStoreClient implements ObjectStore, MetricGroup, AutoCl
     private final int timeoutMs;
     private final Bucket bucket;
 
+    /** How long a request is retried after its first failure, beyond {@link #ATTEMPTS}. */
+    private final Duration patience;
+
+    private final Consumer<String> notes;
+    private final Clock clock = new SystemClock();
+    private final AtomicLong nextNoteNanos = new AtomicLong(clock.nanos());
+
+    /** Until the store has responded once, a failure more likely means a wrong address than an outage. */
+    private volatile boolean responded;
+
     /** Does no I/O, so a broker starts while its store is down. */
     public static ObjectStoreClient open(RemoteConfig config) {
-        return new ObjectStoreClient(config, TIMEOUT_MS);
+        return new ObjectStoreClient(config, TIMEOUT_MS, Duration.ZERO, note -> {});
     }
 
-    ObjectStoreClient(RemoteConfig config, int timeoutMs) {
+    /**
+     * For a command, which has no later round in which to try again. Once the store has responded, each request is
+     * retried for ten minutes, unless the store refuses it.
+     *
+     * @param notes is told of the retries at most every 15 s, on the client's threads
+     */
+    public static ObjectStoreClient openForCommand(RemoteConfig config, Consumer<String> notes) {
+        return new ObjectStoreClient(config, TIMEOUT_MS, COMMAND_PATIENCE, notes);
+    }
+
+    ObjectStoreClient(RemoteConfig config, int timeoutMs, Duration patience, Consumer<String> notes) {
+        this.patience = patience;
+        this.notes = notes;
         timer.setRemoveOnCancelPolicy(true);
         this.root = config.uri().toString().replaceFirst("/?$", "/");
         this.timeoutMs = timeoutMs;
@@ -77,12 +106,17 @@ public final class ObjectStoreClient implements ObjectStore, MetricGroup, AutoCl
     @Override
     public <T> CompletableFuture<T> get(String key, long position, long length, Reader<T> reader) {
         return submit(gets, key, request -> {
-            Bucket.Body body = bucket.get(key, position, length)
-                    .orElseThrow(() -> new ObjectStoreException(Kind.NOT_FOUND, uri(key) + " does not exist", null));
+            Optional<Bucket.Body> found = bucket.get(key, position, length);
+            responded = true;
+            Bucket.Body body = found.orElseThrow(
+                    () -> new ObjectStoreException(Kind.NOT_FOUND, uri(key) + " does not exist", null));
             var transfer = new Transfer(request, body.bytes(), Math.min(length, body.length()));
             try (transfer) {
                 request.checkPending();
                 return reader.read(transfer);
+            } catch (IOException e) {
+                request.readerFailed = transfer.failure == null;
+                throw e;
             } catch (RuntimeException e) {
                 if (transfer.failure != null) {
                     throw transfer.failure; // the reader may have taken a broken connection for corruption
@@ -196,6 +230,12 @@ public final class ObjectStoreClient implements ObjectStore, MetricGroup, AutoCl
         private final String key;
         private final Attempt<T> attempt;
 
+        /** The last attempt failed in the caller's reader, as on a full disk, so waiting for the store is useless. */
+        boolean readerFailed;
+
+        /** The time without progress. Only the timer uses it. */
+        private long stalledMs;
+
         Request(Operation operation, String key, Attempt<T> attempt) {
             this.operation = operation;
             this.key = key;
@@ -204,28 +244,73 @@ public final class ObjectStoreClient implements ObjectStore, MetricGroup, AutoCl
 
         @Override
         public void run() {
-            for (int number = 1; !result.isDone(); number++) {
+            var backoff = new Backoff(BACKOFF, ThreadLocalRandom.current()::nextDouble);
+            long firstFailureNanos = 0;
+            while (!result.isDone()) {
                 try {
                     operation.sent.incrementAndGet();
-                    result.complete(attempt.run(this));
+                    readerFailed = false;
+                    T value = attempt.run(this);
+                    responded = true;
+                    result.complete(value);
                 } catch (IOException e) {
-                    if (number == ATTEMPTS || e instanceof Bucket.RefusedException) {
-                        fail(ErrorMessages.describe(e), e);
-                    } else {
-                        int delayMs = ThreadLocalRandom.current().nextInt(BACKOFF_MS << number);
-                        Uninterruptibles.sleepUninterruptibly(Duration.ofMillis(delayMs));
-                    }
+                    firstFailureNanos = backoff.failures() == 0 ? clock.nanos() : firstFailureNanos;
+                    onFailure(e, backoff, Duration.ofNanos(clock.nanos() - firstFailureNanos));
                 } catch (RuntimeException | Error e) {
                     result.completeExceptionally(e);
                 }
             }
         }
 
-        void checkProgress() {
-            if (recentBytes.getAndSet(0) < PROGRESS_BYTES_MIN) {
-                operation.threads.remove(this);
-                fail("timed out after " + timeoutMs + " ms", null);
+        private void onFailure(IOException failure, Backoff backoff, Duration failing) {
+            if (failure instanceof Bucket.BusyException) {
+                responded = true;
             }
+            String reason = ErrorMessages.describe(failure);
+            if (failure instanceof Bucket.RefusedException || bucket.isDenial(failure)) {
+                fail(reason, failure);
+                return;
+            }
+            if (backoff.failures() + 1 >= ATTEMPTS) {
+                if (readerFailed || !waitsAfter(failing)) {
+                    fail(
+                            reason + (failing.toMinutes() > 0 ? "; retried for " + failing.toSeconds() + " s" : ""),
+                            failure);
+                    return;
+                }
+                note(reason);
+            }
+            Uninterruptibles.sleepUninterruptibly(Duration.ofNanos(backoff.nextNanos()));
+        }
+
+        /** A stalled connection also fails its attempt, by the socket's timeout. A stalled file system does not. */
+        void checkProgress() {
+            stalledMs = recentBytes.getAndSet(0) < PROGRESS_BYTES_MIN ? stalledMs + timeoutMs : 0;
+            if (stalledMs == 0) {
+                return;
+            }
+            // The margin lets the retries end first, with the store's own error.
+            if (waitsAfter(Duration.ofMillis(Math.max(0, stalledMs - 2L * timeoutMs)))) {
+                note("no progress for " + stalledMs + " ms");
+            } else {
+                operation.threads.remove(this);
+                fail("timed out after " + stalledMs + " ms", null);
+            }
+        }
+
+        private boolean waitsAfter(Duration failing) {
+            return responded && failing.compareTo(patience) < 0;
+        }
+
+        private void note(String reason) {
+            long due = nextNoteNanos.get();
+            if (clock.nanos() - due >= 0 && nextNoteNanos.compareAndSet(due, clock.nanos() + NOTE_INTERVAL_NANOS)) {
+                notes.accept(describe(reason) + "; retrying for up to " + patience.toMinutes() + " minutes");
+            }
+        }
+
+        private String describe(String reason) {
+            return "cannot " + operation.name + " " + uri(key) + ": " + reason;
         }
 
         void checkPending() throws IOException {
@@ -234,11 +319,13 @@ public final class ObjectStoreClient implements ObjectStore, MetricGroup, AutoCl
             }
         }
 
-        void fail(String reason, @Nullable Throwable cause) {
+        void fail(String reason, @Nullable IOException cause) {
             if (!result.isDone()) {
                 operation.failed.incrementAndGet();
-                String message = "cannot " + operation.name + " " + uri(key) + ": " + reason;
-                result.completeExceptionally(new ObjectStoreException(Kind.UNAVAILABLE, message, cause));
+                result.completeExceptionally(
+                        cause != null && bucket.isDenial(cause)
+                                ? ObjectStoreException.denied(describe(reason), cause)
+                                : new ObjectStoreException(Kind.UNAVAILABLE, describe(reason), cause));
             }
         }
     }

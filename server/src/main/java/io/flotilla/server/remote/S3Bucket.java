@@ -140,12 +140,12 @@ final class S3Bucket implements Bucket {
         return call(s3 -> s3
                 .listObjectsV2Paginator(list -> list.bucket(bucket)
                         .prefix(prefix + folder)
-                        .maxKeys(PAGE_ENTRIES)
+                        .maxKeys(ObjectStore.PAGE_ENTRIES)
                         .startAfter(startAfter.isEmpty() ? null : prefix + startAfter))
                 .contents()
                 .stream()
                 .filter(object -> !object.key().endsWith("/"))
-                .limit(PAGE_ENTRIES)
+                .limit(ObjectStore.PAGE_ENTRIES)
                 .map(object -> new ObjectStore.Entry(object.key().substring(prefix.length()), object.size()))
                 .toList());
     }
@@ -192,12 +192,14 @@ final class S3Bucket implements Bucket {
             var details = e.awsErrorDetails();
             String reason = ErrorMessages.excerpt("HTTP " + e.statusCode()
                     + (details.errorCode() == null ? "" : " " + details.errorCode() + ": " + details.errorMessage()));
-            String advice = switch (e.statusCode()) {
-                case 301 -> "; check remote.storage.region";
-                case 401, 403 -> "; check the credentials and their permissions";
-                default -> "";
+            if (isTransient(e)) {
+                throw new BusyException(reason);
+            }
+            throw switch (e.statusCode()) {
+                case 301 -> new RefusedException(reason + "; check remote.storage.region");
+                case 401, 403 -> new DeniedException(reason + "; check the credentials and their permissions");
+                default -> new RefusedException(reason);
             };
-            throw isTransient(e) ? new IOException(reason) : new RefusedException(reason + advice);
         } catch (SdkException | UncheckedIOException e) {
             Throwable cause = Throwables.getRootCause(e);
             throw new IOException(
@@ -206,7 +208,7 @@ final class S3Bucket implements Bucket {
     }
 
     private static boolean isTransient(S3Exception e) {
-        return e.statusCode() >= 500
+        return (e.statusCode() >= 500 && e.statusCode() != 501)
                 || e.isThrottlingException()
                 || String.valueOf(e.awsErrorDetails().errorCode()).matches("RequestTimeout|BadDigest|IncompleteBody");
     }

@@ -17,10 +17,26 @@ public final class ObjectStoreException extends RuntimeException {
     }
 
     private final Kind kind;
+    private final boolean denied;
 
     public ObjectStoreException(Kind kind, String message, @Nullable Throwable cause) {
+        this(kind, false, message, cause);
+    }
+
+    private ObjectStoreException(Kind kind, boolean denied, String message, @Nullable Throwable cause) {
         super(message, cause);
         this.kind = kind;
+        this.denied = denied;
+    }
+
+    /** Of the kind {@link Kind#UNAVAILABLE}. */
+    public static ObjectStoreException denied(String message, @Nullable Throwable cause) {
+        return new ObjectStoreException(Kind.UNAVAILABLE, true, message, cause);
+    }
+
+    /** Whether the credentials, a directory's permissions or a read-only file system forbid the request. */
+    public boolean isDenied() {
+        return denied;
     }
 
     public Kind kind() {

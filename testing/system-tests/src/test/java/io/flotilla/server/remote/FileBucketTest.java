@@ -1,6 +1,7 @@
 package io.flotilla.server.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException.Kind;
@@ -49,6 +50,31 @@ class FileBucketTest extends ObjectStoreContract {
 
         Files.move(away, root, StandardCopyOption.REPLACE_EXISTING);
         assertThat(store.list("cluster/", "").join()).hasSize(1);
+    }
+
+    @Test
+    void commandDoesNotWaitForAMissingDirectory() {
+        try (var command =
+                ObjectStoreClient.openForCommand(config(folder.resolve("typo").toUri(), null), note -> {})) {
+            assertThat(failureOf(command.listFolders("")))
+                    .hasMessageContaining("does not exist")
+                    .matches(failure -> !failure.isDenied());
+        }
+    }
+
+    @Test
+    void readOnlyDirectoryDeniesWrites() {
+        List<Path> folders = List.of(root, root.resolve(".staging"), root.resolve("cluster"));
+        folders.forEach(path -> path.toFile().setWritable(false));
+        try {
+            assumeFalse(Files.isWritable(root), "permissions do not apply to root");
+
+            assertThat(failureOf(store.put("a", new byte[1])).isDenied()).isTrue();
+            assertThat(failureOf(store.delete("cluster/marker")).isDenied()).isTrue();
+            assertThat(store.list("cluster/", "").join()).hasSize(1);
+        } finally {
+            folders.forEach(path -> path.toFile().setWritable(true));
+        }
     }
 
     @Test

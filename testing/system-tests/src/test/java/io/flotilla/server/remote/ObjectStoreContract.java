@@ -2,6 +2,7 @@ package io.flotilla.server.remote;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.collect.Lists;
 import io.flotilla.broker.remote.store.ObjectStore;
@@ -43,6 +44,10 @@ abstract class ObjectStoreContract {
                 .hasMessageContainingAll(texts)
                 .isInstanceOfSatisfying(
                         ObjectStoreException.class, e -> assertThat(e.kind()).isEqualTo(kind));
+    }
+
+    static ObjectStoreException failureOf(CompletableFuture<?> request) {
+        return (ObjectStoreException) catchThrowable(request::join).getCause();
     }
 
     CompletableFuture<byte[]> get(String key, long position, long length) {

@@ -51,6 +51,8 @@ class S3ResponsesTest {
 
     private final List<Headers> requests = new CopyOnWriteArrayList<>();
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private final List<String> notes = new CopyOnWriteArrayList<>();
+    private Duration patience = Duration.ZERO;
     private HttpServer server;
     private ObjectStoreClient store;
 
@@ -71,7 +73,10 @@ class S3ResponsesTest {
         String endpoint = (server instanceof HttpsServer ? "https" : "http") + "://127.0.0.1:"
                 + server.getAddress().getPort();
         store = new ObjectStoreClient(
-                ObjectStoreContract.config(URI.create("s3://bucket"), URI.create(endpoint)), timeoutMs);
+                ObjectStoreContract.config(URI.create("s3://bucket"), URI.create(endpoint)),
+                timeoutMs,
+                patience,
+                notes::add);
     }
 
     @AfterEach
@@ -193,6 +198,93 @@ class S3ResponsesTest {
         assertThat(store.list("a/", "").join())
                 .extracting(ObjectStore.Entry::key)
                 .containsExactly("a/1", "a/2");
+    }
+
+    private void reopenForCommand() {
+        store.close();
+        var endpoint = URI.create("http://127.0.0.1:" + server.getAddress().getPort());
+        store = ObjectStoreClient.openForCommand(
+                ObjectStoreContract.config(URI.create("s3://bucket"), endpoint), notes::add);
+    }
+
+    @Test
+    void commandOutlastsThrottlingThatFailsABrokersRequest() throws IOException {
+        // After the broker's three attempts, five more take about 3 s.
+        serve(exchange -> (requests.size() <= 8 ? error(503, "SlowDown") : reply(206, "x")).handle(exchange));
+        assertFails(store.get("a", 0, 1, InputStream::read), Kind.UNAVAILABLE, "SlowDown");
+        assertThat(requests).hasSize(3);
+
+        reopenForCommand();
+
+        assertThat(store.get("a", 0, 1, InputStream::read).join()).isEqualTo('x');
+        assertThat(notes)
+                .first()
+                .isEqualTo("cannot get s3://bucket/a: HTTP 503 SlowDown: no; retrying for up to 10 minutes");
+    }
+
+    @Test
+    void commandOutlastsResetsAndAStall() throws IOException {
+        patience = Duration.ofMinutes(10);
+        var unbound = HttpServer.create();
+        unbound.setExecutor(task -> new Thread(task).start());
+        HttpHandler reset = exchange -> {
+            exchange.sendResponseHeaders(206, 5);
+            throw new IOException("closes the connection");
+        };
+        HttpHandler stall = exchange -> ended.join();
+        serve(unbound, 2_000, reply(206, "x"), reset, reset, reset, stall, reply(206, "y"));
+        Await.until(
+                "the store has responded",
+                Duration.ofSeconds(60),
+                () -> store.get("a", 0, 1, InputStream::read)
+                        .handle((first, failure) -> failure == null)
+                        .join());
+
+        assertThat(store.get("a", 0, 1, InputStream::read).join()).isEqualTo('y');
+    }
+
+    @Test
+    void commandGivesUpWithTheStoresError() throws IOException {
+        patience = Duration.ofMillis(500);
+        serve(error(503, "SlowDown"));
+
+        assertFails(store.list("a/", ""), Kind.UNAVAILABLE, "SlowDown");
+    }
+
+    @Test
+    void commandDoesNotRepeatARefusal() throws IOException {
+        serve(error(403, "AccessDenied"), error(404, "NoSuchBucket"));
+        reopenForCommand();
+
+        assertThat(ObjectStoreContract.failureOf(store.put("a", new byte[1])).isDenied())
+                .isTrue();
+        assertThat(ObjectStoreContract.failureOf(store.list("a/", "")).isDenied())
+                .isFalse();
+        assertThat(requests).hasSize(2);
+    }
+
+    @Test
+    void commandDoesNotWaitForAnEndpointThatNeverResponded() throws IOException {
+        serve(exchange -> {
+            throw new IOException("closes the connection");
+        });
+        reopenForCommand();
+
+        assertFails(store.list("a/", ""), Kind.UNAVAILABLE, "cannot list s3://bucket/a/");
+        assertThat(notes).isEmpty();
+    }
+
+    @Test
+    void commandDoesNotWaitForItsOwnDisk() throws IOException {
+        serve(reply(206, "x"));
+        reopenForCommand();
+
+        var read = store.get("a", 0, 1, bytes -> {
+            throw new IOException("No space left on device");
+        });
+
+        assertFails(read, Kind.UNAVAILABLE, "No space left");
+        assertThat(notes).isEmpty();
     }
 
     private void serveTls(Path folder, int timeoutMs, HttpHandler handler) throws Exception {
