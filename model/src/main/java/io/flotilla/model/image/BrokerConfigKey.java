@@ -76,6 +76,7 @@ public enum BrokerConfigKey {
     LOG_CLEANER_DEDUPE_BUFFER_SIZE("log.cleaner.dedupe.buffer.size", ValidValues.longsFrom(1 << 20)),
     LOG_CLEANER_BACKOFF_MS("log.cleaner.backoff.ms", ValidValues.between(ConfigType.LONG, 1, Integer.MAX_VALUE)),
     PRODUCER_ID_EXPIRATION_MS("producer.id.expiration.ms", ValidValues.longsFrom(1_000)),
+    BACKUP_RETENTION_MS("backup.retention.ms", ValidValues.between(ConfigType.LONG, 0, 1L << 42)),
     MAX_CONNECTIONS("max.connections", ValidValues.intsFrom(0)),
     MAX_CONNECTIONS_PER_IP("max.connections.per.ip", ValidValues.intsFrom(0)),
     MAX_CONNECTIONS_PER_IP_OVERRIDES(
@@ -154,6 +155,7 @@ public enum BrokerConfigKey {
             case MAX_BROKER_PARTITIONS -> FeatureRange.CLUSTER_DEFAULTS;
             case AUTO_BALANCE_ENABLE, AUTO_BALANCE_BROKER_TIMEOUT_MS, AUTO_BALANCE_MAX_MOVES ->
                 FeatureRange.BROKER_REMOVAL;
+            case BACKUP_RETENTION_MS -> FeatureRange.CHECKPOINT_PINS;
             case MAX_PARTITIONS -> FeatureRange.REGISTERED_HEAP;
             case SAVED_THROTTLED_RATE -> FeatureRange.SAVED_THROTTLE;
             case COMPRESSION_TYPE, COMPRESSION_GZIP_LEVEL, COMPRESSION_LZ4_LEVEL, COMPRESSION_ZSTD_LEVEL ->

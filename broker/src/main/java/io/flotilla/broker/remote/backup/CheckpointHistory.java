@@ -4,6 +4,8 @@ import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -40,6 +42,10 @@ final class CheckpointHistory {
     private List<CheckpointKey> retained = List.of();
     private @Nullable Checkpoint newest;
     private @Nullable CheckpointKey confirmed;
+
+    /** The pinned checkpoints, as listed after {@link #confirmed} was written; ascending. */
+    private List<Long> pinned = List.of();
+
     private boolean loaded;
 
     /** The last checkpoint found to lack an object, and the last one that the rounds have stopped building on. */
@@ -127,6 +133,7 @@ final class CheckpointHistory {
         return RetainedCheckpoints.newBuilder()
                 .setOldest(confirmed == null ? 0 : confirmed.oldest())
                 .setNewest(round)
+                .addAllPinned(pinned)
                 .build();
     }
 
@@ -145,9 +152,13 @@ final class CheckpointHistory {
         return commit(checkpoints.write(key, checkpoint), key, next).thenRunAsync(() -> newest = checkpoint, loop);
     }
 
-    /** Whether {@link #expire} would change anything. */
+    /** Whether {@link #expire} would change anything. It also notices that a pin was removed. */
     boolean needsExpiry() {
-        return confirmed == null || unexpired().size() < retained.size();
+        return confirmed == null
+                || unexpired().size() < retained.size()
+                || (!pinned.isEmpty()
+                        && ports.clock().wallMs() - confirmed.timeMs()
+                                > ports.remote().settings().sweepIntervalMs());
     }
 
     /** Expires checkpoints without adding one. Writes nothing if the generation has no backup. */
@@ -165,12 +176,34 @@ final class CheckpointHistory {
 
     private CompletableFuture<?> commit(CompletableFuture<?> written, CheckpointKey key, List<CheckpointKey> next) {
         return written.thenCompose(done -> confirm())
-                .thenRunAsync(
-                        () -> {
+                .thenCompose(done -> listPinned())
+                .thenAcceptAsync(
+                        numbers -> {
                             confirmed = key;
                             retained = next;
+                            pinned = numbers;
                         },
                         loop);
+    }
+
+    private CompletableFuture<List<Long>> listPinned() {
+        return ports.image().get().featureLevel() < FeatureRange.CHECKPOINT_PINS
+                ? CompletableFuture.completedFuture(List.of())
+                : new Pins(checkpoints.store(), checkpoints.keys())
+                        .list()
+                        .thenApply(pins -> pins.stream()
+                                .map(Pins.Pin::checkpoint)
+                                .distinct()
+                                .toList());
+    }
+
+    static long retentionMs(CheckpointPorts ports) {
+        return ports.image()
+                .get()
+                .brokerConfigs()
+                .configured(ports.brokerId(), BrokerConfigKey.BACKUP_RETENTION_MS)
+                .map(Long::parseLong)
+                .orElse(ports.remote().settings().backupRetentionMs());
     }
 
     private long previous() {
@@ -183,7 +216,7 @@ final class CheckpointHistory {
         int first = 0;
         for (int i = 0; i < retained.size(); i++) {
             long ageMs = nowMs - retained.get(i).timeMs();
-            if (ageMs > ports.remote().settings().backupRetentionMs()) {
+            if (ageMs > retentionMs(ports)) {
                 first = i + 1;
             } else if (ageMs >= 0) {
                 break;
@@ -197,7 +230,7 @@ final class CheckpointHistory {
         for (int i = retained.size() - 1; i >= 0; i--) {
             if (!retained.get(i).isPartial()) {
                 long ageMs = ports.clock().expiryMs() - retained.get(i).timeMs();
-                if (ageMs / COMPLETE_RETENTIONS <= ports.remote().settings().backupRetentionMs()) {
+                if (ageMs / COMPLETE_RETENTIONS <= retentionMs(ports)) {
                     first = Math.min(first, i);
                 }
                 break;
@@ -210,6 +243,11 @@ final class CheckpointHistory {
     Optional<CheckpointSweep> sweep() {
         return Optional.ofNullable(confirmed)
                 .map(key -> new CheckpointSweep(
-                        ports, checkpoints, key.number(), retained, number -> loop.execute(() -> damaged = number)));
+                        ports,
+                        checkpoints,
+                        key.number(),
+                        retained,
+                        pinned,
+                        number -> loop.execute(() -> damaged = number)));
     }
 }

@@ -4,22 +4,25 @@ import com.google.common.collect.Lists;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
-import io.flotilla.broker.remote.store.RemoteSettings;
+import io.flotilla.model.error.Invariant;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the checkpoints that are not retained, and the backup objects that no retained one names. It is safe beside
- * later rounds, also those of another leader: a round names only what its predecessor names, and newer objects.
+ * Deletes the checkpoints that are neither retained nor pinned, and the backup objects that no retained or pinned one
+ * names. It is safe beside later rounds, also those of another leader: a round names only what its predecessor names,
+ * and newer objects.
  *
  * @param confirmed the round that decided what is retained
  * @param onDamaged gets the number of the newest checkpoint, if its successors would inherit a lost object
@@ -29,6 +32,7 @@ record CheckpointSweep(
         Checkpoints checkpoints,
         long confirmed,
         List<CheckpointKey> retained,
+        List<Long> pinned,
         LongConsumer onDamaged) {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointSweep.class);
     private static final int DELETES_IN_FLIGHT = 4;
@@ -37,17 +41,26 @@ record CheckpointSweep(
     private static final int RUNNING_INTERVALS = 5;
 
     CompletableFuture<?> run() {
-        Set<CheckpointKey> kept = new HashSet<>(retained);
         CompletableFuture<?> chain = checkNewest()
                 .thenCompose(done -> checkpoints.objects())
-                .thenCompose(objects -> delete(
-                        objects,
-                        DELETES_IN_FLIGHT,
-                        object -> CheckpointKey.parse(object)
-                                .filter(key -> key.number() < confirmed && !kept.contains(key))
-                                .isPresent()))
-                .thenCompose(done -> namedByOldest())
-                .thenCompose(named -> deleteUnnamed(named, ""));
+                .thenCompose(objects -> {
+                    Set<CheckpointKey> kept = new HashSet<>(retained);
+                    List<CheckpointKey> expired = keys(objects)
+                            .filter(key -> key.number() < confirmed && !kept.contains(key))
+                            .toList();
+                    List<CheckpointKey> roots = Stream.concat(
+                                    retained.stream().limit(1), expired.stream().filter(this::isPinned))
+                            .toList();
+                    return delete(
+                                    checkpoints.keys(),
+                                    expired.stream()
+                                            .filter(key -> !isPinned(key))
+                                            .map(key -> key.in(checkpoints.keys()))
+                                            .toList(),
+                                    DELETES_IN_FLIGHT)
+                            .thenCompose(done -> namedBy(roots))
+                            .thenCompose(named -> deleteUnnamed(named, ""));
+                });
         for (String generation : ports.image().get().remote().adopted()) {
             var adopted = new Checkpoints(
                     checkpoints.store(), new ObjectKeys(checkpoints.keys().clusterId(), generation));
@@ -56,22 +69,36 @@ record CheckpointSweep(
         return chain;
     }
 
+    private boolean isPinned(CheckpointKey key) {
+        return pinned.contains(key.number());
+    }
+
+    private boolean mayBeRestored(CheckpointKey key) {
+        return key.number() >= confirmed || isPinned(key) || retained.contains(key);
+    }
+
+    private static Stream<CheckpointKey> keys(List<ObjectStore.Entry> objects) {
+        return objects.stream().flatMap(object -> CheckpointKey.parse(object.key()).stream());
+    }
+
     private CompletableFuture<?> checkNewest() {
         if (retained.isEmpty()) {
             return CompletableFuture.completedFuture(true);
         }
         CheckpointKey newest = retained.get(retained.size() - 1);
-        return namedBy(newest).thenCompose(named -> requireListed(named, "")).exceptionally(failure -> {
-            if (StatusErrors.unwrap(failure) instanceof ObjectStoreException e
-                    && e.kind() != ObjectStoreException.Kind.UNAVAILABLE) {
-                LOG.warn(
-                        "Checkpoint {} is damaged, so the next uploads all logs again: {}",
-                        newest.number(),
-                        e.getMessage());
-                onDamaged.accept(newest.number());
-            }
-            return false;
-        });
+        return namedBy(List.of(newest))
+                .thenCompose(named -> requireListed(named, ""))
+                .exceptionally(failure -> {
+                    if (StatusErrors.unwrap(failure) instanceof ObjectStoreException e
+                            && e.kind() != ObjectStoreException.Kind.UNAVAILABLE) {
+                        LOG.warn(
+                                "Checkpoint {} is damaged, so the next uploads all logs again: {}",
+                                newest.number(),
+                                e.getMessage());
+                        onDamaged.accept(newest.number());
+                    }
+                    return false;
+                });
     }
 
     private CompletableFuture<Boolean> requireListed(Set<String> names, String after) {
@@ -90,32 +117,58 @@ record CheckpointSweep(
 
     /** Oldest first, because each key invalidates earlier ones. Without a complete one here, they must have expired. */
     private CompletableFuture<?> deleteAdopted(Checkpoints adopted) {
-        RemoteSettings settings = ports.remote().settings();
+        return adopted.objects()
+                .thenCombine(
+                        new Pins(adopted.store(), adopted.keys()).list(),
+                        (objects, pins) -> unlessNeeded(adopted.keys().generation(), objects, pins))
+                .thenCompose(keys -> ports.requireUnused()
+                        .apply(
+                                keys.isEmpty()
+                                        ? List.of()
+                                        : List.of(adopted.keys().generation()))
+                        .thenCompose(done -> delete(adopted.keys(), keys, 1)));
+    }
+
+    /** The keys of all these checkpoints, or of none. */
+    private List<String> unlessNeeded(String generation, List<ObjectStore.Entry> objects, List<Pins.Pin> pins) {
         long expiredMs = retained.stream().allMatch(CheckpointKey::isPartial)
-                ? ports.clock().expiryMs() - settings.backupRetentionMs()
-                : ports.clock().wallMs() - RUNNING_INTERVALS * settings.backupIntervalMs();
-        return adopted.objects().thenCompose(objects -> {
-            boolean due = objects.stream()
-                    .flatMap(object -> CheckpointKey.parse(object.key()).stream())
-                    .allMatch(key -> key.timeMs() < expiredMs);
-            if (!due) {
-                LOG.warn(
-                        "Keeping adopted generation {} for now: it has a recent checkpoint. If its cluster still runs,"
-                                + " stop this one",
-                        adopted.keys().generation());
-            }
-            List<String> deleted =
-                    due && !objects.isEmpty() ? List.of(adopted.keys().generation()) : List.of();
-            return ports.requireUnused().apply(deleted).thenCompose(done -> delete(objects, 1, key -> due));
-        });
+                ? ports.clock().expiryMs() - CheckpointHistory.retentionMs(ports)
+                : ports.clock().wallMs()
+                        - RUNNING_INTERVALS * ports.remote().settings().backupIntervalMs();
+        Optional<Pins.Pin> pin = pins.stream().filter(this::outlivesAdoption).findFirst();
+        if (pin.isPresent() && !objects.isEmpty()) {
+            LOG.warn(
+                    "Keeping the adopted generations: checkpoint {}/{} has the pin {}; see flotilla backup unpin",
+                    generation,
+                    pin.get().checkpoint(),
+                    pin.get().owner());
+            return List.of();
+        } else if (!keys(objects).allMatch(key -> key.timeMs() < expiredMs)) {
+            LOG.warn(
+                    "Keeping adopted generation {} for now: it has a recent checkpoint. If its cluster still runs,"
+                            + " stop this one",
+                    generation);
+            return List.of();
+        }
+        return objects.stream().map(ObjectStore.Entry::key).toList();
     }
 
-    private CompletableFuture<Set<String>> namedByOldest() {
-        return retained.isEmpty() ? CompletableFuture.completedFuture(Set.of()) : namedBy(retained.get(0));
+    /** An adoption ends the pins of this cluster's restore, and of the rehearsals before it. */
+    private boolean outlivesAdoption(Pins.Pin pin) {
+        return pin.restore().orElse(Integer.MAX_VALUE)
+                > MetadataImage.recoveriesBefore(ports.image().get().revision());
     }
 
-    private CompletableFuture<Set<String>> namedBy(CheckpointKey key) {
-        return checkpoints.read(key).thenCompose(new SavedLogs(checkpoints.store(), checkpoints.keys())::objectNames);
+    private CompletableFuture<Set<String>> namedBy(List<CheckpointKey> keys) {
+        var logs = new SavedLogs(checkpoints.store(), checkpoints.keys());
+        Set<String> named = new HashSet<>();
+        CompletableFuture<?> chain = CompletableFuture.completedFuture(true);
+        for (CheckpointKey key : keys) {
+            chain = chain.thenCompose(done -> checkpoints.read(key))
+                    .thenCompose(logs::objectNames)
+                    .thenAccept(named::addAll);
+        }
+        return chain.thenApply(done -> named);
     }
 
     /** Names start with their round, so the listing stops after the oldest retained checkpoint's. */
@@ -130,17 +183,31 @@ record CheckpointSweep(
                 .store()
                 .list(folder, after)
                 .thenCompose(page -> delete(
-                                page,
-                                DELETES_IN_FLIGHT,
-                                key -> key.compareTo(end) < 0 && !named.contains(key.substring(folder.length())))
+                                checkpoints.keys(),
+                                page.stream()
+                                        .map(ObjectStore.Entry::key)
+                                        .filter(key -> key.compareTo(end) < 0)
+                                        .filter(key -> !named.contains(key.substring(folder.length())))
+                                        .toList(),
+                                DELETES_IN_FLIGHT)
                         .thenCompose(done -> deleteUnnamed(
                                 named,
                                 page.isEmpty() ? end : page.get(page.size() - 1).key())));
     }
 
-    private CompletableFuture<?> delete(List<ObjectStore.Entry> objects, int inFlight, Predicate<String> selected) {
-        List<String> keys =
-                objects.stream().map(ObjectStore.Entry::key).filter(selected).toList();
+    private CompletableFuture<?> delete(ObjectKeys generation, List<String> keys, int inFlight) {
+        boolean own = generation.equals(checkpoints.keys());
+        for (String key : keys) {
+            Invariant.check(
+                    key.startsWith(generation.checkpoints()) || (own && key.startsWith(generation.backup())),
+                    "the sweep of generation %s would delete %s",
+                    generation.generation(),
+                    key);
+            Invariant.check(
+                    !own || CheckpointKey.parse(key).stream().noneMatch(this::mayBeRestored),
+                    "the sweep would delete checkpoint %s, which can be restored",
+                    key);
+        }
         CompletableFuture<?> chain = CompletableFuture.completedFuture(true);
         for (List<String> some : Lists.partition(keys, inFlight)) {
             chain = chain.thenCompose(done -> CompletableFuture.allOf(

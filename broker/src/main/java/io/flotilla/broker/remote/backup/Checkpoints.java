@@ -23,7 +23,9 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
@@ -42,24 +44,43 @@ public record Checkpoints(ObjectStore store, ObjectKeys keys) {
     private static final int BYTES_MAX = 16 << 20;
     private static final int PAGE = 1_000;
 
-    /** The checkpoints that can be restored, oldest first. */
+    /** The checkpoints that have not expired, oldest first. Each builds on the one before it. */
     public CompletableFuture<List<CheckpointKey>> list() {
-        return objects().thenApply(objects -> {
-            Deque<CheckpointKey> valid = new ArrayDeque<>();
-            long oldest = 0;
-            long previous = Long.MAX_VALUE;
-            for (ObjectStore.Entry object : Lists.reverse(objects)) {
-                CheckpointKey key = CheckpointKey.parse(object.key()).orElse(null);
-                if (key != null && key.number() >= oldest && key.number() <= previous) {
-                    oldest = Math.max(oldest, key.oldest());
-                    previous = key.previous();
-                    if (object.sizeBytes() > 0) {
-                        valid.addFirst(key);
-                    }
-                }
+        return objects().thenApply(objects -> valid(objects, Set.of()));
+    }
+
+    /** The checkpoints that can be restored, oldest first. */
+    public CompletableFuture<List<CheckpointKey>> listWithPinned() {
+        return objects()
+                .thenCompose(objects -> new Pins(store, keys)
+                        .list()
+                        .thenApply(pins -> valid(
+                                objects,
+                                pins.stream()
+                                        .filter(Pins.Pin::confirmed)
+                                        .map(Pins.Pin::checkpoint)
+                                        .collect(Collectors.toSet()))));
+    }
+
+    private static List<CheckpointKey> valid(List<ObjectStore.Entry> objects, Set<Long> pinned) {
+        Deque<CheckpointKey> valid = new ArrayDeque<>();
+        long oldest = 0;
+        long previous = Long.MAX_VALUE;
+        for (ObjectStore.Entry object : Lists.reverse(objects)) {
+            CheckpointKey key = CheckpointKey.parse(object.key()).orElse(null);
+            if (key == null) {
+                continue;
             }
-            return List.copyOf(valid);
-        });
+            boolean retained = key.number() >= oldest && key.number() <= previous;
+            if (retained) {
+                oldest = Math.max(oldest, key.oldest());
+                previous = key.previous();
+            }
+            if (object.sizeBytes() > 0 && (retained || pinned.contains(key.number()))) {
+                valid.addFirst(key);
+            }
+        }
+        return List.copyOf(valid);
     }
 
     /** Includes the expired and the superseded checkpoints. Oldest first. */

@@ -341,6 +341,62 @@ class CheckpointSchedulerTest implements Clock {
     }
 
     @Test
+    void pinnedCheckpointOutlivesItsSuccessorsUntilItIsUnpinned() {
+        image = image.withFeatureLevel(FeatureRange.CHECKPOINT_PINS);
+        start(MINUTE);
+        CheckpointKey first = listed().get(0);
+        var pins = new Pins(store, KEYS);
+        pins.pin(first, "audit").join();
+        create("second");
+        loop.pass(10 * MINUTE);
+
+        assertThat(checkpoints.listWithPinned().join())
+                .hasSize(4)
+                .startsWith(first)
+                .allSatisfy(this::metadata);
+        assertThat(lastRetained().getPinnedList()).containsExactly(first.number());
+
+        pins.pin(first, "second").join();
+        pins.unpin(first.number(), "audit").join();
+        loop.pass(2 * MINUTE);
+        metadata(first);
+
+        pins.unpin(first.number(), "second").join();
+        loop.pass(2 * MINUTE);
+        assertThat(objects(KEYS.backup())).hasSize(1);
+        assertThat(lastRetained().getPinnedList()).isEmpty();
+        assertThatThrownBy(() -> pins.pin(first, "late").join()).hasMessageContaining("has just expired");
+        assertThat(pins.list().join()).isEmpty();
+    }
+
+    @Test
+    void pinOfAnAdoptedGenerationKeepsItUnlessItIsOfThisRestore() {
+        var original = new ObjectKeys("c1", "0-adopted");
+        var key = new CheckpointKey(1, 0, 0, 1);
+        store.objects.put(key.in(original), new byte[1]);
+        var pins = new Pins(store, original);
+        pins.pin(key, Pins.ownerOfRestore(0)).join();
+        pins.pin(key, "audit").join();
+        start(MINUTE);
+        loop.pass(10 * MINUTE);
+        assertThat(store.objects).containsKey(key.in(original));
+
+        pins.unpin(1, "audit").join();
+        loop.pass(MINUTE);
+        assertThat(store.objects).doesNotContainKey(key.in(original));
+    }
+
+    @Test
+    void dynamicRetentionAppliesFromTheNextRound() {
+        start(MINUTE);
+        image = image.withBrokerConfigs(image.brokerConfigs()
+                .with(BrokerConfigsImage.ALL, "backup.retention.ms", Optional.of(Long.toString(5 * MINUTE))));
+        loop.pass(10 * MINUTE);
+
+        assertThat(listed()).hasSize(6);
+    }
+
+    @Test
     void listsMoreCheckpointsThanFitInAPage() {
         start(100);
         loop.pass(110_000);

@@ -1,0 +1,99 @@
+package io.flotilla.broker.remote.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.flotilla.broker.remote.store.ObjectKeys;
+import io.flotilla.broker.remote.store.ObjectStore;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * The pins of one generation: objects that keep a checkpoint from expiring. Thread-safe; no method blocks.
+ *
+ * <p>A pin is first written empty, and confirmed if its checkpoint is then still listed. The cluster lists the pins
+ * after it has published an expiry, and before it deletes anything. So at least one of the two sees the other's write.
+ */
+public record Pins(ObjectStore store, ObjectKeys keys) {
+    /** Every sweep reads the indexes of each pinned checkpoint. */
+    public static final int PINS_MAX = 100;
+
+    private static final String OWNER = "[A-Za-z0-9][A-Za-z0-9._-]{0,299}";
+    private static final Pattern KEY = Pattern.compile(".*/0(\\d{19})-(" + OWNER + ")");
+    private static final Pattern RESTORE = Pattern.compile("restore-(\\d{1,9})");
+
+    /** @param confirmed false if its checkpoint may have expired before it was written */
+    public record Pin(long checkpoint, String owner, boolean confirmed) {
+        /** The generation that a restore of the whole cluster has begun from the checkpoint. */
+        public OptionalInt restore() {
+            Matcher name = RESTORE.matcher(owner);
+            return name.matches() ? OptionalInt.of(Integer.parseInt(name.group(1))) : OptionalInt.empty();
+        }
+    }
+
+    public static String ownerOfRestore(int generation) {
+        return "restore-" + generation;
+    }
+
+    /** By checkpoint. */
+    public CompletableFuture<List<Pin>> list() {
+        return store.list(folder(), "")
+                .thenApply(objects ->
+                        objects.stream().flatMap(entry -> parse(entry).stream()).toList());
+    }
+
+    private static Optional<Pin> parse(ObjectStore.Entry entry) {
+        Matcher parts = KEY.matcher(entry.key());
+        return parts.matches()
+                ? Optional.of(new Pin(Long.parseUnsignedLong(parts.group(1)), parts.group(2), entry.sizeBytes() > 0))
+                : Optional.empty();
+    }
+
+    /** Idempotent. Fails with a FlotillaException if the checkpoint has expired. Brokers need feature level 16. */
+    public CompletableFuture<?> pin(CheckpointKey checkpoint, String owner) {
+        return list().thenCompose(pins -> {
+            String key = key(checkpoint.number(), owner);
+            if (pins.contains(new Pin(checkpoint.number(), owner, true))) {
+                return CompletableFuture.completedFuture(null);
+            } else if (pins.size() >= PINS_MAX && !pins.contains(new Pin(checkpoint.number(), owner, false))) {
+                throw refusal(store.uri(folder()) + " has reached the limit of " + PINS_MAX
+                        + " pins; remove one with flotilla backup unpin");
+            }
+            return store.put(key, new byte[0])
+                    .thenCompose(written -> new Checkpoints(store, keys).listWithPinned())
+                    .thenCompose(listed -> listed.contains(checkpoint)
+                            ? store.put(key, owner.getBytes(UTF_8))
+                            : store.delete(key).thenRun(() -> {
+                                throw refusal("checkpoint " + keys.generation() + "/" + checkpoint.number()
+                                        + " has just expired; see flotilla backup list");
+                            }));
+        });
+    }
+
+    /** Succeeds also if there is no such pin. */
+    public CompletableFuture<?> unpin(long checkpoint, String owner) {
+        return store.delete(key(checkpoint, owner));
+    }
+
+    private String folder() {
+        return keys.folder() + "pins/";
+    }
+
+    private String key(long checkpoint, String owner) {
+        if (!owner.matches(OWNER)) {
+            throw refusal("the name of a pin has at most 300 letters, digits and . _ -, and starts with a letter or"
+                    + " digit");
+        }
+        return folder() + String.format(Locale.ROOT, "%020d-%s", checkpoint, owner);
+    }
+
+    private static RuntimeException refusal(String message) {
+        return FlotillaError.notApplied(ErrorCode.POLICY_VIOLATION, message).exception();
+    }
+}
