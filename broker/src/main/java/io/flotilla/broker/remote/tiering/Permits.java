@@ -1,6 +1,7 @@
 package io.flotilla.broker.remote.tiering;
 
 import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.model.retry.Backoff;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
@@ -8,14 +9,16 @@ import java.util.Queue;
 final class Permits {
     private final ControlLoop loop;
     private final Queue<Runnable> waiting = new ArrayDeque<>();
+    private final Backoff backoff;
     private int free;
 
-    Permits(ControlLoop loop, int count) {
+    Permits(ControlLoop loop, int count, Backoff.Limits afterFailure) {
         this.loop = loop;
         this.free = count;
+        this.backoff = new Backoff(afterFailure);
     }
 
-    /** The operation must call {@link #release} once. */
+    /** The operation must release its permit once. */
     void acquire(Runnable operation) {
         if (free > 0) {
             free--;
@@ -23,6 +26,19 @@ final class Permits {
         } else {
             waiting.add(operation);
         }
+    }
+
+    void releaseAfterSuccess() {
+        backoff.reset();
+        release();
+    }
+
+    /** Keeps the permit during a shared backoff, so that an outage costs the same with any number of partitions. */
+    void releaseAfterFailure(Runnable then) {
+        loop.after(backoff.nextNanos(), () -> {
+            release();
+            then.run();
+        });
     }
 
     void release() {

@@ -6,13 +6,20 @@ import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.partition.request.RemoteReader;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.FindObjects;
+import io.flotilla.proto.internal.v1.ManifestResponse;
+import io.flotilla.proto.internal.v1.RemoteObject;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +32,11 @@ public final class RemoteLogManager {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteLogManager.class);
     private static final int UPLOADS_MAX = 4;
     private static final int MANIFEST_REQUESTS_MAX = 64;
+    private static final Backoff.Limits STORE_BACKOFF = new Backoff.Limits(100, 10_000);
+
+    /** Constant, because the other manifest shards may be available. */
+    private static final Backoff.Limits MANIFEST_BACKOFF = new Backoff.Limits(50, 50);
+
     private static final long WARNING_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     final RemotePorts ports;
@@ -35,9 +47,6 @@ public final class RemoteLogManager {
     final Clock clock;
     final Permits uploads;
     final Permits requests;
-
-    /** Shared, so that an outage costs the same with any number of partitions. */
-    final Backoff storeBackoff = new Backoff(new Backoff.Limits(100, 10_000));
 
     final AtomicLong uploadedBytes = new AtomicLong();
 
@@ -74,8 +83,8 @@ public final class RemoteLogManager {
         this.generation = generation;
         this.uuids = uuids;
         this.clock = clock;
-        this.uploads = new Permits(ports.loop(), UPLOADS_MAX);
-        this.requests = new Permits(ports.loop(), MANIFEST_REQUESTS_MAX);
+        this.uploads = new Permits(ports.loop(), UPLOADS_MAX, STORE_BACKOFF);
+        this.requests = new Permits(ports.loop(), MANIFEST_REQUESTS_MAX, MANIFEST_BACKOFF);
         this.nextWarningNanos = clock.nanos();
     }
 
@@ -105,6 +114,23 @@ public final class RemoteLogManager {
         stats = topics;
         scheduled = false;
         schedule();
+    }
+
+    /** The objects from the one that has the offset on. Not fenced, so a later leader may have uploaded them. */
+    CompletableFuture<List<RemoteObject>> find(TieredLeader leader, long offset, int objectsMax) {
+        var query = FindObjects.newBuilder().setOffset(offset).setMaxObjects(objectsMax);
+        return manifests.find(leader.manifestId(), query.build()).thenApply(ManifestResponse::getObjectsList);
+    }
+
+    /** Continues on the loop. */
+    <T> void whenDone(CompletableFuture<T> future, Consumer<T> onResult, Consumer<Throwable> onFailure) {
+        var unused = future.whenComplete((result, failure) -> ports.loop().execute(() -> {
+            if (failure == null) {
+                onResult.accept(result);
+            } else {
+                onFailure.accept(StatusErrors.unwrap(failure));
+            }
+        }));
     }
 
     void onFailure(String operation, TieredLeader leader, Throwable cause) {
