@@ -91,7 +91,7 @@ public final class CheckpointVerifier {
                 }
             }
             objects = manifests
-                    .objectsFrom(partition, Iterables.getLast(objects).getNextOffset())
+                    .objectsFrom(partition, objects.get(objects.size() - 1).getNextOffset())
                     .join();
         }
     }
