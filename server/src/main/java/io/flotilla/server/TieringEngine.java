@@ -11,7 +11,13 @@ final class TieringEngine {
     static void wire(RemoteContext remote, RemoteReads reads) {
         BrokerContext base = remote.base;
         var uploads = new RemoteLogManager(
-                remote.ports, remote.manifests, reads, remote.generation, base.ports.uuids(), base.clock);
+                remote.ports,
+                remote.manifests,
+                reads,
+                remote.generation,
+                remote.generation::all,
+                base.ports.uuids(),
+                base.clock);
         base.tiering = uploads::onChange;
         remote.metrics.add(new UploadMetrics(uploads));
     }

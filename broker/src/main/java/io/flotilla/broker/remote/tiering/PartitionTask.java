@@ -5,18 +5,33 @@ import io.flotilla.broker.replication.partition.request.CommittedLog;
 
 /** The work of one tiered partition's leader. Its parts call {@link #advance} after each step. Remote loop only. */
 final class PartitionTask {
-    private final TieredLeader leader;
-    private final ManifestUpdater manifest;
+    final TieredLeader leader;
+    final ManifestUpdater manifest;
+    final DamagedObjects damaged;
+    final ScrubPass localScrub;
+    final ScrubPass historyScrub;
+
     private final ObjectUploader uploader;
+    private final DeletionCheck deletionCheck;
 
     PartitionTask(RemoteLogManager manager, TieredLeader leader) {
         this.leader = leader;
         this.manifest = new ManifestUpdater(manager, leader, this::advance);
         this.uploader = new ObjectUploader(manager, leader, manifest, this::advance);
+        this.damaged = new DamagedObjects(manager, leader, manifest, this::advance);
+        this.deletionCheck = new DeletionCheck(manager, leader, manifest, damaged, this::advance);
+        long scrubIntervalMs = manager.ports.settings().scrub().intervalMs();
+        this.localScrub = new ScrubPass(scrubIntervalMs, true);
+        this.historyScrub = new ScrubPass(scrubIntervalMs, false);
     }
 
     void onChange() {
         manifest.requestRetention();
+        advance();
+    }
+
+    void onDefect(ObjectVerifier verifier, ObjectVerifier.Defect defect) {
+        damaged.add(verifier, defect);
         advance();
     }
 
@@ -29,7 +44,8 @@ final class PartitionTask {
         return new RemoteLogManager.TopicStats(
                 manifest.tiered().manifest().getSizeBytes(),
                 log == null ? 0 : uploader.lagBytes(log),
-                uploader.lagNanos());
+                Math.max(uploader.lagNanos(), deletionCheck.lagNanos()),
+                damaged.countIn(0, Long.MAX_VALUE));
     }
 
     private void advance() {
@@ -38,8 +54,13 @@ final class PartitionTask {
         }
         CommittedLog log = leader.committed();
         boolean upToDate = manifest.advance(log);
-        if (upToDate && log != null) {
+        if (log == null) {
+            return;
+        }
+        if (upToDate) {
             uploader.advance(log);
         }
+        damaged.advance();
+        deletionCheck.advance(log);
     }
 }

@@ -4,6 +4,7 @@ import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.partition.request.RemoteReader;
+import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
@@ -31,6 +32,7 @@ import org.slf4j.LoggerFactory;
 public final class RemoteLogManager {
     private static final Logger LOG = LoggerFactory.getLogger(RemoteLogManager.class);
     private static final int UPLOADS_MAX = 4;
+    private static final int CHECKS_MAX = 4;
     private static final int MANIFEST_REQUESTS_MAX = 64;
     private static final Backoff.Limits STORE_BACKOFF = new Backoff.Limits(100, 10_000);
 
@@ -43,15 +45,22 @@ public final class RemoteLogManager {
     final ManifestClient manifests;
     final RemoteReader reader;
     final Supplier<Optional<ObjectKeys>> generation;
+    final Supplier<RemoteGenerations> generations;
     final Supplier<UUID> uuids;
     final Clock clock;
     final Permits uploads;
     final Permits requests;
 
+    /** For the checks before local deletions, and for repairs. */
+    final Permits checks;
+
     final AtomicLong uploadedBytes = new AtomicLong();
+    final AtomicLong scrubbedBytes = new AtomicLong();
+    final AtomicLong replacedObjects = new AtomicLong();
 
     private final AtomicLong failures = new AtomicLong();
     private final Map<TieredLeader, PartitionTask> tasks = new LinkedHashMap<>();
+    private final ObjectScrubber scrubber;
     private volatile Map<String, TopicStats> stats = Map.of();
     private long nextWarningNanos;
     private boolean scheduled;
@@ -60,12 +69,16 @@ public final class RemoteLogManager {
      * The partitions of a topic that this broker leads.
      *
      * @param lagBytes committed, and not uploaded
-     * @param lagNanos the longest time for which an upload has been due, or a manifest not open
+     * @param lagNanos the longest time for which an upload or the check of one has been due, or a manifest not open
+     * @param damagedObjects missing or corrupt, and not yet replaced
      */
-    public record TopicStats(long remoteBytes, long lagBytes, long lagNanos) {
+    public record TopicStats(long remoteBytes, long lagBytes, long lagNanos, int damagedObjects) {
         TopicStats plus(TopicStats other) {
             return new TopicStats(
-                    remoteBytes + other.remoteBytes, lagBytes + other.lagBytes, Math.max(lagNanos, other.lagNanos));
+                    remoteBytes + other.remoteBytes,
+                    lagBytes + other.lagBytes,
+                    Math.max(lagNanos, other.lagNanos),
+                    damagedObjects + other.damagedObjects);
         }
     }
 
@@ -75,16 +88,20 @@ public final class RemoteLogManager {
             ManifestClient manifests,
             RemoteReader reader,
             Supplier<Optional<ObjectKeys>> generation,
+            Supplier<RemoteGenerations> generations,
             Supplier<UUID> uuids,
             Clock clock) {
         this.ports = ports;
         this.manifests = manifests;
         this.reader = reader;
         this.generation = generation;
+        this.generations = generations;
         this.uuids = uuids;
         this.clock = clock;
         this.uploads = new Permits(ports.loop(), UPLOADS_MAX, STORE_BACKOFF);
         this.requests = new Permits(ports.loop(), MANIFEST_REQUESTS_MAX, MANIFEST_BACKOFF);
+        this.checks = new Permits(ports.loop(), CHECKS_MAX, STORE_BACKOFF);
+        this.scrubber = new ObjectScrubber(this, tasks.values());
         this.nextWarningNanos = clock.nanos();
     }
 
@@ -112,6 +129,7 @@ public final class RemoteLogManager {
         Map<String, TopicStats> topics = new TreeMap<>();
         tasks.forEach((leader, task) -> topics.merge(leader.config().topic(), task.onInterval(), TopicStats::plus));
         stats = topics;
+        scrubber.start();
         scheduled = false;
         schedule();
     }
@@ -120,6 +138,14 @@ public final class RemoteLogManager {
     CompletableFuture<List<RemoteObject>> find(TieredLeader leader, long offset, int objectsMax) {
         var query = FindObjects.newBuilder().setOffset(offset).setMaxObjects(objectsMax);
         return manifests.find(leader.manifestId(), query.build()).thenApply(ManifestResponse::getObjectsList);
+    }
+
+    /** Empty while this broker may have another store than the cluster, in which every object would be missing. */
+    Optional<ObjectVerifier> verifier(TieredLeader leader, RemoteObject object) {
+        return generation
+                .get()
+                .map(keys -> new ObjectVerifier(
+                        ports.store(), ObjectKeys.of(keys.clusterId(), leader.id(), object), leader.id(), object));
     }
 
     /** Continues on the loop. */
@@ -156,6 +182,14 @@ public final class RemoteLogManager {
 
     public long uploadedBytes() {
         return uploadedBytes.get();
+    }
+
+    public long scrubbedBytes() {
+        return scrubbedBytes.get();
+    }
+
+    public long replacedObjects() {
+        return replacedObjects.get();
     }
 
     public long failures() {

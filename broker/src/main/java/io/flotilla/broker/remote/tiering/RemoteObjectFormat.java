@@ -1,10 +1,12 @@
 package io.flotilla.broker.remote.tiering;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.WireFormat;
 import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.proto.internal.v1.RemoteFooter;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The layout of a tiered object: batches as in a segment, a {@link RemoteFooter}, and a trailer of four big-endian
@@ -14,12 +16,35 @@ public final class RemoteObjectFormat {
     static final int TRAILER_BYTES = 16;
     static final int VERSION = 1;
     private static final int MAGIC = 0x464c524f; // FLRO
+    private static final byte TOPIC_TAG = RemoteFooter.TOPIC_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
     private RemoteObjectFormat() {}
 
     /** The bytes that follow the batches. */
     public static byte[] encodeFooter(RemoteFooter footer) {
-        byte[] bytes = footer.toByteArray();
+        return withTrailer(footer.toByteArray());
+    }
+
+    /**
+     * As {@link #encodeFooter}, padded to the length; null if it is longer, or shorter by just one byte. The padding is
+     * earlier values of the topic field, which every parser overwrites with the last one.
+     */
+    static byte @Nullable [] encodeFooter(RemoteFooter footer, int length) {
+        int padding = length - TRAILER_BYTES - footer.getSerializedSize();
+        if (padding < 0 || padding == 1) {
+            return null;
+        }
+        var bytes = ByteBuffer.allocate(length - TRAILER_BYTES);
+        if (padding % 2 == 1) {
+            bytes.put(TOPIC_TAG).put((byte) 1).put((byte) ' ');
+        }
+        while (bytes.position() < padding) {
+            bytes.put(TOPIC_TAG).put((byte) 0);
+        }
+        return withTrailer(bytes.put(footer.toByteArray()).array());
+    }
+
+    private static byte[] withTrailer(byte[] bytes) {
         return ByteBuffer.allocate(bytes.length + TRAILER_BYTES)
                 .put(bytes)
                 .putInt(bytes.length)

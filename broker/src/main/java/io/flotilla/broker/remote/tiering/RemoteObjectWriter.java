@@ -30,7 +30,6 @@ public final class RemoteObjectWriter implements ObjectStore.Content, AutoClosea
     private final VerifiedBatches batches = new VerifiedBatches();
     private final RemoteFooter.Builder footer;
     private byte[] footerBytes = new byte[0];
-    private long chunkTimestampMs;
     private long maxTimestampMs = -1;
     private long newestMs;
     private int epoch = -1;
@@ -54,20 +53,66 @@ public final class RemoteObjectWriter implements ObjectStore.Content, AutoClosea
     public RemoteObject.Builder prepare(LogView view, long from, long to, int bytesMax) {
         long next = from;
         for (int i = 0; i < SLICES_MAX && next < to && batches.sizeBytes() < bytesMax && markers < MARKERS_MAX; i++) {
-            LogSlice slice = view.read(next, (int) Math.min(CHUNK_BYTES, bytesMax - batches.sizeBytes()), to);
-            if (slice == null || slice.isEmpty()) {
-                throw new LogTruncatedException();
-            }
-            add(slice, from);
-            next = slice.nextOffset();
+            next = add(view, from, next, to, bytesMax);
         }
+        RemoteObject.Builder object = finish(view, from, next);
+        footer.clearAborts();
+        return object;
+    }
+
+    /**
+     * Instead of {@link #prepare}: verifies the records of an object that any replica has uploaded.
+     *
+     * @param object within the log, and below the last stable offset
+     * @return whether the content fits that description; not if replicas were cleaned differently before tiering
+     */
+    boolean reproduce(LogView view, RemoteObject object) {
+        long from = object.getBaseOffset();
+        long next = from;
+        while (next < object.getNextOffset() && batches.sizeBytes() < object.getSizeBytes()) {
+            next = add(view, from, next, Long.MAX_VALUE, object.getSizeBytes());
+        }
+        RemoteObject own = finish(view, from, next)
+                .setGeneration(object.getGeneration())
+                .setLeaderEpoch(object.getLeaderEpoch())
+                .setNonce(object.getNonce())
+                .setFooterBytes(object.getFooterBytes())
+                .build();
+        return own.equals(object) && fitFooter(object.getFooterBytes());
+    }
+
+    /** Version 0.4.0 also ended chunks with the uploader's segments, so its footers can have another length. */
+    private boolean fitFooter(int length) {
+        byte[] fitted = RemoteObjectFormat.encodeFooter(footer.build(), length);
+        int last = footer.getChunksCount() - 1;
+        if (fitted == null && last > 0) {
+            RemoteChunk merged = footer.getChunks(last);
+            RemoteChunk.Builder chunk = footer.removeChunks(last).getChunksBuilder(last - 1);
+            chunk.setSizeBytes(chunk.getSizeBytes() + merged.getSizeBytes())
+                    .setMaxTimestampMs(Math.max(chunk.getMaxTimestampMs(), merged.getMaxTimestampMs()));
+            fitted = RemoteObjectFormat.encodeFooter(footer.build(), length);
+        }
+        footerBytes = fitted == null ? footerBytes : fitted;
+        return fitted != null;
+    }
+
+    /** Adds the slice at the offset, and returns the offset after it. */
+    private long add(LogView view, long from, long offset, long to, int bytesMax) {
+        LogSlice slice = view.read(offset, (int) Math.min(CHUNK_BYTES, bytesMax - batches.sizeBytes()), to);
+        if (slice == null || slice.isEmpty()) {
+            throw new LogTruncatedException();
+        }
+        batches.add(slice, batch -> onBatch(batch, from));
+        return slice.nextOffset();
+    }
+
+    private RemoteObject.Builder finish(LogView view, long from, long next) {
         view.abortedIn(from, next)
                 .forEach((producerId, firstOffset, markerOffset) -> footer.addAborts(RemoteAbort.newBuilder()
                         .setProducerId(producerId)
                         .setFirstOffset(firstOffset)
                         .setMarkerOffset(markerOffset)));
         footerBytes = RemoteObjectFormat.encodeFooter(footer.setNextOffset(next).build());
-        footer.clearAborts();
         return RemoteObject.newBuilder()
                 .setBaseOffset(from)
                 .setNextOffset(next)
@@ -78,28 +123,28 @@ public final class RemoteObjectWriter implements ObjectStore.Content, AutoClosea
                 .addAllEpochs(footer.getEpochsList());
     }
 
-    private void add(LogSlice slice, long from) {
-        RemoteChunk.Builder chunk =
+    /** Depends only on the batches, and not on this replica's segments, so that every replica writes the same. */
+    private RemoteChunk.Builder chunkFor(BatchView batch) {
+        RemoteChunk.Builder last =
                 footer.getChunksCount() == 0 ? null : footer.getChunksBuilder(footer.getChunksCount() - 1);
-        if (chunk == null
-                || chunk.getSizeBytes() + slice.length() > CHUNK_BYTES
-                || slice.nextOffset() - chunk.getBaseOffset() > Integer.MAX_VALUE) { // readers open it as a segment
-            chunk = footer.addChunksBuilder().setBaseOffset(slice.baseOffset());
-            chunkTimestampMs = -1;
-        }
-        batches.add(slice, batch -> onBatch(batch, from));
-        chunk.setSizeBytes(chunk.getSizeBytes() + slice.length()).setMaxTimestampMs(chunkTimestampMs);
-        maxTimestampMs = Math.max(maxTimestampMs, chunkTimestampMs);
+        return last == null
+                        || last.getSizeBytes() + batch.sizeBytes() > CHUNK_BYTES
+                        || batch.nextOffset() - last.getBaseOffset() > Integer.MAX_VALUE // readers open it as a segment
+                ? footer.addChunksBuilder().setBaseOffset(batch.baseOffset()).setMaxTimestampMs(-1)
+                : last;
     }
 
     private void onBatch(BatchView batch, long from) {
+        RemoteChunk.Builder chunk = chunkFor(batch);
+        chunk.setSizeBytes(chunk.getSizeBytes() + batch.sizeBytes());
         if (batch.leaderEpoch() != epoch) {
             epoch = batch.leaderEpoch();
             footer.addEpochs(
                     EpochStart.newBuilder().setEpoch(epoch).setStartOffset(Math.max(from, batch.baseOffset())));
         }
         if (!batch.isControl() && batch.recordCount() > 0) { // a lookup by time returns only records
-            chunkTimestampMs = Math.max(chunkTimestampMs, batch.maxTimestampMs());
+            chunk.setMaxTimestampMs(Math.max(chunk.getMaxTimestampMs(), batch.maxTimestampMs()));
+            maxTimestampMs = Math.max(maxTimestampMs, batch.maxTimestampMs());
         }
         newestMs = Math.max(newestMs, LogSegment.capped(batch.maxTimestampMs(), batch.appendTimeMs()));
         markers += batch.isControl() ? 1 : 0;

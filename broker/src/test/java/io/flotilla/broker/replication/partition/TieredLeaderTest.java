@@ -65,7 +65,7 @@ class TieredLeaderTest {
         produce(leader, 9);
         remote.intervals(10);
         assertThat(remote.requests).hasSize(1);
-        assertThat(stats()).isEqualTo(new RemoteLogManager.TopicStats(0, 9L * BATCH_BYTES, 0));
+        assertThat(stats()).isEqualTo(new RemoteLogManager.TopicStats(0, 9L * BATCH_BYTES, 0, 0));
 
         produce(leader, 9);
         remote.settle();
@@ -130,7 +130,7 @@ class TieredLeaderTest {
         remote.storeDown = false;
         remote.intervals(12);
         assertThat(leader.log().logStart()).isEqualTo(96);
-        assertThat(stats()).isEqualTo(new RemoteLogManager.TopicStats(50L * BATCH_BYTES, 0, 0));
+        assertThat(stats()).isEqualTo(new RemoteLogManager.TopicStats(50L * BATCH_BYTES, 0, 0, 0));
     }
 
     @Test
@@ -158,7 +158,7 @@ class TieredLeaderTest {
         produce(leader, 37);
         byte[] log = localBytes();
         tier(NO_LOCAL);
-        long start = leader.log().logStart();
+        long uploaded = manifest.end;
         PartitionFixture next = leaderIn(7);
         remote.configure(next, TopicTiering.NONE, "segment.bytes=3000");
         produce(next, 50);
@@ -169,7 +169,7 @@ class TieredLeaderTest {
 
         assertThat(remoteBytes()).isEqualTo(log);
         assertThat(remote.store.objects).hasSize(manifest.objects.size() + 1);
-        assertThat(leader.log().logStart()).isEqualTo(start);
+        assertThat(leader.log().logStart()).isLessThanOrEqualTo(uploaded);
     }
 
     @Test

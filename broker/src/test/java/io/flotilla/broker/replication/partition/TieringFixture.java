@@ -12,6 +12,7 @@ import io.flotilla.broker.replication.partition.context.TieringConfig;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.Durability;
+import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicTiering;
 import io.flotilla.proto.internal.v1.ManifestRequest;
@@ -43,6 +44,7 @@ final class TieringFixture implements ManifestClient {
     final RemoteLogManager manager;
     Predicate<ManifestRequest> dropsRequest = request -> false;
     Predicate<ManifestRequest> dropsResponse = request -> false;
+    RemoteGenerations generations = new RemoteGenerations("0-a", List.of(), List.of());
     boolean storeDown;
     boolean holdsPuts;
 
@@ -61,7 +63,12 @@ final class TieringFixture implements ManifestClient {
 
         private ManifestResponse apply(ManifestRequest request) {
             if (request.hasFind()) {
-                return ManifestResponse.newBuilder().addAllObjects(objects).build();
+                List<RemoteObject> found = objects.stream()
+                        .filter(object ->
+                                object.getNextOffset() > request.getFind().getOffset())
+                        .limit(request.getFind().getMaxObjects())
+                        .toList();
+                return ManifestResponse.newBuilder().addAllObjects(found).build();
             }
             require(request.getLeaderEpoch() >= epoch, ErrorCode.FENCED_LEADER_EPOCH);
             epoch = request.getLeaderEpoch();
@@ -94,7 +101,11 @@ final class TieringFixture implements ManifestClient {
     }
 
     TieringFixture() {
-        var settings = new RemoteSettings(OBJECT_BYTES, INTERVAL_MS, 0, 0, 0, 0);
+        this(OBJECT_BYTES, RemoteSettings.Scrub.OFF);
+    }
+
+    TieringFixture(int objectBytes, RemoteSettings.Scrub scrub) {
+        var settings = new RemoteSettings(objectBytes, INTERVAL_MS, 0, 0, 0, 0, scrub);
         store.refuses = key -> storeDown;
         store.executor = task -> (holdsPuts ? (Executor) heldPuts::add : loop).execute(task);
         var ports = new RemotePorts(store, settings, loop, loop, () -> new SimulatedDisk("cache"));
@@ -102,7 +113,8 @@ final class TieringFixture implements ManifestClient {
                 ports,
                 this,
                 null,
-                () -> Optional.of(new ObjectKeys("cluster", "0-a")),
+                () -> Optional.of(new ObjectKeys("cluster", generations.current())),
+                () -> generations,
                 () -> new UUID(0, ++nonce),
                 loop);
     }
@@ -119,7 +131,7 @@ final class TieringFixture implements ManifestClient {
         replicas.add(replica);
         replica.tiering = manager::onChange;
         replica.partition.configure(new PartitionTopicConfig(
-                Durability.SYNCED, 1_000, topic.settings().log(), null, false, TieringConfig.of(topic, 0)));
+                Durability.SYNCED, 1 << 20, topic.settings().log(), null, false, TieringConfig.of(topic, 0)));
         settle();
     }
 
@@ -137,7 +149,7 @@ final class TieringFixture implements ManifestClient {
     }
 
     void settle() {
-        for (int i = 0; i < 5; i++) {
+        for (int i = 0; i < 8; i++) {
             replicas.forEach(PartitionFixture::settle);
             loop.run();
         }

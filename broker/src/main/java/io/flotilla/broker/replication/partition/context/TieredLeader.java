@@ -4,6 +4,7 @@ import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.segment.LogView;
+import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.proto.internal.v1.ManifestId;
 import java.util.List;
@@ -25,7 +26,11 @@ public final class TieredLeader {
     private volatile TieringConfig config;
     private volatile long requestedStart;
     private volatile boolean ended;
-    private boolean awaitsHold;
+
+    /** The task has seen the objects of all local records below this in the store. */
+    private volatile long checkedEnd;
+
+    private boolean awaitsResume;
 
     /** 0 unless the task waits for records. */
     private volatile int awaitedBytes;
@@ -107,7 +112,7 @@ public final class TieredLeader {
         context.execute(this::notifyTask); // after the log was published
     }
 
-    /** Shows the manifest to readers, and deletes the segments that waited for it. Loop only. */
+    /** Shows the manifest to readers. Loop only. */
     public void accept(TieredLog tiered) {
         boolean opening = context.tiered().isLoading();
         if (opening && !tiered.isContinuedBy(log())) {
@@ -121,15 +126,34 @@ public final class TieredLeader {
         }
         context.setTiered(tiered);
         context.markDirty();
-        if (!opening) { // a failover opens thousands of manifests, whose deletions the retention sweep paces
-            deleteUploadedSegments();
+    }
+
+    /** Lets local retention delete the records below the offset, which may decrease. Called by the task only. */
+    public void permitDeletionBelow(long offset) {
+        boolean advanced = offset > checkedEnd;
+        checkedEnd = offset;
+        if (advanced) {
+            context.executeGuarded(() -> {
+                if (!ended) {
+                    deleteUploadedSegments();
+                }
+            });
         }
     }
 
     /** Loop only. */
     public void deleteUploadedSegments() {
         if (context.tiered().hasObjects() && log().corruption() == null && !log().isRetentionParked()) {
-            long start = retention(log().view(), context.tiered()).localStart(role.highWatermark());
+            long uploadedEnd = context.tiered().endOffset();
+            long end = Math.min(role.highWatermark(), checkedEnd);
+            long start = retention(log().view(), context.tiered()).localStart(end);
+            Invariant.check(
+                    start <= Math.max(log().logStart(), Math.min(end, uploadedEnd)),
+                    "local retention would delete %s up to offset %d, but it is uploaded to %d and checked to %d",
+                    id(),
+                    start,
+                    uploadedEnd,
+                    end);
             context.advanceLogStart(start, "local retention; they remain in remote storage");
             context.markDirty();
         }
@@ -148,13 +172,13 @@ public final class TieredLeader {
             notifyTask();
         }
         long start = Math.min(context.tiered().manifest().getStartOffset(), role.highWatermark());
-        if (start <= log().logStart() || log().corruption() != null || awaitsHold) {
+        if (start <= log().logStart() || log().corruption() != null || awaitsResume) {
             return;
         }
         if (log().isRetentionParked()) { // the checkpoint's manifest may lack the trim, and end before this offset
-            awaitsHold = true;
+            awaitsResume = true;
             log().afterRetentionResumes(() -> context.execute(() -> {
-                awaitsHold = false;
+                awaitsResume = false;
                 context.markDirty();
             }));
         } else {

@@ -29,8 +29,9 @@ public record TieredRetention(PartitionLog log, LogView view, TieredLog tiered, 
                 : config.localRetention(log.retention()).startOf(view.extents(), view.sizeBytes(), end, nowMs);
     }
 
-    long localStart(long highWatermark) {
-        return localStartIfUploaded(Math.min(highWatermark, tiered.endOffset()));
+    /** The local log start offset, if the objects of all records below {@code end} are in the store. */
+    public long localStart(long end) {
+        return localStartIfUploaded(Math.min(end, tiered.endOffset()));
     }
 
     /** Whether {@link #totalStart} needs the leading objects. */
