@@ -43,7 +43,10 @@ final class RemoteEngine {
                 runtime -> new ManifestCoordinator(runtime, Runtime.getRuntime().maxMemory() / 8));
         ManifestClient manifests = ManifestCoordinator.client(hosted.serve(
                 ManifestServiceGrpc.getManifestMethod(), ManifestRequest::getClusterId, ManifestCoordinator::handle));
-        return base.ports.remote().map(ports -> new RemoteEngine(base, ports, hosted, manifests, transactions));
+        return base.ports
+                .remote()
+                .map(ports -> new RemoteEngine(
+                        base, ports, hosted, ManifestEngine.client(base, ports, manifests), transactions));
     }
 
     private RemoteEngine(

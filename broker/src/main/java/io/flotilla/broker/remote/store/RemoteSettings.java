@@ -18,7 +18,13 @@ public record RemoteSettings(
         long cacheBytes,
         long backupIntervalMs,
         long backupRetentionMs,
-        Scrub scrub) {
+        Scrub scrub,
+        Pages pages) {
+    /** A manifest's objects move to a page once there are over {@code objectsMin}, until it has {@code objectsMax}. */
+    public record Pages(int objectsMin, int objectsMax) {
+        public static final Pages DEFAULT = new Pages(16, 1_024);
+    }
+
     /**
      * @param bytesPerSecond for tiered objects, and again for those of the backup; 0 disables scrubbing
      * @param intervalMs between the end of one pass and the start of the next
@@ -36,5 +42,36 @@ public record RemoteSettings(
             long backupIntervalMs,
             long backupRetentionMs) {
         this(objectBytes, taskIntervalMs, sweepIntervalMs, cacheBytes, backupIntervalMs, backupRetentionMs, Scrub.OFF);
+    }
+
+    public RemoteSettings(
+            int objectBytes,
+            long taskIntervalMs,
+            long sweepIntervalMs,
+            long cacheBytes,
+            long backupIntervalMs,
+            long backupRetentionMs,
+            Scrub scrub) {
+        this(
+                objectBytes,
+                taskIntervalMs,
+                sweepIntervalMs,
+                cacheBytes,
+                backupIntervalMs,
+                backupRetentionMs,
+                scrub,
+                Pages.DEFAULT);
+    }
+
+    public RemoteSettings withPages(Pages other) {
+        return new RemoteSettings(
+                objectBytes,
+                taskIntervalMs,
+                sweepIntervalMs,
+                cacheBytes,
+                backupIntervalMs,
+                backupRetentionMs,
+                scrub,
+                other);
     }
 }
