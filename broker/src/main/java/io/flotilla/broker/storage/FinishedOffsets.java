@@ -37,6 +37,17 @@ public final class FinishedOffsets {
         return first == null ? end : first.getKey() + first.getValue().nextSetBit(0);
     }
 
+    /** The first unfinished offset from this one on. */
+    public long nextUnfinished(long from) {
+        for (var page : unfinished.tailMap(pageOf(from)).entrySet()) {
+            int next = page.getValue().nextSetBit(bit(page.getKey(), from));
+            if (next >= 0) {
+                return page.getKey() + next;
+            }
+        }
+        return Math.max(from, end);
+    }
+
     public boolean contains(long offset) {
         BitSet bits = unfinished.get(pageOf(offset));
         return offset < end && (bits == null || !bits.get((int) (offset % PAGE_OFFSETS)));

@@ -27,10 +27,13 @@ public final class ShareRetention {
     /** All offsets if there are no groups. Otherwise only committed ones. */
     private volatile FinishedOffsets finished = FinishedOffsets.ALL;
 
+    /** As {@link #finished}, but null instead of none while the coordinators' response is missing or incomplete. */
+    private volatile @Nullable FinishedOffsets lastReported;
+
     /** Null unless the log is tiered. */
     private volatile @Nullable Remote remote;
 
-    private record Remote(long endOffset, long sizeBytes) {}
+    private record Remote(long endOffset, long sizeBytes, long unfinishedBytes) {}
 
     /**
      * The committed state of one group.
@@ -72,6 +75,10 @@ public final class ShareRetention {
         return finished;
     }
 
+    public @Nullable FinishedOffsets lastReported() {
+        return lastReported;
+    }
+
     /** The cleaner's notes, by base offset. */
     public Map<Long, Cleaned> cleaned() {
         return cleaned;
@@ -80,6 +87,7 @@ public final class ShareRetention {
     /** After a truncation, other records take the finished offsets. */
     void forget() {
         finished = groups.isEmpty() ? FinishedOffsets.ALL : FinishedOffsets.NONE;
+        lastReported = null;
         cleaned.clear();
     }
 
@@ -93,12 +101,14 @@ public final class ShareRetention {
         if (groups.isEmpty()) {
             return;
         }
-        long end = progress.stream().map(Progress::group).toList().equals(groups) ? highWatermark : 0;
+        boolean complete = progress.stream().map(Progress::group).toList().equals(groups);
+        long end = complete ? highWatermark : 0;
         for (Progress group : progress) {
             long scannedEnd = log.endOffsetForEpoch(group.scannedEpoch()).endOffset();
             end = group.loadedEpoch() > leaderEpoch ? 0 : Math.min(end, scannedEnd);
         }
         finished = (log.isRetentionParked() ? reported.intersect(finished, Integer.MAX_VALUE) : reported).below(end);
+        lastReported = complete ? reported.below(end) : null;
     }
 
     /** Long.MAX_VALUE if there is no limit. */
@@ -107,17 +117,57 @@ public final class ShareRetention {
     }
 
     /** Records how much of the log is in remote storage. */
-    public void setRemote(boolean tiered, long endOffset, long sizeBytes) {
-        remote = tiered ? new Remote(endOffset, sizeBytes) : null;
+    public void setRemote(boolean tiered, long endOffset, long sizeBytes, long unfinishedBytes) {
+        remote = tiered ? new Remote(endOffset, sizeBytes, Math.min(sizeBytes, unfinishedBytes)) : null;
+        if (sizeBytes == 0) { // as when a leadership begins: the last one's report may be long out of date
+            lastReported = null;
+        }
     }
 
-    /** The size that {@link #bytesMax} limits, which includes remote storage. */
+    /** The size that {@link #bytesMax} limits, which includes remote storage, but see {@link #discountsRemote}. */
     public long sizeBytes() {
         Remote uploaded = remote;
         LogView view = log.view();
-        return uploaded == null || uploaded.sizeBytes() == 0
-                ? view.sizeBytes()
-                : uploaded.sizeBytes() + view.estimateBytes(uploaded.endOffset(), view.logEnd());
+        if (uploaded == null || uploaded.sizeBytes() == 0) {
+            return view.sizeBytes();
+        }
+        return discountsRemote(uploaded, view)
+                ? Math.max(view.estimateBytes(view.logStart(), view.logEnd()), unfinishedBytes(uploaded, view))
+                : uploaded.sizeBytes() + pendingBytes(uploaded, view);
+    }
+
+    /**
+     * Whether finished records in remote storage are left out of the size. That starts where the cleaner would remove
+     * them from a log that is not tiered, so that one delayed job cannot fill a queue.
+     */
+    public boolean discountsRemote() {
+        Remote uploaded = remote;
+        return uploaded != null && discountsRemote(uploaded, log.view());
+    }
+
+    private boolean discountsRemote(Remote uploaded, LogView view) {
+        return deletesFinished()
+                && uploaded.sizeBytes() > 0
+                && uploaded.sizeBytes() + pendingBytes(uploaded, view) > bytesMax / 2;
+    }
+
+    private static long unfinishedBytes(Remote uploaded, LogView view) {
+        return uploaded.unfinishedBytes() + pendingBytes(uploaded, view);
+    }
+
+    private static long pendingBytes(Remote uploaded, LogView view) {
+        return view.estimateBytes(uploaded.endOffset(), view.logEnd());
+    }
+
+    /**
+     * The local log start offset of a tiered queue whose records below {@code end} are uploaded. Whatever local
+     * retention says, the local copies of finished records may take only half of the room that the others leave.
+     */
+    public long localStartForSpace(LogView view, long end) {
+        Remote uploaded = remote;
+        return uploaded != null && discountsRemote(uploaded, view)
+                ? startForSize(view, end, bytesMax / 2 + unfinishedBytes(uploaded, view) / 2)
+                : view.logStart();
     }
 
     public boolean isFull() {
@@ -139,8 +189,12 @@ public final class ShareRetention {
 
     /** Whether the cleaner may remove finished records that follow an unfinished one. Objects are never cleaned. */
     public boolean cleansFinished() {
+        return deletesFinished() && remote == null;
+    }
+
+    private boolean deletesFinished() {
         var policy = log.compaction().config().compaction().policy();
-        return !groups.isEmpty() && policy.deletes() && !policy.compacts() && remote == null;
+        return !groups.isEmpty() && policy.deletes() && !policy.compacts();
     }
 
     /** If positive, how many bytes of finished records the cleaner should remove. Depends on no clock. */
@@ -158,16 +212,18 @@ public final class ShareRetention {
 
     /** The log start offset that brings the log down to half of its limit, so that finished records never fill it. */
     long startForSpace(LogView view, long finishedEnd) {
+        return groups.isEmpty() ? view.logStart() : startForSize(view, finishedEnd, bytesMax / 2);
+    }
+
+    private static long startForSize(LogView view, long end, long sizeBytes) {
         long start = view.logStart();
-        if (!groups.isEmpty()) {
-            long excess = view.sizeBytes() - bytesMax / 2;
-            for (SegmentExtent segment : view.extents()) {
-                if (excess <= 0 || segment.nextOffset() > finishedEnd) {
-                    break;
-                }
-                excess -= segment.sizeBytes();
-                start = Math.max(start, segment.nextOffset());
+        long excess = view.sizeBytes() - sizeBytes;
+        for (SegmentExtent segment : view.extents()) {
+            if (excess <= 0 || segment.nextOffset() > end) {
+                break;
             }
+            excess -= segment.sizeBytes();
+            start = Math.max(start, segment.nextOffset());
         }
         return start;
     }

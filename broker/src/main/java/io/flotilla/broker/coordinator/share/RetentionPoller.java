@@ -98,7 +98,8 @@ public final class RetentionPoller {
     }
 
     private static boolean needsPages(Partition replica) {
-        return replica.log().shareRetention().excessBytes() > 0;
+        ShareRetention retention = replica.log().shareRetention();
+        return retention.excessBytes() > 0 || retention.discountsRemote();
     }
 
     private void enqueue(List<Partition> due) {

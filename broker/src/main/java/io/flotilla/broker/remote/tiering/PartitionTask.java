@@ -13,6 +13,7 @@ final class PartitionTask {
 
     private final ObjectUploader uploader;
     private final DeletionCheck deletionCheck;
+    private final UnfinishedBytes unfinishedBytes;
 
     PartitionTask(RemoteLogManager manager, TieredLeader leader) {
         this.leader = leader;
@@ -20,6 +21,7 @@ final class PartitionTask {
         this.uploader = new ObjectUploader(manager, leader, manifest, this::advance);
         this.damaged = new DamagedObjects(manager, leader, manifest, this::advance);
         this.deletionCheck = new DeletionCheck(manager, leader, manifest, damaged, this::advance);
+        this.unfinishedBytes = new UnfinishedBytes(manager, leader, manifest);
         long scrubIntervalMs = manager.ports.settings().scrub().intervalMs();
         this.localScrub = new ScrubPass(scrubIntervalMs, true);
         this.historyScrub = new ScrubPass(scrubIntervalMs, false);
@@ -62,5 +64,6 @@ final class PartitionTask {
         }
         damaged.advance();
         deletionCheck.advance(log);
+        unfinishedBytes.advance();
     }
 }

@@ -550,11 +550,12 @@ public final class Partition implements FollowerPartition {
         dispatch(current -> {
             if (!isTerminated() && log().corruption() == null) {
                 // The local log lacks the epochs of remote records, which show what a group has not scanned.
-                long end = context.tiered().isLoading() ? 0 : current.highWatermark();
+                long end = current.highWatermark();
                 for (ShareRetention.Progress group : progress) {
                     end = Math.min(end, context.tiered().firstOffsetAfter(group.scannedEpoch()));
                 }
-                log().shareRetention().update(finished, progress, current.leaderEpoch(), end);
+                List<ShareRetention.Progress> usable = context.tiered().isLoading() ? List.of() : progress;
+                log().shareRetention().update(finished, usable, current.leaderEpoch(), end);
                 current.deleteOldSegments();
                 log().rollIfFull();
                 context.markDirty();

@@ -197,11 +197,14 @@ public final class PartitionContext {
         updateRemoteBytes();
     }
 
-    private void updateRemoteBytes() {
+    void updateRemoteBytes() {
         TieredLog tiered = tiered();
         log.shareRetention()
                 .setRemote(
-                        tiered.isTiered(), tiered.endOffset(), tiered.manifest().getSizeBytes());
+                        tiered.isTiered(),
+                        tiered.endOffset(),
+                        tiered.manifest().getSizeBytes(),
+                        tieredLeader == null ? 0 : tieredLeader.unfinishedBytes());
     }
 
     public Durability durability() {

@@ -32,6 +32,12 @@ public final class TieredLeader {
 
     private boolean awaitsResume;
 
+    /**
+     * The task's last estimate for a queue, plus the objects committed since. It starts at 0: a full partition fails
+     * producers for good, so a new leader must not assume the worst while it asks the groups' coordinators.
+     */
+    private long unfinishedBytes;
+
     /** 0 unless the task waits for records. */
     private volatile int awaitedBytes;
 
@@ -124,8 +130,26 @@ public final class TieredLeader {
                     tiered.endOffset());
             return;
         }
+        if (!opening) {
+            unfinishedBytes += Math.max(
+                    0,
+                    tiered.manifest().getSizeBytes()
+                            - context.tiered().manifest().getSizeBytes());
+        }
         context.setTiered(tiered);
         context.markDirty();
+    }
+
+    /** Passes on how many bytes of the last manifest given to {@link #onManifest} a share group has not finished. */
+    public void onUnfinishedBytes(long bytes) {
+        context.executeGuarded(() -> {
+            unfinishedBytes = bytes;
+            context.updateRemoteBytes();
+        });
+    }
+
+    long unfinishedBytes() {
+        return unfinishedBytes;
     }
 
     /** Lets local retention delete the records below the offset, which may decrease. Called by the task only. */

@@ -26,7 +26,9 @@ public record TieredRetention(PartitionLog log, LogView view, TieredLog tiered, 
     public long localStartIfUploaded(long end) {
         return config.copyDisabled() // only total retention applies (KIP-950)
                 ? view.logStart()
-                : config.localRetention(log.retention()).startOf(view.extents(), view.sizeBytes(), end, nowMs);
+                : Math.max(
+                        log.shareRetention().localStartForSpace(view, end),
+                        config.localRetention(log.retention()).startOf(view.extents(), view.sizeBytes(), end, nowMs));
     }
 
     /** The local log start offset, if the objects of all records below {@code end} are in the store. */
