@@ -1,6 +1,7 @@
 package io.flotilla.server.backup;
 
 import com.google.common.collect.Iterables;
+import io.flotilla.broker.coordinator.manifest.PageStore;
 import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.broker.remote.backup.Checkpoints;
 import io.flotilla.broker.remote.backup.SavedLogs;
@@ -10,6 +11,7 @@ import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.tiering.RemoteObjectFormat;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.BatchCheck;
+import io.flotilla.proto.internal.v1.ManifestSummary;
 import io.flotilla.proto.internal.v1.RemoteChunk;
 import io.flotilla.proto.internal.v1.RemoteObject;
 import io.flotilla.proto.internal.v1.SavedLog;
@@ -23,11 +25,13 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 
 /** Downloads everything that a checkpoint names, tiered objects included, and finds orphans. One thread. */
 public final class CheckpointVerifier {
     private static final int PARALLEL_OBJECTS = 8;
     private static final int DEFECTS_MAX = 100;
+    private static final int ORPHANS_MAX = 100_000;
 
     private final BucketBackup bucket;
     private final ObjectStore store;
@@ -37,12 +41,14 @@ public final class CheckpointVerifier {
     private final Set<String> orphans = new TreeSet<>();
     private final List<String> defects = new ArrayList<>();
     private int tieredObjects;
+    private long orphanCount;
 
     /**
      * @param defects those that do not stop a restore
-     * @param orphans the keys that the cluster has yet to delete, and those of records tiered since the checkpoint
+     * @param orphanCount the keys that the cluster has yet to delete, and those of records tiered since the checkpoint
+     * @param orphans at most 100,000 of them
      */
-    public record Report(int tieredObjects, List<String> defects, List<String> orphans) {}
+    public record Report(int tieredObjects, List<String> defects, long orphanCount, List<String> orphans) {}
 
     private CheckpointVerifier(BucketBackup bucket, BucketBackup.Loaded saved) {
         this.bucket = bucket;
@@ -69,30 +75,69 @@ public final class CheckpointVerifier {
             findTieredOrphans(new ObjectKeys(keys.clusterId(), generation), manifests);
         }
         logs.forEach(log -> verifyTiered(SavedLogs.id(log), manifests));
-        return new Report(tieredObjects, defects, List.copyOf(orphans));
+        return new Report(tieredObjects, defects, orphanCount, List.copyOf(orphans));
     }
 
     private void findTieredOrphans(ObjectKeys generation, SavedManifests manifests) {
-        bucket.keysIn(generation.logs()).stream()
-                .filter(key -> generation.parse(key).filter(manifests::names).isEmpty())
-                .forEach(orphans::add);
+        forEachListing(generation.logs(), listed -> {
+            List<ObjectKeys.Tiered> objects = new ArrayList<>();
+            listed.forEach(key -> generation.parse(key).ifPresentOrElse(objects::add, () -> addOrphan(key)));
+            manifests.unnamedObjects(objects).join().forEach(this::addOrphan);
+        });
+        forEachListing(
+                PageStore.folder(generation),
+                listed -> listed.stream()
+                        .filter(key -> PageStore.parse(generation, key)
+                                .filter(manifests::names)
+                                .isEmpty())
+                        .forEach(this::addOrphan));
+    }
+
+    /** Holds one listing at a time, because a folder can have millions of keys. */
+    private void forEachListing(String folder, Consumer<List<String>> action) {
+        List<ObjectStore.Entry> listed = store.list(folder, "").join();
+        while (!listed.isEmpty()) {
+            action.accept(listed.stream().map(ObjectStore.Entry::key).toList());
+            listed = store.list(folder, listed.get(listed.size() - 1).key()).join();
+        }
+    }
+
+    private void addOrphan(String key) {
+        if (orphanCount++ < ORPHANS_MAX) {
+            orphans.add(key);
+        }
     }
 
     private void verifyTiered(PartitionId partition, SavedManifests manifests) {
-        List<RemoteObject> objects = manifests.objectsFrom(partition, 0).join();
-        while (!objects.isEmpty()) {
-            tieredObjects += objects.size();
-            for (List<RemoteObject> some : Iterables.partition(objects, PARALLEL_OBJECTS)) {
-                if (defects.size() < DEFECTS_MAX) {
-                    var checks = some.stream()
-                            .map(object -> defects(ObjectKeys.of(keys.clusterId(), partition, object), object))
-                            .toList();
-                    checks.forEach(check -> defects.addAll(check.join()));
+        ManifestSummary summary = manifests.summary(partition);
+        long offset = summary.getStartOffset();
+        while (offset < summary.getEndOffset()) {
+            try {
+                List<RemoteObject> objects =
+                        manifests.objectsFrom(partition, offset).join();
+                verifyObjects(partition, objects);
+                offset = objects.get(objects.size() - 1).getNextOffset();
+            } catch (CompletionException e) {
+                if (!PageStore.isLost(e)) {
+                    throw e;
                 }
+                if (defects.size() < DEFECTS_MAX) {
+                    defects.add(ErrorMessages.describe(e));
+                }
+                offset = manifests.offsetAfterPage(partition, offset);
             }
-            objects = manifests
-                    .objectsFrom(partition, objects.get(objects.size() - 1).getNextOffset())
-                    .join();
+        }
+    }
+
+    private void verifyObjects(PartitionId partition, List<RemoteObject> objects) {
+        tieredObjects += objects.size();
+        for (List<RemoteObject> some : Iterables.partition(objects, PARALLEL_OBJECTS)) {
+            if (defects.size() < DEFECTS_MAX) {
+                var checks = some.stream()
+                        .map(object -> defects(ObjectKeys.of(keys.clusterId(), partition, object), object))
+                        .toList();
+                checks.forEach(check -> defects.addAll(check.join()));
+            }
         }
     }
 
@@ -120,7 +165,7 @@ public final class CheckpointVerifier {
         }
         bucket.keysIn(keys.backup()).stream()
                 .filter(key -> key.compareTo(later) < 0 && !named.contains(key))
-                .forEach(orphans::add);
+                .forEach(this::addOrphan);
     }
 
     private CompletableFuture<List<String>> defects(String key, RemoteObject object) {

@@ -26,6 +26,10 @@ public record ManifestMetrics(ManifestCoordinator coordinator, CurrentGeneration
                 "Generations that are kept until 'flotilla backup adopt'.",
                 generation.all().inherited().size());
         readings.counter("remote_orphans_deleted_total", "Objects that sweeps have deleted.", cleaner.sweptObjects());
+        readings.gauge(
+                "remote_manifest_pages_lost",
+                "Manifest pages that the last sweep found missing or corrupt.",
+                cleaner.lostPages());
         try {
             List<ManifestCore.Usage> shards = coordinator.usage().get(WAIT_MS, TimeUnit.MILLISECONDS);
             readings.gauge(

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -52,6 +53,7 @@ public final class ManifestCoordinator implements Coordinator {
         return change.delta().isEmpty()
                 || change.delta().get().records().stream()
                         .anyMatch(record -> record instanceof MetadataRecord.TopicTieringSet
+                                || record instanceof MetadataRecord.FeatureLevelSet
                                 || record instanceof MetadataRecord.RemoteGenerationsSet
                                 || (record instanceof MetadataRecord.TopicRemoved removed
                                         && change.before()
@@ -87,6 +89,16 @@ public final class ManifestCoordinator implements Coordinator {
     /** Of each loaded shard. */
     public CompletableFuture<List<ManifestCore.Usage>> usage() {
         return runtime.inspect(shard -> List.of(shard.core().usage()));
+    }
+
+    /** Whether any loaded shard matches. Unlike {@link #submit}, it contacts no follower. */
+    CompletableFuture<Boolean> anyShard(Predicate<ManifestCore> condition) {
+        return runtime.inspect(shard -> List.of(condition.test(shard.core()))).thenApply(all -> all.contains(true));
+    }
+
+    /** A shard that is loading or has moved returns nothing; a later run covers it. */
+    <T> CompletableFuture<List<T>> query(int shard, Function<ManifestCore, List<T>> query) {
+        return submit(shard, query).exceptionally(failure -> List.of());
     }
 
     int shardOf(PartitionId partition) {

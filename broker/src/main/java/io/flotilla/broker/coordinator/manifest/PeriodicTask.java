@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.manifest;
 
 import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.model.error.Invariant;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -49,6 +50,13 @@ public final class PeriodicTask {
     }
 
     private void onEnd(@Nullable Throwable failure) {
+        if (failure != null && StatusErrors.unwrap(failure) instanceof Invariant.InvariantBroken broken) {
+            loop.execute(
+                    () -> { // a future would hide it from the thread's fault handler
+                        throw broken;
+                    });
+            return;
+        }
         if (failure != null && untilWarningMs <= 0 && !stopped) {
             untilWarningMs = WARNING_INTERVAL_MS;
             LOG.warn(

@@ -1,5 +1,7 @@
 package io.flotilla.broker.remote.backup;
 
+import io.flotilla.broker.coordinator.manifest.Orphans;
+import io.flotilla.broker.coordinator.manifest.PageStore;
 import io.flotilla.broker.coordinator.manifest.core.ManifestCore;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.replication.partition.request.TieredLog;
@@ -33,9 +35,11 @@ import java.util.concurrent.CompletableFuture;
 public final class SavedManifests {
     private final MetadataImage image;
     private final ManifestCore core = new ManifestCore(Long.MAX_VALUE);
+    private final PageStore pages;
 
-    private SavedManifests(MetadataImage image) {
+    private SavedManifests(SavedLogs source, MetadataImage image) {
         this.image = image;
+        this.pages = new PageStore(source.store(), source.keys().clusterId());
     }
 
     /** @param image the checkpoint's metadata */
@@ -53,7 +57,7 @@ public final class SavedManifests {
     /** @param shards saved logs of {@code __flotilla_remote} */
     public static CompletableFuture<SavedManifests> replay(
             SavedLogs source, List<SavedLog> shards, MetadataImage image) {
-        var manifests = new SavedManifests(image);
+        var manifests = new SavedManifests(source, image);
         CompletableFuture<?> replayed = CompletableFuture.completedFuture(null);
         for (SavedLog shard : shards) {
             for (SavedBatches batches : shard.getBatchesList()) {
@@ -84,35 +88,64 @@ public final class SavedManifests {
 
     /**
      * The start offset, end offset and size of a partition's tiered records. The start may lie inside the first object.
-     * All are 0 if the partition was not tiered.
+     * All are 0 if the partition was not tiered. The size and count may lack up to one page of the first objects.
      */
     public ManifestSummary summary(PartitionId partition) {
-        return find(partition, Long.MAX_VALUE).getSummary();
+        return handle(find(partition, Long.MAX_VALUE)).getSummary();
     }
 
     /**
-     * Up to 1,000 contiguous objects, from the first that ends after the offset. Continue at the last one's next
-     * offset, until the result is empty. {@link ObjectKeys#of} gives their keys.
+     * Contiguous objects, at most about 1,000, from the first that ends after the offset. Continue at the last one's
+     * next offset, until the result is empty. {@link ObjectKeys#of} gives their keys.
      */
     public CompletableFuture<List<RemoteObject>> objectsFrom(PartitionId partition, long offset) {
-        return CompletableFuture.completedFuture(find(partition, offset).getObjectsList());
+        ManifestRequest find = find(partition, offset);
+        ManifestResponse first = handle(find);
+        if (!first.hasRange()) {
+            return CompletableFuture.completedFuture(first.getObjectsList());
+        }
+        long from = Math.max(offset, first.getSummary().getStartOffset());
+        return pages.read(find.getId(), first.getRange())
+                .thenApply(objects -> objects.stream()
+                        .filter(object -> object.getNextOffset() > from)
+                        .toList());
     }
 
-    /** Whether a manifest has the object, be it only to delete it later. */
-    public synchronized boolean names(ObjectKeys.Tiered listed) {
-        return core.names(listed.partition(), listed.object());
+    /**
+     * The keys among these that no manifest has, not even to delete them later. A lost page counts as naming every
+     * object in its range.
+     */
+    public synchronized CompletableFuture<List<String>> unnamedObjects(List<ObjectKeys.Tiered> listed) {
+        List<ObjectKeys.Tiered> unnamed = listed.stream()
+                .filter(each -> !core.names(each.partition(), each.object()))
+                .toList();
+        return new Orphans(core, unnamed).find(pages, (page, lost) -> {});
     }
 
-    private synchronized ManifestResponse find(PartitionId partition, long offset) {
+    public synchronized boolean names(PageStore.Listed page) {
+        return core.needsPage(page.partition(), page.nonce());
+    }
+
+    /** Where a reader can continue if {@link #objectsFrom} has failed at this offset: the end of the lost page. */
+    public synchronized long offsetAfterPage(PartitionId partition, long offset) {
+        ManifestResponse first = handle(find(partition, offset));
+        return first.hasRange()
+                ? first.getRange().getNextOffset()
+                : first.getSummary().getEndOffset();
+    }
+
+    private synchronized ManifestResponse handle(ManifestRequest find) {
+        return find.getId().getTieredRevision() == 0 ? ManifestResponse.getDefaultInstance() : core.handle(find);
+    }
+
+    private ManifestRequest find(PartitionId partition, long offset) {
         long revision = image.topics()
                 .withId(partition.topic())
                 .map(topic -> topic.tiering().revision())
                 .orElse(0L);
-        return revision == 0
-                ? ManifestResponse.getDefaultInstance()
-                : core.handle(ManifestRequest.newBuilder()
-                        .setId(TieredLog.manifestId(partition, revision))
-                        .setFind(FindObjects.newBuilder().setOffset(offset).setMaxObjects(Integer.MAX_VALUE))
-                        .build());
+        return ManifestRequest.newBuilder()
+                .setId(TieredLog.manifestId(partition, revision))
+                .setFind(FindObjects.newBuilder().setOffset(offset).setMaxObjects(Integer.MAX_VALUE))
+                .build();
     }
 }

@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.manifest.core.ManifestCore;
 import io.flotilla.broker.coordinator.runtime.RuntimeFixture;
+import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.remote.store.MemoryStore;
 import io.flotilla.broker.remote.store.ObjectKeys;
+import io.flotilla.broker.remote.store.RemoteSettings;
 import io.flotilla.broker.remote.tiering.ManifestClient;
 import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.model.delta.MetadataRecord;
@@ -42,7 +44,9 @@ final class ManifestFixture {
     final List<RemoteStorageOperation> proposals = new ArrayList<>();
     final ManifestCoordinator coordinator =
             new ManifestCoordinator(broker.ports(), 400L * OBJECTS_MAX * ManifestCoordinator.SHARDS);
-    final ManifestClient client = coordinator::handle;
+    final SimulatedLoop loop = new SimulatedLoop();
+    final PageStore pages = new PageStore(store, broker.image().clusterId());
+    ManifestClient client = newClient();
     final CurrentGeneration generation = new CurrentGeneration(
             1,
             new CurrentGeneration.Ports(
@@ -57,6 +61,7 @@ final class ManifestFixture {
     final PartitionId partition = new PartitionId(
             broker.image().topics().named("orders").orElseThrow().id(), 0);
     ManifestId id;
+    RemoteSettings.Pages pageLimits = new RemoteSettings.Pages(2, 4);
     int epoch = 1;
     private long nonce = -1;
 
@@ -65,6 +70,28 @@ final class ManifestFixture {
         broker.listen(coordinator).atFeatureLevel(FeatureRange.REMOTE_STORAGE).elect(1);
         setGenerations(FIRST, List.of(), List.of());
         enableTiering();
+    }
+
+    /** With an empty cache. */
+    ManifestClient newClient() {
+        return new PagedManifests(coordinator::handle, new PageCache(pages, loop));
+    }
+
+    CompletableFuture<?> startPageWriter() {
+        return new PageWriter(coordinator, generation, pages, pageLimits, () -> nonce--, Runnable::run).run();
+    }
+
+    /** Runs the page writer until it writes no more. */
+    void writePages() {
+        int puts;
+        do {
+            puts = store.puts;
+            await(startPageWriter());
+        } while (store.puts > puts);
+    }
+
+    List<String> pageKeys() {
+        return bucket.stream().filter(key -> key.contains("/pages/")).toList();
     }
 
     void setGenerations(String current, List<String> inherited, List<String> adopted) {
@@ -116,12 +143,13 @@ final class ManifestFixture {
                 id, epoch, TrimManifest.newBuilder().setStartOffset(startOffset).build()));
     }
 
-    void retain(long oldest, long newest) {
+    void retain(long oldest, long newest, Long... pinned) {
         await(coordinator.retain(
                 0,
                 RetainedCheckpoints.newBuilder()
                         .setOldest(oldest)
                         .setNewest(newest)
+                        .addAllPinned(List.of(pinned))
                         .build()));
     }
 
@@ -146,6 +174,10 @@ final class ManifestFixture {
 
     <T> T await(CompletableFuture<T> future) {
         broker.advanceMs(1);
+        for (int i = 0; i < 2_000 && !future.isDone(); i++) {
+            loop.run();
+            broker.runLoop();
+        }
         assertThat(future).isDone();
         return future.join();
     }

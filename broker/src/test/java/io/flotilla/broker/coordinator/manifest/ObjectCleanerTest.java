@@ -8,6 +8,7 @@ import io.flotilla.broker.coordinator.manifest.core.ManifestCore;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.image.TopicTiering;
 import io.flotilla.proto.internal.v1.RemoteObject;
@@ -34,6 +35,97 @@ class ObjectCleanerTest {
 
         assertThat(shard.clean()).containsExactly(live);
         assertThat(shard.cleaner.sweptObjects()).isZero();
+    }
+
+    @Test
+    void aPinKeepsOnlyTheObjectsThatItsCheckpointMayName() {
+        shard.broker.atFeatureLevel(FeatureRange.CHECKPOINT_PINS);
+        shard.retain(1, 4);
+        shard.add(0, 10);
+        String older = shard.add(10, 20);
+        shard.trim(10);
+        shard.retain(1, 5);
+        String sameRound = shard.add(20, 30);
+        shard.retain(1, 6);
+        shard.add(30, 40);
+        shard.trim(40);
+        shard.retain(9, 9, 5L);
+        shard.broker.elect(1);
+        assertThat(shard.clean()).containsExactly(older, sameRound);
+
+        shard.retain(9, 9);
+
+        assertThat(shard.clean()).isEmpty();
+    }
+
+    @Test
+    void aDelayedRequestRemovesNoPin() {
+        String key = shard.add(0, 10);
+        shard.retain(1, 5);
+        shard.trim(10);
+        shard.retain(7, 9, 5L);
+
+        shard.retain(7, 8);
+        shard.retain(0, 10); // from a new leader, which has not listed the pins yet
+
+        assertThat(shard.clean()).containsExactly(key);
+    }
+
+    @Test
+    void anyPinMayNameAnObjectThatWasCommittedBeforeTheUpgrade() {
+        shard.retain(1, 6);
+        String key = shard.add(0, 10);
+        shard.broker.atFeatureLevel(FeatureRange.CHECKPOINT_PINS);
+        shard.trim(10);
+        shard.retain(9, 9, 5L);
+
+        assertThat(shard.clean()).containsExactly(key);
+    }
+
+    @Test
+    void manyPinnedObjectsDelayNoOther() {
+        shard.broker.atFeatureLevel(FeatureRange.CHECKPOINT_PINS);
+        shard.retain(1, 5);
+        for (long offset = 0; offset < 600; offset++) {
+            shard.add(offset, offset + 1);
+        }
+        shard.retain(1, 6);
+        String later = shard.add(600, 601);
+        shard.trim(601);
+        shard.retain(9, 9, 5L);
+
+        assertThat(shard.clean()).hasSize(600).doesNotContain(later);
+    }
+
+    @Test
+    void theFirstCheckpointOfARestoredClusterEndsTheOriginalsPins() {
+        shard.add(0, 10);
+        shard.retain(1, 5);
+        shard.trim(10);
+        shard.retain(7, 9, 5L);
+        shard.setGenerations("1-b", List.of(FIRST), List.of());
+
+        shard.retain(10, 10);
+
+        assertThat(shard.clean()).as("the original's object").hasSize(1);
+        assertThat(shard.usage().removedObjects()).isZero();
+    }
+
+    @Test
+    void anAdoptedGenerationLosesObjectsOfEveryKindAndItsMarkerLast() {
+        String folder = shard.keys(FIRST).folder();
+        List.of("pins/1-a", "heartbeat", "zone/1").forEach(name -> shard.store.add(folder + name));
+        shard.setGenerations("1-b", List.of(), List.of(FIRST));
+        shard.store.objects.put(folder + "heartbeat", new byte[] {'0'});
+        shard.undeletable.add(folder + "zone/1");
+
+        assertThatThrownBy(shard::clean).hasMessageContaining("zone/1");
+        assertThat(shard.bucket).contains(shard.keys(FIRST).marker());
+        assertThat(shard.proposals).isEmpty();
+
+        shard.undeletable.clear();
+        shard.clean();
+        assertThat(shard.bucket).noneMatch(key -> key.startsWith(folder));
     }
 
     @Test

@@ -40,12 +40,13 @@ public final class SimulatedBucket implements ObjectStore {
         this.world = world;
         Random random = world.random("remote settings");
         this.settings = new RemoteSettings(
-                1_024 << random.nextInt(3),
-                random.nextInt(200, 1_500),
-                random.nextInt(1_000, 5_000),
-                1 << 20,
-                random.nextInt(4) == 0 ? 0 : random.nextInt(1_000, 4_000),
-                random.nextInt(1_000, 12_000));
+                        1_024 << random.nextInt(3),
+                        random.nextInt(200, 1_500),
+                        random.nextInt(1_000, 5_000),
+                        1 << 20,
+                        random.nextInt(4) == 0 ? 0 : random.nextInt(1_000, 4_000),
+                        random.nextInt(1_000, 12_000))
+                .withPages(new RemoteSettings.Pages(random.nextInt(1, 4), random.nextInt(3, 12)));
     }
 
     public RemoteSettings settings() {

@@ -9,10 +9,12 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ManifestId;
 import io.flotilla.proto.internal.v1.ManifestKey;
 import io.flotilla.proto.internal.v1.ManifestValue;
+import io.flotilla.proto.internal.v1.PageRange;
 import io.flotilla.proto.internal.v1.RemoteObject;
 import io.flotilla.sim.check.StoredBatch;
 import io.flotilla.sim.node.NodeSettings;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -23,12 +25,25 @@ import java.util.stream.Stream;
 /** The manifests that records of {@code __flotilla_remote} describe, derived independently of the coordinator. */
 final class Manifests {
     private final Map<ManifestId, Manifest> all = new LinkedHashMap<>();
+    private final Pages pages;
+
+    /** Reads pages, which must exist. */
+    interface Pages {
+        List<RemoteObject> objectsIn(String key);
+    }
+
+    Manifests(Pages pages) {
+        this.pages = pages;
+    }
 
     static final class Manifest {
         final PartitionId partition;
         final long revision;
-        /** By base offset, without the removed ones. */
+        /** By base offset, without the removed ones and those in pages. */
         final NavigableMap<Long, RemoteObject> objects = new TreeMap<>();
+
+        /** By base offset, without the removed ones. */
+        final NavigableMap<Long, PageRange> ranges = new TreeMap<>();
 
         long start;
 
@@ -47,6 +62,16 @@ final class Manifests {
             return ObjectKeys.of(NodeSettings.CLUSTER_ID, partition, object);
         }
 
+        String key(PageRange range) {
+            return "%s/%s/pages/%s/%d/%016x.page"
+                    .formatted(
+                            NodeSettings.CLUSTER_ID,
+                            range.getPage().getGeneration(),
+                            partition.topic(),
+                            partition.partition(),
+                            range.getPage().getNonce());
+        }
+
         /** False once the topic is deleted, or its tiering disabled. */
         boolean isLive(MetadataImage image) {
             return image.topics()
@@ -56,7 +81,7 @@ final class Manifests {
         }
     }
 
-    /** @param before sees each new header or object before it is applied */
+    /** @param before sees each new header, object or range before it is applied */
     void apply(StoredBatch batch, BiConsumer<Manifest, ManifestValue> before) {
         RecordReader records = RecordReader.of(batch.view());
         while (records.next()) {
@@ -83,8 +108,16 @@ final class Manifests {
         } else if (value.hasObject() && !value.hasRemovedAtCheckpoint()) {
             before.accept(manifest, value);
             manifest.objects.put(key.getBaseOffset(), value.getObject());
+        } else if (value.hasRange() && !value.hasRemovedAtCheckpoint()) {
+            before.accept(manifest, value);
+            PageRange range = value.getRange();
+            manifest.objects
+                    .subMap(range.getBaseOffset(), range.getNextOffset())
+                    .clear();
+            manifest.ranges.put(key.getBaseOffset(), range);
         } else if (key.hasBaseOffset()) {
             manifest.objects.remove(key.getBaseOffset());
+            manifest.ranges.remove(key.getBaseOffset());
         }
     }
 
@@ -97,11 +130,27 @@ final class Manifests {
                 .findFirst();
     }
 
-    /** The objects that a cluster with this metadata may read. */
+    /** The objects and pages that a cluster with this metadata may read. */
     Stream<String> keys(MetadataImage image) {
         return all().filter(manifest -> manifest.isLive(image))
-                .flatMap(manifest -> manifest.objects.values().stream()
-                        .filter(object -> object.getNextOffset() > manifest.start)
-                        .map(manifest::key));
+                .flatMap(manifest -> Stream.concat(
+                        ranges(manifest).map(manifest::key), objects(manifest).map(manifest::key)));
+    }
+
+    /** Those that end after the start offset, in order. */
+    Stream<RemoteObject> objects(Manifest manifest) {
+        return Stream.concat(
+                        ranges(manifest).flatMap(range -> objects(manifest, range)), manifest.objects.values().stream())
+                .filter(object -> object.getNextOffset() > manifest.start);
+    }
+
+    Stream<RemoteObject> objects(Manifest manifest, PageRange range) {
+        return pages.objectsIn(manifest.key(range)).stream()
+                .filter(object -> object.getBaseOffset() >= range.getBaseOffset()
+                        && object.getNextOffset() <= range.getNextOffset());
+    }
+
+    private static Stream<PageRange> ranges(Manifest manifest) {
+        return manifest.ranges.values().stream().filter(range -> range.getNextOffset() > manifest.start);
     }
 }

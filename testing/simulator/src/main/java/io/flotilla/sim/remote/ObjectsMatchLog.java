@@ -1,6 +1,8 @@
 package io.flotilla.sim.remote;
 
+import com.google.protobuf.TextFormat;
 import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.proto.internal.v1.PageRange;
 import io.flotilla.proto.internal.v1.RemoteObject;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.PartitionHistory;
@@ -9,6 +11,7 @@ import io.flotilla.sim.check.StoredBatch;
 import io.flotilla.sim.check.StoredLog;
 import io.flotilla.sim.invariant.Predicate;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -58,6 +61,28 @@ final class ObjectsMatchLog implements Predicate {
                         batch);
             }
         }
+    }
+
+    /** A range changes only where the manifest lists its objects, and its totals are theirs. */
+    void onRange(Manifests manifests, Manifests.Manifest manifest, PageRange range) {
+        List<RemoteObject> paged = manifests.objects(manifest, range).toList();
+        List<RemoteObject> committed = manifests
+                .objects(manifest)
+                .filter(object -> object.getNextOffset() > range.getBaseOffset()
+                        && object.getBaseOffset() < range.getNextOffset())
+                .toList();
+        check(
+                paged.stream()
+                                .filter(object -> object.getNextOffset() > manifest.start)
+                                .toList()
+                                .equals(committed)
+                        && paged.size() == range.getObjects()
+                        && paged.stream().mapToLong(RemoteObject::getSizeBytes).sum() == range.getSizeBytes(),
+                "%s has %s for the range %s, but the manifest has committed %s",
+                manifest.key(range),
+                paged.stream().map(manifest::key).toList(),
+                TextFormat.printer().emittingSingleLine(true).printToString(range),
+                committed.stream().map(manifest::key).toList());
     }
 
     @Override

@@ -2,13 +2,17 @@ package io.flotilla.sim.remote;
 
 import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.broker.remote.backup.Checkpoints;
+import io.flotilla.broker.remote.backup.Pins;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.BatchView;
+import io.flotilla.proto.internal.v1.ManifestPageContent;
 import io.flotilla.proto.internal.v1.ManifestValue;
+import io.flotilla.proto.internal.v1.PageRange;
 import io.flotilla.proto.internal.v1.RemoteObject;
 import io.flotilla.sim.bucket.SimulatedBucket;
 import io.flotilla.sim.check.ClusterView;
@@ -25,6 +29,9 @@ import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -50,13 +57,16 @@ public final class RemoteChecker implements Predicate, RunObserver {
             5L);
 
     private static final int RESTORED_ONE_IN = 4;
+    private static final int PINNED_ONE_IN = 7;
+    private static final int PINS_MAX = 2;
+    private static final String PIN_OWNER = "simulator";
 
     final ClusterView cluster;
     final SimulatedBucket bucket;
 
     private final World world;
     private final List<Node> nodes;
-    private final Manifests manifests = new Manifests();
+    private final Manifests manifests = new Manifests(this::page);
     private final LocalOrRemote localOrRemote = new LocalOrRemote(this);
     private final ObjectsMatchLog objects = new ObjectsMatchLog(this);
     private final CheckpointComplete complete = new CheckpointComplete(this);
@@ -66,7 +76,12 @@ public final class RemoteChecker implements Predicate, RunObserver {
     /** The objects that each restorable checkpoint names, by its number. */
     private final NavigableMap<Long, Set<String>> restorable = new TreeMap<>();
 
+    /** The objects in each page that was read, by its key. */
+    private final Map<String, List<RemoteObject>> pages = new HashMap<>();
+
     private final Set<PartitionId> lossy = new TreeSet<>();
+    private final Deque<Long> pinned = new ArrayDeque<>();
+    private boolean pinning = true;
     private long latestWallMs;
 
     public RemoteChecker(ClusterView cluster, SimulatedBucket bucket, World world, List<Node> nodes) {
@@ -157,6 +172,13 @@ public final class RemoteChecker implements Predicate, RunObserver {
             bucket.count("objects committed");
             objects.onCommit(manifest, object);
             cluster.histories().uploaded(partition, object.getNextOffset());
+        } else if (value.hasRange()) {
+            PageRange range = value.getRange();
+            String key = manifest.key(range);
+            world.trace().say("manifest", "has [%d, %d) in %s", range.getBaseOffset(), range.getNextOffset(), key);
+            bucket.count(pages.containsKey(key) ? "pages split by a trim" : "pages committed");
+            require(key);
+            objects.onRange(manifests, manifest, range);
         } else {
             long start = value.getHeader().getStartOffset();
             world.trace()
@@ -184,6 +206,7 @@ public final class RemoteChecker implements Predicate, RunObserver {
         var keys = new ObjectKeys(NodeSettings.CLUSTER_ID, image().remote().current());
         if (key.startsWith(keys.checkpoints()) && bucket.objects().containsKey(key)) {
             readCheckpoints(keys);
+            CheckpointKey.parse(key).ifPresent(checkpoint -> maybePin(keys, checkpoint));
         } else if (!bucket.objects().containsKey(key)) {
             check(manifests.keys(image()).noneMatch(key::equals), "%s is deleted, but its manifest names it", key);
             restorable.forEach((number, named) ->
@@ -194,8 +217,29 @@ public final class RemoteChecker implements Predicate, RunObserver {
         }
     }
 
+    /** Pins some checkpoints as an operator would, so that they must stay whole long after their expiry. */
+    private void maybePin(ObjectKeys keys, CheckpointKey key) {
+        if (pinning
+                && key.number() % PINNED_ONE_IN == 0
+                && key.number() == newestCheckpoint()
+                && image().featureLevel() >= FeatureRange.CHECKPOINT_PINS) {
+            new Pins(bucket, keys).pin(key, PIN_OWNER).join();
+            pinned.add(key.number());
+            bucket.count("checkpoints pinned");
+            unpinOldest(keys, PINS_MAX);
+        }
+    }
+
+    private void unpinOldest(ObjectKeys keys, int kept) {
+        while (pinned.size() > kept) {
+            new Pins(bucket, keys).unpin(pinned.remove(), PIN_OWNER).join();
+            readCheckpoints(keys);
+        }
+    }
+
     private void readCheckpoints(ObjectKeys keys) {
-        List<CheckpointKey> listed = new Checkpoints(bucket, keys).list().join();
+        List<CheckpointKey> listed =
+                new Checkpoints(bucket, keys).listWithPinned().join();
         restorable.keySet().retainAll(listed.stream().map(CheckpointKey::number).toList());
         for (CheckpointKey key : listed) {
             if (!restorable.containsKey(key.number())) {
@@ -236,11 +280,13 @@ public final class RemoteChecker implements Predicate, RunObserver {
     /** The result describes an object that exists now, and that neither a manifest nor a later checkpoint names. */
     public Supplier<Optional<String>> expectDeletions() {
         long newest = newestCheckpoint();
-        String heartbeat =
-                new ObjectKeys(NodeSettings.CLUSTER_ID, image().remote().current()).heartbeat();
+        var keys = new ObjectKeys(NodeSettings.CLUSTER_ID, image().remote().current());
+        pinning = false;
+        unpinOldest(keys, 0);
         // The marker of a generation that lost the race to begin is never deleted.
         List<String> present = bucket.objects().keySet().stream()
-                .filter(key -> !key.endsWith("/generation") && !key.equals(heartbeat))
+                .filter(key -> !key.endsWith("/generation") && !key.equals(keys.heartbeat()))
+                .filter(key -> !key.contains("/agreement/"))
                 .toList();
         return () -> {
             Set<String> named = new HashSet<>(manifests.keys(image()).toList());
@@ -301,6 +347,15 @@ public final class RemoteChecker implements Predicate, RunObserver {
 
     void require(String key) {
         check(bucket.objects().containsKey(key), "a manifest or checkpoint names %s, which does not exist", key);
+    }
+
+    List<RemoteObject> page(String key) {
+        return pages.computeIfAbsent(key, unread -> {
+            require(key);
+            return bucket.get(key, 0, Integer.MAX_VALUE, ManifestPageContent::parseFrom)
+                    .join()
+                    .getObjectsList();
+        });
     }
 
     /** The valid batches in a range of a named object. */

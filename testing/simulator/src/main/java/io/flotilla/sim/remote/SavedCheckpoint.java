@@ -36,7 +36,7 @@ record SavedCheckpoint(
         checkpoint.getIndexesList().forEach(index -> named.add(keys.backup() + index.getName()));
         named.forEach(checker::require);
         var result = new SavedCheckpoint(
-                key, catalog.readMetadata(checkpoint).join(), new TreeMap<>(), new Manifests(), named);
+                key, catalog.readMetadata(checkpoint).join(), new TreeMap<>(), new Manifests(checker::page), named);
         List<SavedLog> logs = new ArrayList<>();
         new SavedLogs(checker.bucket, keys).forEach(checkpoint, logs::add).join();
         logs.forEach(log -> result.add(checker, keys, log));

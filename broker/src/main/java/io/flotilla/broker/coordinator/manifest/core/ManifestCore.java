@@ -1,18 +1,20 @@
 package io.flotilla.broker.coordinator.manifest.core;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ManifestHeader;
 import io.flotilla.proto.internal.v1.ManifestId;
 import io.flotilla.proto.internal.v1.ManifestKey;
+import io.flotilla.proto.internal.v1.ManifestPage;
 import io.flotilla.proto.internal.v1.ManifestRequest;
 import io.flotilla.proto.internal.v1.ManifestResponse;
 import io.flotilla.proto.internal.v1.ManifestValue;
@@ -21,14 +23,15 @@ import io.flotilla.proto.internal.v1.RetainedCheckpoints;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,30 +39,25 @@ import org.jspecify.annotations.Nullable;
  * may be acted on until they are committed. Not thread-safe.
  */
 public final class ManifestCore {
-    /** Estimates of the heap that an object takes, and each of its leader epochs. */
-    private static final int OBJECT_BYTES = 360;
-
-    private static final int EPOCH_BYTES = 40;
-
     /** Bounds one append while the manifests of a large topic are dropped. */
     private static final int DROP_RECORDS_MAX = 1_000;
 
-    private static final Comparator<ManifestId> ID_ORDER = Comparator.comparingInt(ManifestId::getPartition)
-            .thenComparing(ManifestId::getTopicId, ByteString.unsignedLexicographicalComparator())
-            .thenComparingLong(ManifestId::getTieredRevision);
-
     private final long memoryBytesMax;
-    private final NavigableMap<ManifestId, Manifest> manifests = new TreeMap<>(ID_ORDER);
-    private final NavigableSet<RemovedObject> removed =
-            new TreeSet<>(Comparator.comparingLong(RemovedObject::checkpoint)
-                    .thenComparing(RemovedObject::id, ID_ORDER)
-                    .thenComparingLong(each -> each.object().getBaseOffset()));
+    private final NavigableMap<ManifestId, Manifest> manifests = new TreeMap<>(Manifest.ID_ORDER);
+    private final DeletionQueue deletions = new DeletionQueue();
     private final Queue<Manifest> obsolete = new ArrayDeque<>();
+
+    /** The nonces of the only new pages that may enter a manifest. Not stored, so a reload fences their writer. */
+    private final NavigableSet<Long> plannedPages = new TreeSet<>();
+
+    /** The last manifest that got a page task. The next ones have their turn before it gets another. */
+    private @Nullable ManifestId pageCursor;
+
     private List<CoordinatorRecord> records = new ArrayList<>();
-    private RetainedCheckpoints retained =
-            RetainedCheckpoints.newBuilder().setNewest(-1).build();
     private MetadataImage image = MetadataImage.EMPTY;
     private long memoryBytes;
+    private int removedEntries;
+    private int removedObjects;
 
     /** @param memoryPercent of the shard's limit, rounded up */
     public record Usage(int manifests, int removedObjects, int memoryPercent) {}
@@ -117,8 +115,11 @@ public final class ManifestCore {
             case OPEN -> response.getSummaryBuilder().addAllEpochs(manifest.epochs());
             case COMMIT -> commit(manifest, request.getCommit());
             case TRIM -> trim(manifest, request.getTrim().getStartOffset());
-            case FIND -> response.addAllObjects(manifest.find(request.getFind()));
+            case FIND -> manifest.find(request.getFind()).forEach(entry -> addTo(response, entry));
             case KIND_NOT_SET -> throw refused(ErrorCode.INVALID_REQUEST, id, "got an unknown kind of request");
+        }
+        if (!request.hasFind()) {
+            manifest.trimmedRange().ifPresent(entry -> addTo(response, entry));
         }
         // Keeps a topic with a very short local retention from filling the shard for all others.
         response.getSummaryBuilder()
@@ -126,12 +127,20 @@ public final class ManifestCore {
         return response.mergeSummary(manifest.summary().build()).build();
     }
 
+    private static void addTo(ManifestResponse.Builder response, ManifestEntry entry) {
+        if (entry.isPaged()) {
+            response.setRange(entry.range());
+        } else {
+            response.addObjects(entry.object());
+        }
+    }
+
     private void commit(Manifest manifest, RemoteObject object) {
         if (manifest.names(object)) {
             return;
         }
         long base = object.getBaseOffset();
-        boolean leavesGap = !manifest.objects.isEmpty() && base > manifest.endOffset();
+        boolean leavesGap = !manifest.live.isEmpty() && base > manifest.endOffset();
         if (!manifest.mayCommit(object) || leavesGap || object.getNextOffset() <= base) {
             throw refused(
                     ErrorCode.OFFSET_OUT_OF_RANGE,
@@ -145,34 +154,33 @@ public final class ManifestCore {
                     manifest.id,
                     "takes no objects of generation " + object.getGeneration());
         }
-        if (memoryBytes + heapBytes(object) > memoryBytesMax) {
+        long committedAt = image.featureLevel() >= FeatureRange.CHECKPOINT_PINS ? Math.max(0, newestCheckpoint()) : 0;
+        ManifestEntry entry = ManifestEntry.of(
+                manifest.id,
+                object.toBuilder().setCommittedAtCheckpoint(committedAt).build());
+        if (memoryBytes + entry.heapBytes() > memoryBytesMax) {
             throw refused(
                     ErrorCode.POLICY_VIOLATION,
                     manifest.id,
                     "is in a shard that has reached its limit of " + memoryBytesMax
-                            + " bytes; give the brokers more heap, or lower the retention of tiered topics");
+                            + " bytes; give the brokers more heap, lower the retention of tiered topics, or unpin"
+                            + " old checkpoints");
         }
-        if (manifest.objects.isEmpty()) {
+        if (manifest.live.isEmpty()) {
             trim(manifest, base);
         }
-        write(
-                key(manifest.id, object),
-                ManifestValue.newBuilder().setObject(object).build());
+        write(entry);
     }
 
+    /** Needs no page: a range that the offset divides stays whole until it is {@link #split}. */
     private void trim(Manifest manifest, long startOffset) {
         if (startOffset > manifest.startOffset) {
             writeHeader(manifest.id, manifest.leaderEpoch, startOffset);
         }
-        for (RemoteObject object :
-                List.copyOf(manifest.objects.headMap(startOffset).values())) {
-            if (object.getNextOffset() <= startOffset) {
-                write(
-                        key(manifest.id, object),
-                        ManifestValue.newBuilder()
-                                .setObject(object)
-                                .setRemovedAtCheckpoint(retained.getNewest())
-                                .build());
+        for (ManifestEntry entry :
+                List.copyOf(manifest.live.headMap(startOffset).values())) {
+            if (entry.nextOffset() <= startOffset) {
+                write(entry.removedAt(newestCheckpoint()));
             }
         }
     }
@@ -193,33 +201,150 @@ public final class ManifestCore {
         }
     }
 
+    // ---- pages ---------------------------------------------------------------------------------------------------
+
+    /** Whether {@link #planPages} would change or return anything. */
+    public boolean hasPageTasks(int objectsMin) {
+        return !plannedPages.isEmpty()
+                || manifests.values().stream().anyMatch(manifest -> hasPageTask(manifest, objectsMin));
+    }
+
+    private boolean hasPageTask(Manifest manifest, int objectsMin) {
+        return manifest.trimmedRange().isPresent()
+                || (manifest.unpagedObjects() > objectsMin && image.featureLevel() >= FeatureRange.MANIFEST_PAGES);
+    }
+
+    /**
+     * Returns the tasks of the next manifests, and none after the last one. Cancels the earlier writes, whose pages are
+     * orphans from now on.
+     */
+    public List<PageTask> planPages(int objectsMin, int objectsMax, int tasksMax, LongSupplier nonces) {
+        plannedPages.clear();
+        Collection<Manifest> rest = (pageCursor == null ? manifests : manifests.tailMap(pageCursor, false)).values();
+        List<Manifest> due = rest.stream()
+                .filter(manifest -> hasPageTask(manifest, objectsMin))
+                .limit(tasksMax)
+                .toList();
+        pageCursor = due.isEmpty() ? null : due.get(due.size() - 1).id;
+        List<PageTask> tasks = new ArrayList<>();
+        for (Manifest manifest : due) {
+            manifest.trimmedRange().ifPresent(first -> tasks.add(new PageTask.Split(first)));
+            if (manifest.unpagedObjects() > objectsMin) {
+                PageTask.Write write = manifest.nextPage(nonces.getAsLong(), objectsMax);
+                plannedPages.add(write.nonce());
+                tasks.add(write);
+            }
+        }
+        return tasks;
+    }
+
+    /**
+     * Replaces entries with a page that is in the store. Returns false if they have changed since the plan.
+     *
+     * @param objects those in the page
+     */
+    public boolean addPage(PageTask.Write task, ManifestPage page, List<RemoteObject> objects) {
+        Manifest manifest = get(task.id());
+        if (!plannedPages.remove(task.nonce())
+                || !page.getGeneration().equals(image.remote().current())
+                || !manifest.has(ManifestEntry.of(task.id(), task.objects().get(0)))
+                || !task.last().map(manifest::has).orElse(true)) {
+            return false;
+        }
+        ManifestPage committed = page.toBuilder()
+                .setCommittedAtCheckpoint(Math.max(0, newestCheckpoint()))
+                .build();
+        task.last().ifPresent(last -> write(last.replacedAt(newestCheckpoint())));
+        takeOver(manifest, ManifestEntry.of(manifest.id, committed, objects));
+        return true;
+    }
+
+    /**
+     * Removes the objects of a range that are below the start offset. Returns false if the range has changed.
+     *
+     * @param objects those of the range
+     */
+    public boolean split(ManifestEntry first, List<RemoteObject> objects) {
+        Manifest manifest = get(first.id());
+        if (!manifest.trimmedRange().equals(Optional.of(first))) {
+            return false;
+        }
+        int trimmed = (int) objects.stream()
+                .filter(object -> object.getNextOffset() <= manifest.startOffset)
+                .count();
+        ManifestPage page = first.range().getPage();
+        write(ManifestEntry.of(manifest.id, page, objects.subList(trimmed, objects.size())));
+        write(ManifestEntry.of(manifest.id, page, objects.subList(0, trimmed)).removedAt(newestCheckpoint()));
+        mergeRemoved(manifest);
+        return true;
+    }
+
+    /** Retention removes objects one by one, which under a pin would otherwise take an entry each. */
+    private void mergeRemoved(Manifest manifest) {
+        ManifestEntry last = null;
+        for (ManifestEntry entry : List.copyOf(manifest.removed.values())) {
+            if (last != null && entry.continues(last) && deletions.expireTogether(last, entry)) {
+                last = last.followedBy(entry);
+                takeOver(manifest, last);
+            } else {
+                last = entry;
+            }
+        }
+    }
+
+    /** The first record is the whole change. The tombstones only let the cleaner drop what it supersedes. */
+    private void takeOver(Manifest manifest, ManifestEntry entry) {
+        List<ManifestEntry> superseded = manifest.overlapping(entry.baseOffset(), entry.nextOffset());
+        write(entry);
+        superseded.stream().filter(old -> old.baseOffset() > entry.baseOffset()).forEach(old -> write(old.key(), null));
+    }
+
+    // ---- deletion ------------------------------------------------------------------------------------------------
+
     /** Neither number decreases, so a delayed request has no effect. Returns the result. */
     public RetainedCheckpoints retain(RetainedCheckpoints checkpoints) {
-        RetainedCheckpoints merged = RetainedCheckpoints.newBuilder()
-                .setOldest(Math.max(retained.getOldest(), checkpoints.getOldest()))
-                .setNewest(Math.max(retained.getNewest(), checkpoints.getNewest()))
-                .build();
-        if (!merged.equals(retained)) {
+        RetainedCheckpoints merged = deletions.mergedWith(checkpoints);
+        if (!merged.equals(deletions.retained())) {
             write(
                     ManifestKey.getDefaultInstance(),
                     ManifestValue.newBuilder().setCheckpoints(merged).build());
         }
-        return retained;
+        return merged;
     }
 
-    /** The removed objects that no retained checkpoint names. */
-    public List<RemovedObject> deletable(int max) {
-        return removed.stream()
-                .takeWhile(each -> each.checkpoint() < retained.getOldest())
-                .limit(max)
-                .toList();
+    private long newestCheckpoint() {
+        return deletions.retained().getNewest();
     }
 
-    /** Forgets a {@link #deletable} object. If the store still has it, it is now an orphan. */
-    public void forget(RemovedObject deleted) {
-        if (removed.contains(deleted)) {
-            write(key(deleted.id(), deleted.object()), null);
-            Manifest manifest = get(deleted.id());
+    /** Whether any entry awaits deletion, now or after a checkpoint. */
+    public boolean hasRemoved() {
+        return removedEntries > 0;
+    }
+
+    /** The removed entries with objects that no retained or pinned checkpoint names. */
+    public List<Deletion> deletable(int max) {
+        List<Deletion> deletable = deletions.deletable(max);
+        for (Deletion deletion : deletable) {
+            ManifestEntry entry = deletion.entry();
+            Manifest manifest = get(entry.id());
+            Invariant.check(
+                    manifest.has(entry)
+                            && manifest.overlapping(entry.baseOffset(), entry.nextOffset()).stream()
+                                    .noneMatch(other -> other.isLive() && !entry.isReplacedPage()),
+                    "the manifest of %s still serves the removed offsets [%d, %d)",
+                    partition(entry.id()),
+                    entry.baseOffset(),
+                    entry.nextOffset());
+        }
+        return deletable;
+    }
+
+    /** Forgets the objects of a {@link #deletable} entry. Any that the store still has are now orphans. */
+    public void forget(Deletion.Done deleted) {
+        ManifestEntry entry = deleted.entry();
+        Manifest manifest = get(entry.id());
+        if (manifest.has(entry)) {
+            write(entry.key(), deleted.rest().map(ManifestEntry::value).orElse(null));
             if (manifest.isEmpty() && isObsolete(manifest)) {
                 obsolete.add(manifest);
             }
@@ -227,12 +352,13 @@ public final class ManifestCore {
     }
 
     /**
-     * Whether no manifest names the object, or ever will. It must have been listed before this call: its manifest was
-     * opened before the upload, so this shard's metadata cannot predate its topic.
+     * Whether no manifest names the object, or ever will, unless one of its {@link #rangesAt} does. It must have been
+     * listed before this call: its manifest was opened before the upload, so this shard's metadata cannot predate its
+     * topic.
      *
      * @param object only the parts of its key are read
      */
-    public boolean isOrphan(PartitionId partition, RemoteObject object) {
+    public boolean mayBeOrphan(PartitionId partition, RemoteObject object) {
         if (names(partition, object)) {
             return false;
         }
@@ -245,10 +371,26 @@ public final class ManifestCore {
                 : all.stream().allMatch(manifest -> isObsolete(manifest) || !manifest.mayCommit(object));
     }
 
-    /** Whether a manifest has the object, be it only to delete it later. */
+    /** Whether a manifest has the object outside its pages, be it only to delete it later. */
     public boolean names(PartitionId partition, RemoteObject object) {
         return manifestsOf(partition).stream().anyMatch(manifest -> manifest.names(object));
     }
+
+    /** The live and removed ranges whose pages may name an object with this base offset. */
+    public List<ManifestEntry> rangesAt(PartitionId partition, long baseOffset) {
+        return manifestsOf(partition).stream()
+                .flatMap(manifest -> manifest.at(baseOffset).stream())
+                .filter(ManifestEntry::isPaged)
+                .toList();
+    }
+
+    /** Once false for a page that was listed before the call, it stays false. */
+    public boolean needsPage(PartitionId partition, long nonce) {
+        return plannedPages.contains(nonce)
+                || manifestsOf(partition).stream().anyMatch(manifest -> manifest.namesPage(nonce));
+    }
+
+    // ---- state ---------------------------------------------------------------------------------------------------
 
     private Collection<Manifest> manifestsOf(PartitionId partition) {
         ManifestId first = firstId(partition);
@@ -267,7 +409,7 @@ public final class ManifestCore {
     }
 
     public Usage usage() {
-        return new Usage(manifests.size(), removed.size(), (int) Math.ceil(100.0 * memoryBytes / memoryBytesMax));
+        return new Usage(manifests.size(), removedObjects, (int) Math.ceil(100.0 * memoryBytes / memoryBytesMax));
     }
 
     /** The records of the changes since the last call. */
@@ -300,6 +442,10 @@ public final class ManifestCore {
                 ManifestValue.newBuilder().setHeader(header).build());
     }
 
+    private void write(ManifestEntry entry) {
+        write(entry.key(), entry.value());
+    }
+
     private void write(ManifestKey key, @Nullable ManifestValue value) {
         records.add(new CoordinatorRecord(key.toByteArray(), value == null ? null : value.toByteArray()));
         apply(key, value);
@@ -307,12 +453,14 @@ public final class ManifestCore {
 
     private void apply(ManifestKey key, @Nullable ManifestValue value) {
         if (!key.hasId()) {
-            retained = Objects.requireNonNull(value).getCheckpoints();
+            deletions.retain(
+                    Objects.requireNonNull(value).getCheckpoints(),
+                    manifests.values().stream().flatMap(Manifest::awaitingDeletion));
             return;
         }
         Manifest manifest = manifests.computeIfAbsent(key.getId(), Manifest::new);
-        if (key.hasBaseOffset()) {
-            applyObject(manifest, key.getBaseOffset(), value);
+        if (key.hasBaseOffset() || key.hasReplacedPage()) {
+            applyEntry(manifest, key, value);
         } else if (value != null) {
             manifest.leaderEpoch = value.getHeader().getLeaderEpoch();
             manifest.startOffset = value.getHeader().getStartOffset();
@@ -321,39 +469,48 @@ public final class ManifestCore {
         }
     }
 
-    private void applyObject(Manifest manifest, long baseOffset, @Nullable ManifestValue value) {
-        RemoteObject wasLive = manifest.objects.remove(baseOffset);
-        RemovedObject wasRemoved = manifest.removed.remove(baseOffset);
-        if (wasLive != null) {
-            manifest.sizeBytes -= wasLive.getSizeBytes();
-            memoryBytes -= heapBytes(wasLive);
-        } else if (wasRemoved != null) {
-            removed.remove(wasRemoved);
-            memoryBytes -= heapBytes(wasRemoved.object());
+    /**
+     * An entry takes over its offsets from all earlier ones. So neither a partly written change nor a tombstone that
+     * this replica has missed leaves two entries for one object.
+     */
+    private void applyEntry(Manifest manifest, ManifestKey key, @Nullable ManifestValue value) {
+        ManifestEntry previous = manifest.get(key);
+        if (previous != null) {
+            remove(manifest, previous);
         }
         if (value == null) {
             return;
         }
-        memoryBytes += heapBytes(value.getObject());
-        if (value.hasRemovedAtCheckpoint()) {
-            var object = new RemovedObject(manifest.id, value.getObject(), value.getRemovedAtCheckpoint());
-            manifest.removed.put(baseOffset, object);
-            removed.add(object);
-        } else {
-            manifest.objects.put(baseOffset, value.getObject());
-            manifest.sizeBytes += value.getObject().getSizeBytes();
+        ManifestEntry entry = ManifestEntry.of(manifest.id, value);
+        if (!entry.isReplacedPage()) {
+            for (ManifestEntry old : manifest.overlapping(entry.baseOffset(), entry.nextOffset())) {
+                remove(manifest, old);
+                if (old.isPaged() && old.baseOffset() < entry.baseOffset()) {
+                    add(manifest, old.with(old.range().toBuilder().setNextOffset(entry.baseOffset())));
+                }
+            }
+        }
+        add(manifest, entry);
+    }
+
+    private void add(Manifest manifest, ManifestEntry entry) {
+        manifest.add(entry);
+        memoryBytes += entry.heapBytes();
+        if (!entry.isLive()) {
+            deletions.add(entry);
+            removedEntries++;
+            removedObjects += entry.objects();
         }
     }
 
-    private static long heapBytes(RemoteObject object) {
-        return OBJECT_BYTES + (long) EPOCH_BYTES * object.getEpochsCount();
-    }
-
-    private static ManifestKey key(ManifestId id, RemoteObject object) {
-        return ManifestKey.newBuilder()
-                .setId(id)
-                .setBaseOffset(object.getBaseOffset())
-                .build();
+    private void remove(Manifest manifest, ManifestEntry entry) {
+        manifest.remove(entry);
+        memoryBytes -= entry.heapBytes();
+        if (!entry.isLive()) {
+            deletions.remove(entry);
+            removedEntries--;
+            removedObjects -= entry.objects();
+        }
     }
 
     private static FlotillaException refused(ErrorCode code, ManifestId id, String problem) {
