@@ -7,6 +7,7 @@ import io.flotilla.chaos.scenario.RunCommand;
 import io.flotilla.chaos.workload.WorkloadCommand;
 import io.flotilla.cli.CommandErrors;
 import io.flotilla.example.CopyToDatabaseCommand;
+import io.flotilla.sim.cli.heap.ManifestHeapCommand;
 import io.flotilla.sim.cli.mutant.MutantsCommand;
 import io.flotilla.sim.cli.seeds.SimulateCommand;
 import java.io.PrintWriter;
@@ -24,6 +25,7 @@ import picocli.CommandLine.Command;
             CheckCommand.class,
             SimulateCommand.class,
             MutantsCommand.class,
+            ManifestHeapCommand.class,
             WorkloadCommand.class,
             CarryFileCommand.class,
             CopyToDatabaseCommand.class,
