@@ -155,7 +155,7 @@ public final class PartitionLog {
         return until != null && !until.isDone();
     }
 
-    /** Runs the task now, or on the thread that ends the until. Any thread. */
+    /** Runs the task now, or on the thread that resumes retention. Any thread. */
     public void afterRetentionResumes(Runnable task) {
         var until = retentionParkedUntil;
         if (until == null || until.isDone()) {
