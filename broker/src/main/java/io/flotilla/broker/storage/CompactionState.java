@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -71,6 +72,8 @@ public final class CompactionState {
     /** Guarded by this: the log end offset when the last cleaning finished. */
     private long endAtLastCleaning;
 
+    private final AtomicLong tombstonesFrom;
+
     /** The result of a segment swap. */
     public enum Outcome {
         DONE,
@@ -90,6 +93,7 @@ public final class CompactionState {
         this.storage = storage;
         this.indexFiles = indexFiles;
         this.config = config;
+        this.tombstonesFrom = new AtomicLong(log.logEnd());
     }
 
     public LogStorage storage() {
@@ -118,6 +122,19 @@ public final class CompactionState {
     /** No batch below this offset needs a marker: the cleaner has applied each transaction's outcome. Any thread. */
     public long cleanedOffset() {
         return cleanedOffset;
+    }
+
+    /**
+     * No tombstone from this offset on has expired, in any view published so far. Of the records that were recovered or
+     * fetched, that is not known. Any thread.
+     */
+    public long tombstonesFrom() {
+        return tombstonesFrom.get();
+    }
+
+    /** Call before a view can lack a tombstone below the offset. Any thread. */
+    public void advanceTombstonesFrom(long offset) {
+        tombstonesFrom.accumulateAndGet(offset, Math::max);
     }
 
     /** The cleaner may remove the transaction markers below this offset, which no replica needs. Any thread. */

@@ -226,6 +226,7 @@ public final class PartitionLog {
             offset = batch.nextOffset();
             epoch = batch.leaderEpoch();
         }
+        compaction.advanceTombstonesFrom(offset);
         return new FollowerAppendResult.Appended(
                 batches.isEmpty() ? new AppendedRange(logEnd, logEnd - 1, 0) : append(batches));
     }

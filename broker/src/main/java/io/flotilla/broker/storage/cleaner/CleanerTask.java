@@ -326,6 +326,7 @@ final class CleanerTask {
             boolean changed = file.finish() || count > 1;
             bytesAfter += file.segment().sizeBytes();
             if (changed) {
+                log.compaction().advanceTombstonesFrom(filter.expiredTombstonesEnd());
                 var outcome = log.compaction().replace(claim, List.copyOf(segments.subList(0, count)), file);
                 placed = outcome == CompactionState.Outcome.DONE;
                 abortReason = outcome == CompactionState.Outcome.VOID ? CleanerStats.Outcome.LOG_CHANGED : null;

@@ -26,6 +26,7 @@ final class CompactionFilter implements BatchFilter {
     private long recordsKept;
     private long keyless;
     private long unreadable;
+    private long expiredTombstonesEnd;
 
     /** The offset range of the records that supersede one that could not be removed. Its tombstones never expire. */
     private long firstPinned = Long.MAX_VALUE;
@@ -112,6 +113,8 @@ final class CompactionFilter implements BatchFilter {
                 kept.set(i);
                 tombstones |= tombstone;
                 values |= !tombstone;
+            } else if (last) {
+                expiredTombstonesEnd = records.offset() + 1;
             }
         }
         boolean early = tombstones && !values && mayGoEarly(batch, horizonMs);
@@ -175,6 +178,11 @@ final class CompactionFilter implements BatchFilter {
             return null;
         }
         return batch.recordCount() == 0 ? batch.entry() : BatchRewrite.emptied(batch);
+    }
+
+    @Override
+    public long expiredTombstonesEnd() {
+        return expiredTombstonesEnd;
     }
 
     long recordsRead() {
