@@ -1,6 +1,7 @@
 package io.flotilla.cli;
 
 import static io.flotilla.server.config.ServerKey.LOG_CLEANER_DELETE_RETENTION_MS;
+import static io.flotilla.server.config.ServerKey.LOG_MESSAGE_TIMESTAMP_TYPE;
 import static io.flotilla.server.config.ServerKey.LOG_RETENTION_MS;
 import static io.flotilla.server.config.ServerKey.LOG_SEGMENT_BYTES;
 import static io.flotilla.server.config.ServerKey.MIN_INSYNC_REPLICAS;
@@ -142,9 +143,7 @@ final class ConfigReference {
             case UNCLEAN_LEADER_ELECTION_ENABLE ->
                 new TopicDoc(ServerKey.UNCLEAN_LEADER_ELECTION_ENABLE, "elect an incomplete replica as a last resort");
             case MESSAGE_TIMESTAMP_TYPE ->
-                new TopicDoc(
-                        ServerKey.LOG_MESSAGE_TIMESTAMP_TYPE,
-                        "whether records carry the producer's or the leader's time");
+                new TopicDoc(LOG_MESSAGE_TIMESTAMP_TYPE, "whether records carry the producer's or the leader's time");
             case SEGMENT_BYTES ->
                 new TopicDoc(LOG_SEGMENT_BYTES, "a segment rolls before it exceeds this size, or 1 GiB");
             case SEGMENT_MS -> new TopicDoc(ServerKey.LOG_ROLL_MS, "a segment rolls before its records span more time");
@@ -171,6 +170,7 @@ final class ConfigReference {
             case MESSAGE_TIMESTAMP_AFTER_MAX_MS ->
                 new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS, "how far a timestamp may be in the future");
             case ADD_REPLICAS_ON_UNCORDON -> new TopicDoc("", "set if a cordon lowered the default replication factor");
+            case BACKUP_ENABLE -> new TopicDoc("", "whether checkpoints save the topic's records");
             case RETENTION_SHARE_GROUPS -> new TopicDoc("", "share groups whose unfinished records are kept");
             case PARTITION_MAX_BYTES -> new TopicDoc("", "size at which writes are rejected; -1 for no limit");
             case ERRORS_DEADLETTERQUEUE_GROUP_ENABLE ->

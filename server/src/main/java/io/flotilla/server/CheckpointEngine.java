@@ -28,6 +28,7 @@ final class CheckpointEngine implements MetricGroup {
 
     private final CheckpointScheduler scheduler;
     private final CheckpointHandler handler;
+    private final LogSaver saver;
 
     static void wire(RemoteContext remote, TransactionEngine transactions) {
         BrokerContext base = remote.base;
@@ -68,6 +69,7 @@ final class CheckpointEngine implements MetricGroup {
                 (broker, request, timeoutMs) ->
                         router.send(new InFlightCalls.Target(broker, List.of()), request, timeoutMs),
                 RestoredSettings.toSave(base.config));
+        this.saver = saver;
         this.scheduler = new CheckpointScheduler(ports);
         this.handler = new CheckpointHandler(
                 ports, base.ports.metadataLoop(), saver, transactions.coordinator, manifests.coordinator);
@@ -90,6 +92,19 @@ final class CheckpointEngine implements MetricGroup {
                 "Partitions that were unavailable for the newest checkpoint.",
                 Map.of(),
                 handler.stalePartitions());
+        readings.counter(
+                "backup_scrubbed_bytes_total",
+                "Bytes of backup objects read back and verified.",
+                saver.verifiedBytes());
+        readings.counter(
+                "backup_damaged_objects_total",
+                "Missing or corrupt backup objects that this broker has found.",
+                saver.damagedObjectsFound());
+        readings.gauge(
+                "backup_damaged_objects",
+                "Missing or corrupt backup objects that this broker has not yet replaced.",
+                Map.of(),
+                saver.damagedObjects());
         readings.counter("backup_checkpoints_total", "Checkpoints that this broker has taken.", scheduler.taken());
         readings.counter(
                 "backup_failed_rounds_total", "Checkpoint rounds that this broker has abandoned.", scheduler.failed());

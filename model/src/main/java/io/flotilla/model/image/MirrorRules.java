@@ -103,7 +103,11 @@ public final class MirrorRules {
     /** Whether a mirrored topic takes this config from its source. Those that concern replicas and disks stay local. */
     public static boolean isCopied(TopicConfigKey key) {
         return switch (key) {
-            case DURABILITY, MIN_INSYNC_REPLICAS, UNCLEAN_LEADER_ELECTION_ENABLE, ADD_REPLICAS_ON_UNCORDON -> false;
+            case DURABILITY,
+                    MIN_INSYNC_REPLICAS,
+                    UNCLEAN_LEADER_ELECTION_ENABLE,
+                    ADD_REPLICAS_ON_UNCORDON,
+                    BACKUP_ENABLE -> false;
             default -> key.hasEffect() && !key.isTiering();
         };
     }

@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The topic configs: {@code durability}, {@code add.replicas.on.uncordon}, the dead-letter opt-in of KIP-1191, and all
- * of Kafka 4.3's. Some of those are stored but have no effect.
+ * The topic configs: {@code durability}, {@code add.replicas.on.uncordon}, {@code backup.enable}, the dead-letter
+ * opt-in of KIP-1191, and all of Kafka 4.3's. Some of those are stored but have no effect.
  */
 @SuppressWarnings("ImmutableEnumChecker") // the predicates of ValidValues are stateless
 public enum TopicConfigKey {
@@ -39,6 +39,7 @@ public enum TopicConfigKey {
     MESSAGE_TIMESTAMP_AFTER_MAX_MS(
             "message.timestamp.after.max.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.CLUSTER_DEFAULTS),
     ADD_REPLICAS_ON_UNCORDON("add.replicas.on.uncordon", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
+    BACKUP_ENABLE("backup.enable", "true", BOOLEAN, FeatureRange.INCREMENTAL_CHECKPOINTS),
 
     ERRORS_DEADLETTERQUEUE_GROUP_ENABLE(
             "errors.deadletterqueue.group.enable", "false", BOOLEAN, FeatureRange.SHARE_GROUPS),

@@ -59,6 +59,7 @@ final class ConfigsScript extends KafkaScript {
                 .filter(entry -> !List.of(
                                 "durability",
                                 "add.replicas.on.uncordon",
+                                "backup.enable",
                                 "retention.share.groups",
                                 "partition.max.bytes",
                                 "errors.deadletterqueue.group.enable")

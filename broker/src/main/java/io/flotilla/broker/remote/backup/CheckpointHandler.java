@@ -8,18 +8,24 @@ import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BackupRules;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
-import io.flotilla.proto.internal.v1.Checkpoint;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.internal.v1.CheckpointPhase;
 import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
+import io.flotilla.proto.internal.v1.ScrubPosition;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** One broker's part in the checkpoint rounds. Thread-safe; its state is confined to the metadata loop. */
@@ -100,14 +106,25 @@ public final class CheckpointHandler implements MetadataListener {
         var response = CheckpointStepResponse.newBuilder()
                 .setDone(true)
                 .setRevision(ports.image().get().revision());
-        if (result instanceof SaveRound.Saved saved) {
-            response.addAllIndexes(saved.indexes())
-                    .setPartitions(saved.partitions())
-                    .setStalePartitions(saved.stalePartitions())
-                    .setLogBytes(saved.logBytes())
-                    .setSettings(ports.settings());
+        if (result instanceof CheckpointStepResponse uploaded) {
+            response.mergeFrom(uploaded);
         }
         return response.build();
+    }
+
+    private CompletableFuture<CheckpointStepResponse> upload(SaveRound current) {
+        return current.upload()
+                .thenApply(saved -> CheckpointStepResponse.newBuilder()
+                        .addAllIndexes(saved.indexes())
+                        .setPartitions(saved.partitions())
+                        .setStalePartitions((int) saved.stale().stream()
+                                .filter(id -> !current.isExcluded(id))
+                                .count())
+                        .setLogBytes(saved.logBytes())
+                        .setMetadataDamaged(saved.metadataDamaged())
+                        .setScrub(current.scrubbed().toBuilder().setBrokerId(ports.brokerId()))
+                        .setSettings(ports.settings())
+                        .build());
     }
 
     private CompletableFuture<?> startOnce(CheckpointStepRequest request) {
@@ -153,7 +170,7 @@ public final class CheckpointHandler implements MetadataListener {
                 }
                 yield CompletableFuture.completedFuture(true);
             }
-            case CHECKPOINT_PHASE_UPLOAD -> round().upload();
+            case CHECKPOINT_PHASE_UPLOAD -> upload(round());
             case CHECKPOINT_PHASE_ABANDON -> {
                 abandon();
                 long intervalMs = ports.remote().settings().backupIntervalMs();
@@ -186,9 +203,20 @@ public final class CheckpointHandler implements MetadataListener {
                 .filter(known -> known.generation().equals(request.getGeneration()))
                 .orElseThrow(() ->
                         CheckpointRound.failure("it has not read the generation's marker; check remote.storage.uri"));
-        Checkpoint previous = request.hasPrevious() ? request.getPrevious() : null;
+        var params = new RoundParams(
+                request.getRetained().getNewest(),
+                ports.clock().wallMs(),
+                request.getPrevious(),
+                image.featureLevel() >= FeatureRange.INCREMENTAL_CHECKPOINTS,
+                ports.remote().settings().backupIntervalMs(),
+                CheckpointHistory.retentionMs(ports));
+        ScrubPosition scrubbed = request.getPrevious().getScrubsList().stream()
+                .filter(position -> position.getBrokerId() == ports.brokerId())
+                .findFirst()
+                .orElse(ScrubPosition.getDefaultInstance());
         Map<PartitionId, Integer> epochs = led(image, name -> true);
-        SaveRound next = saver.begin(keys, request.getRetained().getNewest(), previous, epochs);
+        SaveRound next = saver.begin(keys, params, scrubbed, epochs);
+        next.exclude(excluded(image));
         round = next;
         return CompletableFuture.allOf(next.prepare(), retain(request, image))
                 .thenRun(() -> requireOnlineOrStale(next, image, epochs));
@@ -226,7 +254,15 @@ public final class CheckpointHandler implements MetadataListener {
         }
         Map<PartitionId, Integer> epochs = led(saved, name -> !saved.isInternalTopic(name));
         requireOnlineOrStale(current, saved, epochs);
+        current.exclude(excluded(saved));
         return current.markOrCarryForward(epochs);
+    }
+
+    private static Set<TopicId> excluded(MetadataImage image) {
+        return image.topics().byName().values().stream()
+                .filter(topic -> !BackupRules.isEnabled(topic.configs()))
+                .map(TopicImage::id)
+                .collect(Collectors.toSet());
     }
 
     /** Returns whether commits were parked until now. */

@@ -15,9 +15,12 @@ import io.flotilla.proto.internal.v1.Checkpoint;
 import io.flotilla.proto.internal.v1.CheckpointPhase;
 import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
+import io.flotilla.proto.internal.v1.ScrubPosition;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -172,6 +175,7 @@ final class CheckpointRound {
         uploads.stream()
                 .filter(CheckpointStepResponse::hasSettings)
                 .forEach(upload -> checkpoint.addSettings(upload.getSettings()));
+        checkpoint.addAllScrubs(scrubs(uploads));
         int expected = saved.topics().byName().values().stream()
                 .mapToInt(topic -> topic.partitions().size())
                 .sum();
@@ -181,6 +185,7 @@ final class CheckpointRound {
         checkpoint.setRevision(saved.revision()).setFeatureLevel(saved.featureLevel());
         return history.newest()
                 .filter(previous -> previous.getRevision() == saved.revision())
+                .filter(previous -> uploads.stream().noneMatch(CheckpointStepResponse::getMetadataDamaged))
                 .map(previous -> CompletableFuture.completedFuture(previous.getMetadata()))
                 .orElseGet(() -> CompletableFuture.completedFuture(checkpoint.getNumber())
                         .thenComposeAsync(
@@ -188,6 +193,22 @@ final class CheckpointRound {
                                 ports.remote().io()))
                 .thenComposeAsync(
                         metadata -> history.add(checkpoint.setMetadata(metadata).build()), loop);
+    }
+
+    /** A registered broker that is down keeps its position. */
+    private Collection<ScrubPosition> scrubs(List<CheckpointStepResponse> uploads) {
+        Map<Integer, ScrubPosition> byBroker = new TreeMap<>();
+        history.newest()
+                .ifPresent(previous ->
+                        previous.getScrubsList().forEach(position -> byBroker.put(position.getBrokerId(), position)));
+        uploads.stream()
+                .filter(CheckpointStepResponse::hasScrub)
+                .forEach(upload -> byBroker.put(upload.getScrub().getBrokerId(), upload.getScrub()));
+        byBroker.keySet()
+                .retainAll(image.brokers().all().stream()
+                        .map(BrokerRegistration::brokerId)
+                        .toList());
+        return byBroker.values();
     }
 
     /** Repeats the phase until every broker is done. */

@@ -11,6 +11,7 @@ import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.model.delta.Replay;
 import io.flotilla.model.delta.Snapshot;
 import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.MetadataRecords;
 import io.flotilla.proto.internal.v1.Checkpoint;
@@ -40,6 +41,10 @@ public record Checkpoints(ObjectStore store, ObjectKeys keys) {
 
     private static final int MAGIC = 0x464c4350; // FLCP
     private static final int VERSION = 1;
+
+    /** Its indexes are compressed, and may have pages and superseded logs. */
+    private static final int INCREMENTAL_VERSION = 2;
+
     private static final int HEADER_BYTES = 12;
     private static final int BYTES_MAX = 16 << 20;
     private static final int PAGE = 1_000;
@@ -99,8 +104,10 @@ public record Checkpoints(ObjectStore store, ObjectKeys keys) {
 
     public CompletableFuture<?> write(CheckpointKey key, Checkpoint checkpoint) {
         byte[] body = checkpoint.toByteArray();
+        int version =
+                checkpoint.getFeatureLevel() >= FeatureRange.INCREMENTAL_CHECKPOINTS ? INCREMENTAL_VERSION : VERSION;
         ByteBuffer object =
-                ByteBuffer.allocate(HEADER_BYTES + body.length).putInt(MAGIC).putInt(VERSION);
+                ByteBuffer.allocate(HEADER_BYTES + body.length).putInt(MAGIC).putInt(version);
         return store.put(
                 key.in(keys),
                 object.putInt(crc(ByteBuffer.wrap(body))).put(body).array());
@@ -112,7 +119,10 @@ public record Checkpoints(ObjectStore store, ObjectKeys keys) {
             ByteBuffer bytes = ByteBuffer.wrap(in.readAllBytes());
             require(bytes.remaining() > HEADER_BYTES && bytes.getInt() == MAGIC, key, "is not a checkpoint");
             int version = bytes.getInt();
-            require(version == VERSION, key, "has version " + version + ", but this release reads version " + VERSION);
+            require(
+                    version == VERSION || version == INCREMENTAL_VERSION,
+                    key,
+                    "has version " + version + ", but this release reads up to version " + INCREMENTAL_VERSION);
             require(bytes.getInt() == crc(bytes.slice()), key, "fails its checksum");
             return Checkpoint.parseFrom(bytes);
         });

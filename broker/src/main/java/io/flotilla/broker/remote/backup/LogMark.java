@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  * The committed offsets {@code [start, end)} of a leader's log at one moment. Any thread may read them until the mark
  * is released, whatever retention and the cleaner do.
  *
+ * @param tombstonesFrom no tombstone from this offset on has expired
+ * @param excluded whether the topic has backup.enable=false
  * @param producers the state below the start, which the batches cannot restore
  */
 record LogMark(
@@ -20,6 +22,8 @@ record LogMark(
         long end,
         LeaderEpochCache epochs,
         boolean compacted,
+        long tombstonesFrom,
+        boolean excluded,
         @Nullable ByteBuffer producers) {
 
     /** The epoch of the batch before this offset. An emptied log still knows it. */
@@ -29,7 +33,8 @@ record LogMark(
 
     /** Whether the saved log has this one's first offsets. Logs that agree on an offset's epoch agree up to it (R1). */
     boolean continues(SavedLog saved) {
-        return saved.getStartOffset() <= start
+        return saved.getExcluded() == excluded
+                && saved.getStartOffset() <= start
                 && start < saved.getEndOffset()
                 && saved.getEndOffset() <= end
                 && saved.getLastEpoch() == epochs.epochAt(saved.getEndOffset() - 1);

@@ -3,11 +3,9 @@ package io.flotilla.broker.remote.backup;
 import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.SliceCursor;
-import io.flotilla.broker.storage.segment.SliceInputStream;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.proto.internal.v1.SavedBatches;
 import io.flotilla.proto.internal.v1.SavedLog;
-import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -47,11 +45,23 @@ final class LogPlan {
         return SavedLogs.sizeBytes(saved) > 2 * view.sizeBytes();
     }
 
+    /** Whether the ranges may hold records below the log start offset. */
+    static boolean beginsBelow(List<SavedBatches> saved, long start) {
+        return !saved.isEmpty() && saved.get(0).getBaseOffset() < start;
+    }
+
+    /** Whether a range at the end of the log may yet be uploaded again, together with the later ones. */
+    static boolean mayMerge(SavedLog log, SavedBatches range, int rangeBytes) {
+        return !range.hasPage()
+                && range.getBaseOffset() >= log.getCleanedOffset()
+                && range.getRange().getSizeBytes() < rangeBytes / 4;
+    }
+
     /**
-     * @param sparse the objects whose ranges should move
+     * @param damaged the objects whose ranges are uploaded again
      * @param bytesMax the plan may end before the mark once it has this size
      */
-    void planBatches(Set<String> sparse, long bytesMax) {
+    void planBatches(Set<String> damaged, Purge.@Nullable Scope purge, long bytesMax) {
         SavedLog saved = result.build();
         // The cleaner removes a record because of a later one, so a prefix of its output is not a valid log.
         boolean compacted = mark.compacted() || saved.getCleanedOffset() > mark.start();
@@ -62,84 +72,127 @@ final class LogPlan {
         if (!mark.continues(saved)
                 || isOversized(kept, mark.view())
                 || !addTail(saved, compacted, limit)
-                || !moveRanges(sparse, compacted, limit)) {
+                || !replaceDamaged(damaged, compacted, limit)
+                || (purge != null && !purge(purge, compacted))) {
             kept.clear();
             uploads.clear();
             sizeBytes = 0;
-            add(read(mark.start(), mark.end(), limit)
-                    .orElseThrow(() -> new IllegalStateException(
-                            "high watermark " + mark.end() + " of " + mark.id() + " is inside a batch")));
+            add(
+                    mark.start(),
+                    read(mark.start(), mark.end(), limit)
+                            .orElseThrow(() -> new IllegalStateException(
+                                    "high watermark " + mark.end() + " of " + mark.id() + " is inside a batch")));
             result.setCleanedOffset(mark.compacted() ? mark.end() : 0);
         }
-        result.setProducersOffset(-1);
+        result.setProducersOffset(-1).setExcluded(mark.excluded());
     }
 
     /** Adds the new batches, with the small ranges before them. False if they do not fit the saved ones. */
     private boolean addTail(SavedLog saved, boolean compacted, long bytesMax) {
-        List<LogSlice> tail = read(saved.getEndOffset(), mark.end(), bytesMax).orElse(null);
+        long from = saved.getEndOffset();
+        List<LogSlice> tail = read(from, mark.end(), bytesMax).orElse(null);
         if (tail == null || tail.isEmpty()) {
             return tail != null;
-        }
-        long following = tail.stream().mapToLong(LogSlice::length).sum();
-        long from = saved.getEndOffset();
-        for (int i = kept.size() - 1; i >= 0 && kept.get(i).getBaseOffset() >= saved.getCleanedOffset(); i--) {
-            long size = kept.get(i).getRange().getSizeBytes();
-            if (size >= rangeBytes / 4) {
-                break;
-            }
-            from = size * MERGE_FACTOR <= following ? kept.get(i).getBaseOffset() : from;
-            following += size;
-        }
-        long merged = from;
-        if (kept.removeIf(range -> range.getBaseOffset() >= merged)) {
-            tail = read(merged, tail.get(tail.size() - 1).nextOffset(), Long.MAX_VALUE)
-                    .orElse(null);
-        }
-        if (tail == null || (compacted && !tail.stream().allMatch(LogPlan::hasAllRecords))) {
+        } else if (compacted && !hasAllDeletions(from, tail)) {
             return false;
         }
-        add(tail);
-        return true;
+        long following = tail.stream()
+                .mapToLong(slice -> part(from, List.of(slice)).sizeBytes())
+                .sum();
+        long merged = from;
+        for (int i = kept.size() - 1; i >= 0 && mayMerge(saved, kept.get(i), rangeBytes); i--) {
+            long size = kept.get(i).getRange().getSizeBytes();
+            merged = size * MERGE_FACTOR <= following ? kept.get(i).getBaseOffset() : merged;
+            following += size;
+        }
+        long mergedFrom = merged;
+        Optional<List<LogSlice>> longer = merged == from
+                ? Optional.of(tail)
+                : read(merged, tail.get(tail.size() - 1).nextOffset(), Long.MAX_VALUE)
+                        .filter(slices -> !compacted || hasAllDeletions(mergedFrom, slices));
+        if (longer.isPresent()) {
+            kept.removeIf(range -> range.getBaseOffset() >= mergedFrom);
+            add(merged, longer.get());
+        } else if (compacted) {
+            result.setCleanedOffset(from); // later ranges merge without those
+            add(from, tail);
+        }
+        return longer.isPresent() || compacted;
     }
 
     /**
-     * A missing record may be a tombstone or marker that the saved batches need. The cleaner's checkpoint cannot tell:
-     * it is written after the segments are replaced, and a replica may have fetched cleaned batches.
+     * Whether the slices have every tombstone and marker that the saved batches below the offset may need. A record
+     * that a later one has superseded is not needed. The cleaner's checkpoint cannot tell: it is written after the
+     * segments are replaced, and a replica may have fetched cleaned batches.
      */
-    private static boolean hasAllRecords(LogSlice slice) {
-        var cursor = new SliceCursor(slice);
-        for (BatchView batch = cursor.next(); batch != null; batch = cursor.next()) {
-            if (batch.recordCount() <= batch.lastOffsetDelta() && !batch.isControl() && !batch.isMirrorFiller()) {
-                return false;
+    private boolean hasAllDeletions(long from, List<LogSlice> slices) {
+        for (LogSlice slice : slices) {
+            var cursor = new SliceCursor(slice);
+            for (BatchView batch = cursor.next(); batch != null; batch = cursor.next()) {
+                if (batch.recordCount() <= batch.lastOffsetDelta()
+                        && !batch.isControl()
+                        && !batch.isMirrorFiller()
+                        && (Math.max(from, batch.baseOffset()) < mark.tombstonesFrom()
+                                || batch.lastMarkerOffset() >= from)) {
+                    return false;
+                }
             }
         }
         return true;
     }
 
     /** False if the cleaner has changed one of the ranges. */
-    private boolean moveRanges(Set<String> sparse, boolean compacted, long bytesMax) {
-        for (var ranges = kept.iterator(); ranges.hasNext() && sizeBytes < bytesMax; ) {
-            SavedBatches range = ranges.next();
-            if (sparse.contains(range.getRange().getName())) {
+    private boolean replaceDamaged(Set<String> damaged, boolean compacted, long bytesMax) {
+        for (SavedBatches range : List.copyOf(kept)) {
+            if (sizeBytes < bytesMax && damaged.contains(range.getRange().getName())) {
                 var slices = read(range.getBaseOffset(), range.getNextOffset(), Long.MAX_VALUE);
-                if (slices.isEmpty() || (compacted && !part(slices.get()).matches(range.getRange()))) {
+                if (slices.isEmpty()
+                        || (compacted && range.hasPage())
+                        || (compacted
+                                && !part(range.getBaseOffset(), slices.get()).matches(range.getRange()))) {
                     return false;
                 }
-                ranges.remove();
-                add(slices.get());
+                kept.remove(range);
+                add(range.getBaseOffset(), slices.get());
             }
         }
         return true;
     }
 
-    /** Empty if either offset is inside a batch, as the log start offset alone may be. */
+    /**
+     * Drops the batches below the log start offset. False if the cleaner has removed records, and those must go too.
+     */
+    private boolean purge(Purge.Scope scope, boolean compacted) {
+        if (compacted) {
+            return scope != Purge.Scope.ALSO_COMPACTED
+                    || read(mark.start(), mark.end(), Long.MAX_VALUE)
+                            .filter(all ->
+                                    all.stream().mapToLong(LogSlice::length).sum()
+                                            == SavedLogs.sizeBytes(kept) + sizeBytes)
+                            .isPresent();
+        } else if (beginsBelow(kept, mark.start()) && !kept.get(0).hasPage()) {
+            var slices = read(mark.start(), kept.get(0).getNextOffset(), Long.MAX_VALUE);
+            if (slices.isPresent()
+                    && slices.get().get(0).baseOffset() > kept.get(0).getBaseOffset()) {
+                kept.remove(0);
+                add(mark.start(), slices.get());
+            }
+        }
+        return true;
+    }
+
+    /** Empty if either offset is inside a batch. The log start offset may be, and the first may be inside a filler. */
     private Optional<List<LogSlice>> read(long from, long to, long bytesMax) {
         List<LogSlice> slices = new ArrayList<>();
         long bytes = 0;
         for (long offset = Math.max(from, mark.start()); offset < to && bytes < bytesMax; ) {
             LogSlice slice = Objects.requireNonNull(mark.view().read(offset, rangeBytes, to));
             opened.add(slice);
-            if (slice.isEmpty() || (slice.baseOffset() != offset && offset > mark.start())) {
+            if (slice.isEmpty()
+                    || (slice.baseOffset() != offset
+                            && offset > mark.start()
+                            && !Objects.requireNonNull(new SliceCursor(slice).next())
+                                    .isFiller())) {
                 return Optional.empty();
             }
             slices.add(slice);
@@ -149,33 +202,42 @@ final class LogPlan {
         return Optional.of(slices);
     }
 
-    private void add(List<LogSlice> contiguous) {
+    /** @param from the offset from which the slices were read */
+    private void add(long from, List<LogSlice> contiguous) {
         for (List<LogSlice> range : Packs.split(contiguous, LogSlice::length, rangeBytes)) {
-            Packs.Part part = part(range);
+            Packs.Part part = part(from, range);
             uploads.add(new Upload(
-                    range.get(0).baseOffset(), range.get(range.size() - 1).nextOffset(), part));
+                    baseOffset(from, range.get(0)), range.get(range.size() - 1).nextOffset(), part));
             sizeBytes += part.sizeBytes();
         }
     }
 
-    private static Packs.Part part(List<LogSlice> slices) {
+    private long baseOffset(long from, LogSlice slice) {
+        return from > mark.start() ? Math.max(from, slice.baseOffset()) : slice.baseOffset();
+    }
+
+    private Packs.Part part(long from, List<LogSlice> slices) {
         var part = new Packs.Part();
-        slices.forEach(slice -> part.add(slice.length(), () -> new SliceInputStream(slice)));
+        for (LogSlice slice : slices) {
+            long base = baseOffset(from, slice);
+            if (mark.excluded()) {
+                SliceContent.addFillers(part, slice, base);
+            } else {
+                SliceContent.addBatches(part, slice, base);
+            }
+        }
         return part;
     }
 
-    void planProducers(Set<String> sparse) {
+    void planProducers(Set<String> damaged) {
         ByteBuffer snapshot = mark.producers();
         result.setProducersOffset(mark.start());
         if (snapshot == null) {
             result.clearProducers();
         } else {
-            var part = new Packs.Part()
-                    .add(
-                            snapshot.limit(),
-                            () -> new ByteArrayInputStream(snapshot.array(), snapshot.arrayOffset(), snapshot.limit()));
+            var part = Packs.Part.of(snapshot);
             boolean saved = part.matches(result.getProducers())
-                    && !sparse.contains(result.getProducers().getName());
+                    && !damaged.contains(result.getProducers().getName());
             producers = saved ? null : part;
         }
     }

@@ -5,7 +5,7 @@ import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.time.Clock;
-import io.flotilla.proto.internal.v1.Checkpoint;
+import io.flotilla.proto.internal.v1.ScrubPosition;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -24,7 +24,10 @@ public final class LogSaver {
     final Clock clock;
     final Outages outages;
     private final Packs packs;
+    private final LongAdder verifiedBytes = new LongAdder();
+    private final LongAdder damagedObjectsFound = new LongAdder();
     private @Nullable LogUploads uploads;
+    private @Nullable BackupScrubber scrubber;
     private @Nullable SaveRound round;
     private CompletableFuture<?> lastStep = CompletableFuture.completedFuture(null);
 
@@ -44,23 +47,28 @@ public final class LogSaver {
     /**
      * Abandons the round before it.
      *
-     * @param previous the last checkpoint of this generation
+     * @param scrubbed where this broker continues to verify its objects, unless it already does
      * @param ledEpochs the leader epoch of each partition that this broker saves; negative if it has no leader
      */
     public synchronized SaveRound begin(
-            ObjectKeys keys, long number, @Nullable Checkpoint previous, Map<PartitionId, Integer> ledEpochs) {
-        stop();
-        if (uploads == null || !uploads.keys().equals(keys)) {
-            uploads = new LogUploads(packs, keys, ports.io());
+            ObjectKeys keys, RoundParams params, ScrubPosition scrubbed, Map<PartitionId, Integer> ledEpochs) {
+        abandonRound();
+        if (uploads == null || scrubber == null || !uploads.keys().equals(keys)) {
+            forgetUploads();
+            uploads = new LogUploads(packs, keys, ports.io(), damagedObjectsFound);
+            scrubber = new BackupScrubber(ports, clock, uploads, scrubbed, verifiedBytes);
         }
-        round = new SaveRound(
-                this, uploads, number, previous == null ? Checkpoint.getDefaultInstance() : previous, ledEpochs);
+        round = new SaveRound(this, uploads, scrubber, params, ledEpochs);
         return round;
     }
 
     /** The next round builds only on the checkpoint that it is given. */
     public synchronized void forgetUploads() {
+        if (scrubber != null) {
+            scrubber.stop();
+        }
         uploads = null;
+        scrubber = null;
     }
 
     /** Runs the step after those of abandoned rounds, whose progress it then builds on. */
@@ -75,7 +83,25 @@ public final class LogSaver {
         return packs.uploadedBytes().sum();
     }
 
+    public long verifiedBytes() {
+        return verifiedBytes.sum();
+    }
+
+    public long damagedObjectsFound() {
+        return damagedObjectsFound.sum();
+    }
+
+    /** The missing or corrupt objects that the latest round inherited. */
+    public synchronized int damagedObjects() {
+        return uploads == null ? 0 : uploads.damaged().names().size();
+    }
+
     public synchronized void stop() {
+        abandonRound();
+        forgetUploads();
+    }
+
+    private synchronized void abandonRound() {
         if (round != null) {
             round.abandon();
         }

@@ -3,11 +3,13 @@ package io.flotilla.broker.remote.backup;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.proto.internal.v1.ObjectRange;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.SequenceInputStream;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Enumeration;
 import java.util.Iterator;
@@ -38,6 +40,15 @@ record Packs(ObjectStore store, int packBytes, Supplier<UUID> uuids, LongAdder u
             sources.add(source);
             sizeBytes += bytes;
             return this;
+        }
+
+        static Part of(ByteBuffer bytes) {
+            return new Part().add(bytes);
+        }
+
+        Part add(ByteBuffer bytes) {
+            return add(
+                    bytes.limit(), () -> new ByteArrayInputStream(bytes.array(), bytes.arrayOffset(), bytes.limit()));
         }
 
         int sizeBytes() {
@@ -83,6 +94,16 @@ record Packs(ObjectStore store, int packBytes, Supplier<UUID> uuids, LongAdder u
                 }
             };
         }
+    }
+
+    /** The size up to which batches share a range. */
+    int rangeBytes() {
+        return packBytes / 2;
+    }
+
+    /** The round that wrote a pack or a metadata object. */
+    static long round(String name) {
+        return Long.parseLong(name, 0, name.indexOf('-'), 10);
     }
 
     static long objectBytes(String name) {

@@ -11,8 +11,10 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.proto.internal.v1.Checkpoint;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.internal.v1.ObjectRange;
+import io.flotilla.proto.internal.v1.ScrubPosition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -36,19 +38,31 @@ public final class SaveRound {
     /** Bounds how long a round that gets no further request keeps deleted segments open. */
     private static final long MARK_LIFETIME_NANOS = 60_000_000_000L;
 
-    private static final long RETRY_NANOS = 20_000_000;
-    private static final int RETRIES = 25;
+    /** Together, the retries of a mark take about half of the time for which a round may park transactions. */
+    private static final Backoff.Limits RETRY_DELAYS = new Backoff.Limits(5, 20);
+
+    private static final int RETRIES = 26;
 
     /** Partitions per task on a loop. A task for each would fill the queue, and clients would be rejected. */
     private static final int TASK_PARTITIONS = 256;
 
-    /** The indexes, and the number and size of the logs in them. */
-    public record Saved(List<ObjectRange> indexes, int partitions, int stalePartitions, long logBytes) {}
+    /**
+     * The indexes, and the number and size of the logs in them.
+     *
+     * @param metadataDamaged whether the checkpoint must not reuse the metadata object of the previous one
+     */
+    public record Saved(
+            List<ObjectRange> indexes,
+            int partitions,
+            List<PartitionId> stale,
+            long logBytes,
+            boolean metadataDamaged) {}
 
     private final LogSaver saver;
     private final LogUploads uploads;
-    private final long number;
-    private final Checkpoint previous;
+    private final BackupScrubber scrubber;
+    private final ScrubPosition scrubbed;
+    private final RoundParams params;
     private final CompletableFuture<Boolean> resumed = new CompletableFuture<>();
     private final Map<PartitionId, Long> manifestEnds = new ConcurrentHashMap<>();
     private final Queue<LogMark> marks = new ConcurrentLinkedQueue<>();
@@ -56,21 +70,42 @@ public final class SaveRound {
     private final Set<PartitionId> stale = ConcurrentHashMap.newKeySet();
     private final Map<PartitionId, Integer> ledAtStart;
     private volatile ControlLoop.Timer expiry = ControlLoop.Timer.NONE;
+    private volatile Set<TopicId> excluded = Set.of();
     private volatile boolean abandoned;
 
-    SaveRound(LogSaver saver, LogUploads uploads, long number, Checkpoint previous, Map<PartitionId, Integer> epochs) {
+    SaveRound(
+            LogSaver saver,
+            LogUploads uploads,
+            BackupScrubber scrubber,
+            RoundParams params,
+            Map<PartitionId, Integer> epochs) {
         this.saver = saver;
         this.uploads = uploads;
-        this.number = number;
-        this.previous = previous;
+        this.scrubber = scrubber;
+        this.scrubbed = scrubber.position();
+        this.params = params;
         this.ledAtStart = epochs;
+    }
+
+    /** Sets the topics with backup.enable=false, for the later steps. */
+    public void exclude(Set<TopicId> topics) {
+        excluded = topics;
+    }
+
+    public boolean isExcluded(PartitionId id) {
+        return excluded.contains(id.topic());
+    }
+
+    /** This round replaces the damaged objects before this position. */
+    public ScrubPosition scrubbed() {
+        return scrubbed;
     }
 
     /** Uploads until the backlog is small. Later rounds keep its progress. */
     public CompletableFuture<?> prepare() {
         return saver.enqueue(() -> {
             checkActive();
-            return uploads.begin(number, previous, ledAtStart.keySet()).thenCompose(done -> uploadBacklog());
+            return uploads.begin(params, ledAtStart.keySet()).thenCompose(done -> uploadBacklog());
         });
     }
 
@@ -101,12 +136,14 @@ public final class SaveRound {
      * end-offset query (R15) it asks no follower, so the caller must confirm afterwards that the epochs are current.
      */
     public CompletableFuture<?> mark(Map<PartitionId, Integer> epochs) {
-        return markAll(epochs.keySet(), epochs, false, RETRIES).thenRun(() -> marked.addAll(epochs.keySet()));
+        return markAll(epochs.keySet(), epochs, false, new Backoff(RETRY_DELAYS))
+                .thenRun(() -> marked.addAll(epochs.keySet()));
     }
 
     /** As {@link #mark}, but a partition that {@link #mayBeStale} and is not ready keeps its last saved log. */
     public CompletableFuture<?> markOrCarryForward(Map<PartitionId, Integer> epochs) {
-        return markAll(epochs.keySet(), epochs, true, RETRIES).thenRun(() -> marked.addAll(epochs.keySet()));
+        return markAll(epochs.keySet(), epochs, true, new Backoff(RETRY_DELAYS))
+                .thenRun(() -> marked.addAll(epochs.keySet()));
     }
 
     /** Whether checkpoints no longer wait for the partition. Valid after {@link #prepare}. */
@@ -115,7 +152,7 @@ public final class SaveRound {
     }
 
     private CompletableFuture<Boolean> markAll(
-            Collection<PartitionId> ids, Map<PartitionId, Integer> epochs, boolean carryForward, int retries) {
+            Collection<PartitionId> ids, Map<PartitionId, Integer> epochs, boolean carryForward, Backoff backoff) {
         return markOnLoops(ids, epochs, true).thenCompose(skipped -> {
             checkActive();
             if (carryForward) {
@@ -124,15 +161,15 @@ public final class SaveRound {
             }
             if (skipped.isEmpty()) {
                 return CompletableFuture.completedFuture(true);
-            } else if (retries == 0) {
+            } else if (backoff.failures() == RETRIES) {
                 throw new FlotillaException(FlotillaError.notApplied(
                         ErrorCode.OFFSET_NOT_AVAILABLE,
                         "the high watermark of partition " + skipped.element() + " is not known in leader epoch "
                                 + epochs.get(skipped.element())));
             }
             var delay = new CompletableFuture<Boolean>();
-            saver.ports.loop().after(RETRY_NANOS, () -> delay.complete(true));
-            return delay.thenCompose(done -> markAll(skipped, epochs, carryForward, retries - 1));
+            saver.ports.loop().after(backoff.nextNanos(), () -> delay.complete(true));
+            return delay.thenCompose(done -> markAll(skipped, epochs, carryForward, backoff));
         });
     }
 
@@ -181,12 +218,14 @@ public final class SaveRound {
             return false;
         }
         long manifestEnd = Math.min(tiered.endOffset(), parked ? manifestEnds.getOrDefault(id, 0L) : end);
-        long start = Math.max(log.logStart(), Math.min(manifestEnd, end));
+        // A tiered log must continue its manifest, even without records.
+        long start = isExcluded(id) && !tiered.isTiered() ? end : Math.max(log.logStart(), Math.min(manifestEnd, end));
         uploads.mark(
                         id,
                         log,
                         start,
                         end,
+                        isExcluded(id),
                         () -> parked ? log.producers().encodeBelow(start, saver.clock.expiryMs()) : null)
                 .ifPresent(marks::add);
         saver.outages.end(id);
@@ -201,7 +240,10 @@ public final class SaveRound {
     /** Once begun, it finishes even if the round is abandoned, so that the next has less to upload. */
     public CompletableFuture<Saved> upload() {
         expiry.cancel();
-        return saver.enqueue(() -> uploads.upload(marked, stale, takeMarks()));
+        return saver.enqueue(() -> uploads.upload(marked, stale, takeMarks())).thenApply(saved -> {
+            scrubber.start();
+            return saved;
+        });
     }
 
     /** Idempotent. */
@@ -230,7 +272,7 @@ public final class SaveRound {
 
     private void checkActive() {
         if (abandoned) {
-            throw new CancellationException("checkpoint " + number + " was abandoned");
+            throw new CancellationException("checkpoint " + params.number() + " was abandoned");
         }
     }
 }

@@ -30,6 +30,8 @@ import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
 import io.flotilla.proto.internal.v1.RetainedCheckpoints;
 import io.flotilla.proto.internal.v1.SavedSettings;
+import io.flotilla.proto.internal.v1.ScrubPosition;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -60,6 +62,7 @@ class CheckpointSchedulerTest implements Clock {
     private CheckpointHandler second;
     private boolean marksTimeOut;
     private boolean expiryPaused;
+    private boolean metadataDamaged;
     private int marked;
     private int stale;
     private String used = "";
@@ -317,6 +320,40 @@ class CheckpointSchedulerTest implements Clock {
     }
 
     @Test
+    void metadataThatABrokerFindsDamagedIsWrittenAgain() {
+        start(MINUTE);
+        store.objects.get(objects(KEYS.backup()).get(0).key())[0]++;
+        metadataDamaged = true;
+        loop.pass(MINUTE);
+
+        assertThat(metadata(listed().get(1)).revision()).isEqualTo(image.revision());
+    }
+
+    @Test
+    void brokerThatIsDownKeepsItsScrubPosition() {
+        start(MINUTE);
+        change(new MetadataRecord.BrokerSet(Cluster.broker(3, 3).withFenced(true)));
+        loop.pass(MINUTE);
+
+        assertThat(checkpoints.read(listed().get(1)).join().getScrubsList())
+                .extracting(ScrubPosition::getLastRound)
+                .containsExactly(2L, 2L, 1L);
+    }
+
+    @Test
+    void checkpointHasVersionTwoOnlyFromTheLevelOfItsIndexes() {
+        start(MINUTE);
+        image = image.withFeatureLevel(FeatureRange.INCREMENTAL_CHECKPOINTS);
+        loop.pass(MINUTE);
+
+        assertThat(listed())
+                .allSatisfy(this::metadata)
+                .extracting(
+                        key -> ByteBuffer.wrap(store.objects.get(key.in(KEYS))).getInt(Integer.BYTES))
+                .containsExactly(1, 2);
+    }
+
+    @Test
     void everyDamagedByteIsReportedWithItsObject() {
         start(MINUTE);
         CheckpointKey key = listed().get(0);
@@ -445,7 +482,10 @@ class CheckpointSchedulerTest implements Clock {
     /** Broker 1 reports all partitions. */
     private CompletableFuture<CheckpointStepResponse> respond(
             int broker, CheckpointStepRequest request, long timeoutMs) {
-        var response = CheckpointStepResponse.newBuilder().setDone(true);
+        var response = CheckpointStepResponse.newBuilder().setDone(true).setMetadataDamaged(metadataDamaged);
+        response.getScrubBuilder()
+                .setBrokerId(broker)
+                .setLastRound(request.getRetained().getNewest());
         if (broker == 1) {
             requests.add(request);
             if (request.getPhase() == CHECKPOINT_PHASE_MARK_RECORDS) {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.remote.backup;
 
+import static java.util.Comparator.comparing;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,33 +8,17 @@ import io.flotilla.broker.storage.Batches;
 import io.flotilla.broker.storage.LogOnDisk;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.segment.CorruptLogException;
-import io.flotilla.model.image.LogSettings;
-import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.ObjectRange;
-import java.nio.ByteBuffer;
+import io.flotilla.proto.internal.v1.SavedBatches;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
-import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LogUploadsTest {
-    private static List<ByteBuffer> content(PartitionLog log) {
-        return LogOnDisk.content(log.view(), log.logStart(), 1 << 20);
-    }
-
-    private static void assertRestores(SavedDirectory leader) {
-        List<PartitionLog> restored = leader.restore();
-        assertThat(restored).hasSize(leader.directory.logCount());
-        for (int i = 0; i < restored.size(); i++) {
-            assertThat(content(restored.get(i))).isEqualTo(content(leader.log(i)));
-        }
-    }
-
     @Test
     void requestsDoNotGrowWithPartitionsAndIdleOnesCostNone() {
         var leader = new SavedDirectory(1_100, 1 << 20);
@@ -43,13 +28,13 @@ class LogUploadsTest {
         leader.checkpoint();
         assertThat(leader.store.puts).isEqualTo(2);
 
-        ObjectRange idleIndex = leader.last.getIndexes(0);
+        ObjectRange idleIndex = Collections.max(leader.last.getIndexesList(), comparing(ObjectRange::getSizeBytes));
         leader.append(1_099, 10);
         leader.checkpoint();
-        assertThat(leader.last.getIndexes(0)).isEqualTo(idleIndex);
+        assertThat(leader.last.getIndexesList()).contains(idleIndex);
 
         leader.store.gets = 0;
-        assertRestores(leader);
+        leader.assertRestores();
         assertThat(leader.store.gets).isEqualTo(4);
     }
 
@@ -62,7 +47,7 @@ class LogUploadsTest {
             assertThat(leader.saved().get(0).getBatchesCount()).isLessThanOrEqualTo(12);
         }
         assertThat(leader.uploadedBytes()).isLessThan(5 * leader.log(0).view().sizeBytes());
-        assertRestores(leader);
+        leader.assertRestores();
     }
 
     @Test
@@ -77,7 +62,7 @@ class LogUploadsTest {
         IntStream.range(0, LogUploads.CHECKPOINTS_PER_SURVEY).forEach(i -> leader.checkpoint());
 
         assertThat(leader.store.objects.values()).allMatch(object -> object.length < 1_000);
-        assertRestores(leader);
+        leader.assertRestores();
         assertThat(leader.restore().get(2).producers().entry(7).nextSequence()).isEqualTo(1);
     }
 
@@ -92,7 +77,7 @@ class LogUploadsTest {
         leader.checkpoint();
 
         assertThat(leader.uploadedBytes() - before).isLessThan(1_000);
-        assertRestores(leader);
+        leader.assertRestores();
     }
 
     @Test
@@ -105,32 +90,90 @@ class LogUploadsTest {
         leader.log(0).appendAsLeader(Batches.ofBytes(20), 1, 1_000);
         leader.changeLeader();
         leader.checkpoint();
-        assertRestores(leader);
+        leader.assertRestores();
     }
 
     @Test
     void keyStaysDeletedIfItsTombstoneExpiresBetweenCheckpoints() {
         var leader = new SavedDirectory(1, 1 << 20);
         PartitionLog log = leader.log(0);
-        log.configure(LogSettings.of(
-                Map.of("cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01", "delete.retention.ms", "0")));
-        BiConsumer<Integer, byte[]> put = (key, value) -> log.appendAsLeader(
-                new RecordBatchBuilder(Codec.NONE, 0)
-                        .add(1_000, new byte[] {key.byteValue()}, value)
-                        .build(),
-                0,
-                1_000);
-        IntStream.range(0, 10).forEach(key -> put.accept(key, new byte[1_500]));
+        leader.compact(0, 0);
+        IntStream.range(0, 10).forEach(key -> leader.put(0, key, new byte[1_500]));
         leader.checkpoint();
-        put.accept(0, null);
+        leader.put(0, 0, null);
         for (int key = 10; key < 14; key++) {
-            put.accept(key, new byte[1_500]);
+            leader.put(0, key, new byte[1_500]);
             leader.clean();
         }
         leader.checkpoint();
 
-        assertThat(Batches.view(content(log).get(10)).isFiller()).isTrue();
-        assertRestores(leader);
+        assertThat(Batches.view(SavedDirectory.content(log).get(10)).isFiller()).isTrue();
+        leader.assertRestores();
+    }
+
+    @Test
+    void compactedLogIsNotUploadedAgainForUpdatesThatTheCleanerHasPassed() {
+        var leader = new SavedDirectory(1, 1 << 20);
+        leader.compact(0, Purge.DAY_MS);
+        IntStream.range(0, 100).forEach(key -> leader.put(0, key, new byte[1_500]));
+        leader.checkpoint();
+        for (int round = 0; round < 3; round++) {
+            IntStream.range(0, 3).forEach(i -> leader.put(0, 0, new byte[1_500]));
+            leader.clean();
+            assertThat(leader.checkpointBytes()).isLessThan(10_000);
+        }
+
+        assertThat(leader.restore().get(0).logEnd()).isEqualTo(109);
+        assertThat(leader.saved().get(0).getBatchesList())
+                .extracting(SavedBatches::getBaseOffset)
+                .containsExactly(0L, 100L, 103L, 106L);
+    }
+
+    @Test
+    void fetchedBatchesMayLackATombstoneSoTheirLogIsUploadedWhole() {
+        var leader = new SavedDirectory(2, 1 << 20);
+        for (int partition = 0; partition < 2; partition++) {
+            leader.compact(partition, 0);
+            for (int key = 0; key < 10; key++) {
+                leader.put(partition, key, new byte[1_500]);
+            }
+        }
+        leader.checkpoint();
+        leader.put(0, 0, null);
+        for (int key = 10; key < 14; key++) {
+            leader.put(0, key, new byte[1_500]);
+            leader.clean();
+        }
+        LogOnDisk.content(leader.log(0).view(), 10, 1 << 20)
+                .forEach(batch -> leader.log(1).appendAsFollower(batch, 0));
+        leader.checkpoint();
+
+        assertThat(leader.saved().get(1).getCleanedOffset()).isEqualTo(15);
+    }
+
+    @Test
+    void excludedLogIsRestoredEmptyWithItsProducersAndSavedWholeOnceItIsIncluded() {
+        var leader = new SavedDirectory(1, 1 << 20);
+        leader.append(0, 10_000);
+        leader.checkpoint();
+        leader.excluded.add(SavedDirectory.id(0));
+        leader.log(0).appendAsLeader(Batches.from(7, 0, 0, 1), 3, 1_000);
+        leader.checkpoint();
+
+        assertThat(leader.saved().get(0).getExcluded()).isTrue();
+        assertThat(leader.store.objects.values()).allMatch(object -> object.length < 1_000);
+        PartitionLog restored = leader.restore().get(0);
+        assertThat(restored)
+                .returns(2L, PartitionLog::logStart)
+                .returns(2L, PartitionLog::logEnd)
+                .returns(3, PartitionLog::lastEpoch);
+        assertThat(restored.producers().entry(7).nextSequence()).isEqualTo(1);
+
+        leader.excluded.clear();
+        leader.checkpoint();
+
+        assertThat(leader.saved().get(0).getExcluded()).isFalse();
+        leader.assertRestores();
     }
 
     @Test
@@ -142,7 +185,7 @@ class LogUploadsTest {
         leader.checkpoint();
 
         assertThat(leader.store.puts).isLessThan(115);
-        assertRestores(leader);
+        leader.assertRestores();
     }
 
     @Test
@@ -179,7 +222,7 @@ class LogUploadsTest {
         leader.store.objects.clear();
         leader.changeLeader();
         leader.checkpoint();
-        assertRestores(leader);
+        leader.assertRestores();
     }
 
     @Test

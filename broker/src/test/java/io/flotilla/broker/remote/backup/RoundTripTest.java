@@ -9,7 +9,6 @@ import io.flotilla.broker.storage.Seeds;
 import io.flotilla.broker.storage.TransactionalBatches;
 import io.flotilla.broker.storage.producer.ProducerStateEntry;
 import io.flotilla.broker.storage.segment.LogSlice;
-import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
@@ -45,12 +44,12 @@ class RoundTripTest {
     void restoredLogsEqualTheMarkedOnes(long seed) {
         random = new Random(seed);
         leader = new SavedDirectory(PARTITIONS, 1_024 << random.nextInt(7));
-        leader.log(COMPACTED)
-                .configure(LogSettings.of(Map.of(
-                        "cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01", "delete.retention.ms", "0")));
+        leader.compact(COMPACTED, random.nextInt(3) * 500_000L);
+        leader.intervalMs = random.nextBoolean() ? 60_000 : Purge.DAY_MS / 5;
         leader.store.losesResponse = key -> random.nextInt(60) == 0;
         int restores = 0;
         for (int round = 0; round < 60; round++) {
+            leader.incremental = round >= seed % 4 * 10;
             try {
                 restores += runRound() ? 1 : 0;
             } catch (CompletionException e) {
@@ -69,6 +68,13 @@ class RoundTripTest {
         if (random.nextInt(10) == 0 && unclean.logEnd() - unclean.logStart() > 10) {
             unclean.truncateTo(unclean.logEnd() - random.nextInt(6));
             epoch++;
+        }
+        if (random.nextInt(10) == 0 && !leader.store.objects.isEmpty()) {
+            List<String> keys = List.copyOf(leader.store.objects.keySet());
+            String key = keys.get(random.nextInt(keys.size()));
+            leader.uploads
+                    .damaged()
+                    .report(key.substring(SavedDirectory.KEYS.backup().length()), "is suspect");
         }
         change();
         leader.prepare();

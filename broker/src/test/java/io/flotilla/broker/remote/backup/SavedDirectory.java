@@ -1,6 +1,7 @@
 package io.flotilla.broker.remote.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.remote.store.MemoryStore;
@@ -8,6 +9,7 @@ import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.storage.Batches;
 import io.flotilla.broker.storage.FlushTask;
 import io.flotilla.broker.storage.LogConfig;
+import io.flotilla.broker.storage.LogOnDisk;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.cleaner.CleanerThrottler;
 import io.flotilla.broker.storage.cleaner.LogCleaner;
@@ -19,22 +21,28 @@ import io.flotilla.model.disk.Disk;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.Checkpoint;
+import io.flotilla.proto.internal.v1.ObjectRange;
 import io.flotilla.proto.internal.v1.SavedLog;
 import io.flotilla.sim.disk.SimulatedDisk;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Logs on a simulated disk, and their checkpoints. Only the objects of the last checkpoint are kept. */
 final class SavedDirectory {
@@ -47,7 +55,15 @@ final class SavedDirectory {
     final LogDirectory directory = open(disk);
     final SimulatedLoop clock = new SimulatedLoop();
     final Set<PartitionId> stale = new HashSet<>();
+    final Set<PartitionId> offline = new HashSet<>();
+    final Set<PartitionId> deleted = new HashSet<>();
+    final Set<PartitionId> excluded = new HashSet<>();
+    final LongAdder damagedObjects = new LongAdder();
     private final Packs packs;
+    boolean incremental = true;
+    long intervalMs = 60_000;
+    long retentionMs = Purge.DAY_MS;
+    long nowMs = 100 * Purge.DAY_MS;
     LogUploads uploads;
     Checkpoint last = Checkpoint.getDefaultInstance();
     private long round;
@@ -88,8 +104,65 @@ final class SavedDirectory {
         log.appendAsLeader(Batches.ofBytes(valueBytes), Math.max(0, log.lastEpoch()), 1_000);
     }
 
+    void put(int partition, int key, byte[] value) {
+        var batch = new RecordBatchBuilder(Codec.NONE, 0).add(1_000, new byte[] {(byte) key}, value);
+        log(partition).appendAsLeader(batch.build(), 0, 1_000);
+    }
+
+    void compact(int partition, long deleteRetentionMs) {
+        log(partition)
+                .configure(LogSettings.of(Map.of(
+                        "cleanup.policy",
+                        "compact",
+                        "min.cleanable.dirty.ratio",
+                        "0",
+                        "delete.retention.ms",
+                        "" + deleteRetentionMs)));
+    }
+
+    private Set<PartitionId> led() {
+        Set<PartitionId> led = new TreeSet<>(directory.openLogs().keySet());
+        led.removeAll(deleted);
+        return led;
+    }
+
+    /** The stored object that has the range. */
+    byte[] object(ObjectRange range) {
+        return store.objects.get(KEYS.backup() + range.getName());
+    }
+
+    void flipByte(ObjectRange range) {
+        object(range)[(int) range.getPosition() + range.getSizeBytes() / 2]++;
+    }
+
+    /** Takes a checkpoint, and returns the bytes that it has uploaded. */
+    long checkpointBytes() {
+        long before = uploadedBytes();
+        checkpoint();
+        return uploadedBytes() - before;
+    }
+
+    /** The logs of the last checkpoint, with their pages. */
+    List<SavedLog> indexed() {
+        List<SavedLog> logs = new ArrayList<>();
+        source.forEachIndexed(last, logs::add, (range, damage) -> fail(damage)).join();
+        logs.sort(Comparator.comparing(SavedLogs::id));
+        return logs;
+    }
+
+    static List<ByteBuffer> content(PartitionLog log) {
+        return LogOnDisk.content(log.view(), log.logStart(), 1 << 20);
+    }
+
+    void assertRestores() {
+        List<PartitionLog> restored = restore();
+        assertThat(restored.stream().map(SavedDirectory::content))
+                .containsExactlyElementsOf(
+                        led().stream().map(id -> content(log(id.partition()))).toList());
+    }
+
     void changeLeader() {
-        uploads = new LogUploads(packs, KEYS, Runnable::run);
+        uploads = new LogUploads(packs, KEYS, Runnable::run, damagedObjects);
     }
 
     long uploadedBytes() {
@@ -114,7 +187,8 @@ final class SavedDirectory {
     }
 
     void prepare() {
-        uploads.begin(++round, last, directory.openLogs().keySet()).join();
+        var params = new RoundParams(++round, nowMs, last, incremental, intervalMs, retentionMs);
+        uploads.begin(params, led()).join();
         for (int steps = 0; uploads.uploadBacklog(mark()).join(); steps++) {
             assertThat(steps).isLessThan(100);
         }
@@ -122,32 +196,36 @@ final class SavedDirectory {
 
     List<LogMark> mark() {
         List<LogMark> marks = new ArrayList<>();
-        directory
-                .openLogs()
-                .forEach((id, log) -> uploads.mark(
-                                id,
-                                log,
-                                log.logStart(),
-                                log.logEnd(),
-                                () -> log.producers().encodeBelow(log.logStart(), 0))
-                        .ifPresent(marks::add));
+        led().stream().filter(id -> !offline.contains(id)).forEach(id -> {
+            PartitionLog log = log(id.partition());
+            long start = excluded.contains(id) ? log.logEnd() : log.logStart();
+            uploads.mark(
+                            id,
+                            log,
+                            start,
+                            log.logEnd(),
+                            excluded.contains(id),
+                            () -> log.producers().encodeBelow(start, 0))
+                    .ifPresent(marks::add);
+        });
         return marks;
     }
 
     SaveRound.Saved upload(List<LogMark> marks) {
-        return uploads.upload(directory.openLogs().keySet(), stale, marks).join();
+        return uploads.upload(led(), stale, marks).join();
     }
 
     void commit(SaveRound.Saved saved) {
+        nowMs += intervalMs;
         last = Checkpoint.newBuilder()
                 .setNumber(round)
-                .setTimeMs(round)
+                .setTimeMs(nowMs)
                 .addAllIndexes(saved.indexes())
                 .build();
-        Set<String> named = new HashSet<>();
-        Stream.concat(saved.indexes().stream(), saved().stream().flatMap(log -> SavedLogs.ranges(log).stream()))
-                .forEach(range -> named.add(KEYS.backup() + range.getName()));
-        store.objects.keySet().retainAll(named);
+        Set<String> named = source.objectNames(last).join();
+        store.objects
+                .keySet()
+                .removeIf(key -> !named.contains(key.substring(KEYS.backup().length())));
     }
 
     void checkpoint() {
@@ -158,6 +236,7 @@ final class SavedDirectory {
     List<SavedLog> saved() {
         List<SavedLog> logs = new ArrayList<>();
         source.forEach(last, logs::add).join();
+        logs.sort(Comparator.comparing(SavedLogs::id));
         return logs;
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.remote.backup.LogSaver;
+import io.flotilla.broker.remote.backup.RoundParams;
 import io.flotilla.broker.remote.backup.SaveRound;
 import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.store.MemoryStore;
@@ -17,17 +18,22 @@ import io.flotilla.broker.storage.ShareRetention;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.TopicTiering;
+import io.flotilla.model.record.BatchRegion;
+import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.Checkpoint;
 import io.flotilla.proto.internal.v1.SavedLog;
+import io.flotilla.proto.internal.v1.ScrubPosition;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.pcollections.TreePMap;
 
@@ -50,13 +56,18 @@ class SaveRoundTest {
         return Map.of(broker.partition.id(), epoch);
     }
 
+    private SaveRound begin(int epoch) {
+        var params = new RoundParams(1, 0, Checkpoint.getDefaultInstance(), true, 1, 1);
+        return saver.begin(KEYS, params, ScrubPosition.getDefaultInstance(), led(epoch));
+    }
+
     /** Offsets 0 and 1 are committed, and 2 is not. */
     private SaveRound parkedRound() {
         broker.produce(Acks.ALL, 1, 2);
         var fetch = broker.fetchedBy(2, 2, EPOCH);
         broker.produce(Acks.ALL, 3);
         fetch.get().records().close();
-        SaveRound round = saver.begin(KEYS, 1, null, led(EPOCH));
+        SaveRound round = begin(EPOCH);
         assertThat(after(1, round.prepare())).isCompleted();
         round.park(led(EPOCH));
         return round;
@@ -110,7 +121,7 @@ class SaveRoundTest {
 
     @Test
     void partitionIsCarriedForwardOnlyAfterThreeIntervalsWithoutAMark() {
-        SaveRound round = saver.begin(KEYS, 1, null, led(EPOCH + 1));
+        SaveRound round = begin(EPOCH + 1);
         assertThat(after(1, round.prepare())).isCompleted();
         assertThat(round.mayBeStale(broker.partition.id())).isFalse();
         timers.pass(3);
@@ -141,17 +152,11 @@ class SaveRoundTest {
         broker.leadsWith(EPOCH, 1, 1, 1);
         remote.configure(broker, new TopicTiering(1, TreePMap.empty()), "local.retention.bytes=1");
         Runnable produce = () -> {
-            IntStream.range(0, 50)
-                    .forEach(i -> broker.produce(
-                                    Acks.ALL,
-                                    new RecordBatchBuilder(Codec.NONE, 0)
-                                            .add(broker.clock.wallMs(), null, new byte[800])
-                                            .build())
-                            .get());
+            produceLarge(50);
             remote.intervals(2);
         };
         produce.run();
-        SaveRound round = saver.begin(KEYS, 1, null, led(EPOCH));
+        SaveRound round = begin(EPOCH);
         assertThat(after(1, round.prepare())).isCompleted();
         round.park(led(EPOCH));
         long manifestEnd = remote.manifest(1).end;
@@ -160,6 +165,53 @@ class SaveRoundTest {
 
         assertThat(manifestEnd).isPositive().isLessThan(remote.manifest(1).end);
         assertThat(upload(round)).returns(manifestEnd, SavedLog::getStartOffset).returns(100L, SavedLog::getEndOffset);
+    }
+
+    @Test
+    void excludedLogIsSavedEmptyAtItsHighWatermark() {
+        SaveRound round = parkedRound();
+        round.exclude(Set.of(broker.partition.id().topic()));
+        assertThat(after(1, round.mark(led(EPOCH)))).isCompleted();
+
+        assertThat(upload(round))
+                .returns(true, SavedLog::getExcluded)
+                .returns(2L, SavedLog::getStartOffset)
+                .returns(2L, SavedLog::getEndOffset)
+                .returns(0, SavedLog::getBatchesCount);
+    }
+
+    @Test
+    void excludedTieredLogContinuesItsManifestWithAFillerForEachBatch() {
+        var remote = new TieringFixture();
+        broker.leadsWith(EPOCH, 1, 1, 1);
+        remote.configure(broker, new TopicTiering(1, TreePMap.empty()), "local.retention.bytes=1");
+        produceLarge(50);
+        remote.intervals(2);
+        produceLarge(3);
+        SaveRound round = begin(EPOCH);
+        round.exclude(Set.of(broker.partition.id().topic()));
+        assertThat(after(1, round.prepare())).isCompleted();
+        round.park(led(EPOCH));
+        assertThat(after(1, round.mark(led(EPOCH)))).isCompleted();
+
+        SavedLog saved = upload(round);
+        long manifestEnd = remote.manifest(1).end;
+        assertThat(saved).returns(manifestEnd, SavedLog::getStartOffset).returns(53L, SavedLog::getEndOffset);
+        byte[] pack =
+                store.objects.get(KEYS.backup() + saved.getBatches(0).getRange().getName());
+        List<Long> fillers = new ArrayList<>();
+        for (BatchView batch : BatchRegion.of(ByteBuffer.wrap(pack))) {
+            assertThat(batch.isFiller()).isTrue();
+            fillers.add(batch.baseOffset());
+        }
+        assertThat(fillers).isEqualTo(LongStream.range(manifestEnd, 53).boxed().toList());
+    }
+
+    private void produceLarge(int batches) {
+        for (int i = 0; i < batches; i++) {
+            var batch = new RecordBatchBuilder(Codec.NONE, 0).add(broker.clock.wallMs(), null, new byte[800]);
+            broker.produce(Acks.ALL, batch.build()).get();
+        }
     }
 
     @Test

@@ -5,6 +5,7 @@ import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BackupRules;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
@@ -76,9 +77,10 @@ public final class AlterTopicConfigs {
             }
             configs.compute(change.getKey(), (key, old) -> change.hasValue() ? change.getValue() : null);
         }
-        Optional<String> badTiering = TieringRules.validate(draft.image(), topic.name(), configs);
-        if (badTiering.isPresent()) {
-            return Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, badTiering.get()));
+        Optional<String> conflict = TieringRules.validate(draft.image(), topic.name(), configs)
+                .or(() -> BackupRules.validate(draft.image(), topic.name(), configs));
+        if (conflict.isPresent()) {
+            return Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, conflict.get()));
         }
         boolean changed = false;
         for (ConfigChange change : changes) {

@@ -4,6 +4,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.BackupRules;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TieringRules;
@@ -76,9 +77,10 @@ final class NewTopic {
                 return refused(ErrorCode.INVALID_CONFIG, badConfig.get());
             }
         }
-        Optional<String> badTiering = TieringRules.validate(image, name(), configs);
-        if (badTiering.isPresent()) {
-            return refused(ErrorCode.INVALID_CONFIG, badTiering.get());
+        Optional<String> conflict =
+                TieringRules.validate(image, name(), configs).or(() -> BackupRules.validate(image, name(), configs));
+        if (conflict.isPresent()) {
+            return refused(ErrorCode.INVALID_CONFIG, conflict.get());
         }
         InternalTopic internal =
                 InternalTopic.named(name(), image.featureLevel()).orElse(null);

@@ -76,6 +76,21 @@ class TieringTest {
     }
 
     @Test
+    void onlyAUsersTopicCanOptOutOfTheBackupAndOnlyFromItsLevel() {
+        cluster = TestCluster.atLevel(15, 1);
+        cluster.topic("orders", Map.of(), 1);
+        cluster.topic(InternalTopics.KV, InternalTopic.KV.configs(), 1);
+        assertThat(alter("orders", "backup.enable", "false")).contains("feature level 16");
+
+        Operations.run(cluster, Operations.upgrade());
+        alter("orders", "backup.enable", "false");
+
+        assertThat(cluster.image().topics().named("orders").orElseThrow().configs())
+                .containsEntry("backup.enable", "false");
+        assertThat(alter(InternalTopics.KV, "backup.enable", "false")).contains("is internal");
+    }
+
+    @Test
     void disablingNeedsConfirmationAndEnablingAgainStartsANewRevision() {
         TopicId topic = tiered(Map.of());
         assertThat(cluster.topicImage(topic).tiering().revision())

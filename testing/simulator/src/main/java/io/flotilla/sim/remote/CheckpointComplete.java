@@ -9,6 +9,7 @@ import io.flotilla.broker.storage.directory.DirectorySettings;
 import io.flotilla.broker.storage.directory.LogDirectory;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.BackupRules;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.internal.v1.SavedLog;
 import io.flotilla.sim.check.LogTransactions;
@@ -28,7 +29,8 @@ import java.util.UUID;
 
 /**
  * A checkpoint holds a prefix of every partition, with all that was committed before its time. It lacks only deleted
- * records, and those that a record in it supersedes. A stale log has its own, earlier time.
+ * records, and those that a record in it supersedes. A stale log has its own, earlier time. An excluded one has only
+ * its end.
  */
 final class CheckpointComplete implements Predicate {
     private final RemoteChecker checker;
@@ -53,10 +55,10 @@ final class CheckpointComplete implements Predicate {
         int stale = 0;
         for (SavedCheckpoint.Log log : checkpoint.logs().values()) {
             PartitionId id = SavedLogs.id(log.saved());
-            SavedLog content = log.saved().toBuilder().clearStaleSinceMs().build();
+            SavedLog content = content(log.saved());
             logs.put(id, content);
             if (log.saved().hasStaleSinceMs()) {
-                stale++;
+                stale += isExcluded(checkpoint, id) ? 0 : 1;
                 checker.bucket.count("stale logs");
                 check(
                         !checkpoint.image().isInternalTopic(checker.topicOf(id))
@@ -70,6 +72,24 @@ final class CheckpointComplete implements Predicate {
         savedLogs.put(checkpoint.key().number(), logs);
     }
 
+    /** Without what repacking changes. */
+    private static SavedLog content(SavedLog saved) {
+        SavedLog.Builder log = saved.toBuilder().clearStaleSinceMs().clearPurgedMs();
+        log.getBatchesBuilderList()
+                .forEach(batches -> batches.getRangeBuilder().clearName().clearPosition());
+        log.getProducersBuilder().clearName().clearPosition();
+        return log.build();
+    }
+
+    private static boolean isExcluded(SavedCheckpoint checkpoint, PartitionId partition) {
+        return checkpoint
+                .image()
+                .topics()
+                .withId(partition.topic())
+                .filter(topic -> !BackupRules.isEnabled(topic.configs()))
+                .isPresent();
+    }
+
     void verify(SavedCheckpoint checkpoint) {
         verifyStale(checkpoint);
         for (TopicImage topic : checkpoint.image().topics().byName().values()) {
@@ -81,7 +101,17 @@ final class CheckpointComplete implements Predicate {
         checkpoint.logs().forEach((partition, log) -> {
             String name = partition + " in " + checkpoint.key();
             verifyOffsets(name, log, checkpoint.manifests().of(partition, checkpoint.image()));
-            if (checker.isLossless(partition)) {
+            check(
+                    log.saved().hasStaleSinceMs() || log.saved().getExcluded() == isExcluded(checkpoint, partition),
+                    "%s does not follow backup.enable",
+                    name);
+            if (log.saved().getExcluded()) {
+                checker.bucket.count("excluded logs");
+                check(
+                        log.batches().stream().allMatch(batch -> batch.view().isFiller()),
+                        "excluded %s has records",
+                        name);
+            } else if (checker.isLossless(partition)) {
                 verifyRecords(name, log, checker.cluster.histories().of(partition));
             }
         });
@@ -113,7 +143,8 @@ final class CheckpointComplete implements Predicate {
         long uploaded = manifest.map(Manifests.Manifest::end).orElse(0L);
         long next = saved.getStartOffset();
         check(
-                next <= Math.max(deleted, uploaded) && (uploaded <= saved.getEndOffset() || saved.hasStaleSinceMs()),
+                (next <= Math.max(deleted, uploaded) || (saved.getExcluded() && uploaded == 0))
+                        && (uploaded <= saved.getEndOffset() || saved.hasStaleSinceMs()),
                 "%s holds [%d, %d), but its manifest ends at %d",
                 name,
                 next,
@@ -186,7 +217,7 @@ final class CheckpointComplete implements Predicate {
                     log.logStart(),
                     log.logEnd());
             PartitionHistory history = checker.cluster.histories().of(partition);
-            if (checker.isLossless(partition) && history.isComplete() && !history.isBehind()) {
+            if (checker.isLossless(partition) && history.isComplete() && !history.isBehind() && !saved.getExcluded()) {
                 var expected = new LogTransactions();
                 history.committed().headMap(log.logEnd()).values().forEach(expected::add);
                 List<Long> open = expected.firstOpenBatches()

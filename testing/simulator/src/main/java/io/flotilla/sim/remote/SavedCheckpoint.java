@@ -6,8 +6,10 @@ import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.Checkpoint;
+import io.flotilla.proto.internal.v1.ObjectRange;
 import io.flotilla.proto.internal.v1.SavedBatches;
 import io.flotilla.proto.internal.v1.SavedLog;
 import io.flotilla.sim.check.StoredBatch;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * A checkpoint as a restore would find it.
@@ -38,7 +41,28 @@ record SavedCheckpoint(
         var result = new SavedCheckpoint(
                 key, catalog.readMetadata(checkpoint).join(), new TreeMap<>(), new Manifests(checker::page), named);
         List<SavedLog> logs = new ArrayList<>();
-        new SavedLogs(checker.bucket, keys).forEach(checkpoint, logs::add).join();
+        var source = new SavedLogs(checker.bucket, keys);
+        source.forEach(checkpoint, logs::add, damage -> {
+                    throw new Violation("NamedObjectsExist", key + " has a damaged index: " + damage.getMessage());
+                })
+                .join();
+        int unpaged = (int) Stream.concat(
+                        Stream.concat(Stream.of(checkpoint.getMetadata()), checkpoint.getIndexesList().stream()),
+                        logs.stream().flatMap(log -> SavedLogs.ranges(log).stream()))
+                .map(ObjectRange::getName)
+                .distinct()
+                .count();
+        Set<String> names = source.objectNames(checkpoint).join();
+        names.forEach(name -> named.add(keys.backup() + name));
+        boolean superseded = checkpoint.getIndexesList().stream()
+                .anyMatch(index -> !index.getSupersededLogs().isEmpty());
+        if (names.size() > unpaged || superseded) {
+            checker.bucket.count(
+                    names.size() > unpaged ? "checkpoints with pages" : "checkpoints with superseded logs");
+            if (checkpoint.getFeatureLevel() < FeatureRange.INCREMENTAL_CHECKPOINTS) {
+                throw new Violation("NoEarlyFormat", key + " has the second format of indexes");
+            }
+        }
         logs.forEach(log -> result.add(checker, keys, log));
         result.manifests.keys(result.image).forEach(named::add);
         named.forEach(checker::require);
