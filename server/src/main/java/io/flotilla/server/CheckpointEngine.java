@@ -101,7 +101,7 @@ final class CheckpointEngine implements MetricGroup {
                 "Missing or corrupt backup objects that this broker has found.",
                 saver.damagedObjectsFound());
         readings.gauge(
-                "backup_damaged_objects",
+                "backup_unrepaired_objects",
                 "Missing or corrupt backup objects that this broker has not yet replaced.",
                 Map.of(),
                 saver.damagedObjects());
