@@ -115,7 +115,7 @@ public final class Broker {
         this.peerClocks = new PeerClockPoller(
                 config.nodeId(), base.ports.incarnation(), base.clock, probe, base.ports.metadataLoop());
         addMetadataListeners();
-        this.remote = RemoteEngine.assemble(base, transactions);
+        this.remote = RemoteEngine.assemble(base, transactions, logs);
         long sessionNanos = TimeUnit.MILLISECONDS.toNanos(config.replication().sessionTimeoutMs());
         HealthReporter health =
                 new HealthReporter(probes, logs, () -> engine.fetcher().unreachableBrokers(sessionNanos));

@@ -29,13 +29,14 @@ final class RemoteContext {
             RemotePorts ports,
             CoordinatorHost.Hosted<ManifestCoordinator> hosted,
             ManifestClient manifests,
-            CurrentGeneration generation) {
+            CurrentGeneration generation,
+            Heartbeats heartbeats) {
         this.base = base;
         this.ports = ports;
         this.hosted = hosted;
         this.manifests = manifests;
         this.generation = generation;
-        this.heartbeats = new Heartbeats(base.config.clusterId(), generation, ports.store(), base.clock);
+        this.heartbeats = heartbeats;
     }
 
     /** @param action completes "Failed to" */

@@ -4,9 +4,11 @@ import io.flotilla.broker.coordinator.manifest.CurrentGeneration;
 import io.flotilla.broker.coordinator.manifest.Heartbeats;
 import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
 import io.flotilla.broker.remote.store.RemotePorts;
+import io.flotilla.broker.remote.store.StoreAgreement;
 import io.flotilla.broker.remote.tiering.ManifestClient;
 import io.flotilla.broker.remote.tiering.RemoteReads;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
+import io.flotilla.broker.replication.replica.LogManager;
 import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.network.ThrottledWarning;
 import io.flotilla.model.call.CallContext;
@@ -36,7 +38,7 @@ final class RemoteEngine {
     private final RemoteContext context;
 
     /** Empty without a store. The broker serves manifests even then, because it can lead their shards. */
-    static Optional<RemoteEngine> assemble(BrokerContext base, TransactionEngine transactions) {
+    static Optional<RemoteEngine> assemble(BrokerContext base, TransactionEngine transactions, LogManager logs) {
         var hosted = base.coordinators.register(
                 InternalTopic.REMOTE,
                 new InternalTopicCreator.Settings(ManifestCoordinator.SHARDS, 0),
@@ -46,7 +48,7 @@ final class RemoteEngine {
         return base.ports
                 .remote()
                 .map(ports -> new RemoteEngine(
-                        base, ports, hosted, ManifestEngine.client(base, ports, manifests), transactions));
+                        base, ports, hosted, ManifestEngine.client(base, ports, manifests), transactions, logs));
     }
 
     private RemoteEngine(
@@ -54,18 +56,30 @@ final class RemoteEngine {
             RemotePorts ports,
             CoordinatorHost.Hosted<ManifestCoordinator> hosted,
             ManifestClient manifests,
-            TransactionEngine transactions) {
+            TransactionEngine transactions,
+            LogManager logs) {
         this.manifestCoordinator = hosted.coordinator;
         this.manifests = manifests;
-        this.generation = generation(base, ports, hosted.topicCreator);
-        this.context = new RemoteContext(base, ports, hosted, manifests, generation);
-        this.heartbeats = context.heartbeats;
+        StoreAgreement agreement = agreement(base, ports, logs);
+        this.generation = generation(base, ports, hosted.topicCreator, agreement);
+        this.heartbeats = new Heartbeats(base.config.clusterId(), generation, ports.store(), base.clock);
+        this.context = new RemoteContext(
+                base, ports.withStore(agreement.guardedStore()), hosted, manifests, generation, heartbeats);
         this.metrics = context.metrics;
         if (ports.store() instanceof MetricGroup requests) {
             metrics.add(requests);
         }
         context.repeat(GENERATION_POLL_MS, "start remote storage", generation::poll);
         context.repeat(GENERATION_POLL_MS, "write the heartbeat to remote storage", heartbeats::poll);
+        context.repeat(
+                GENERATION_POLL_MS,
+                "confirm that all brokers use the same remote storage",
+                () -> agreement.poll(generation.marked()));
+        context.onStop.add(agreement::stop);
+        metrics.add(readings -> readings.gauge(
+                "remote_store_agreed",
+                "0 while this broker writes nothing, because another uses a different store or its own is outdated.",
+                agreement.permitsWrites() ? 1 : 0));
         ManifestEngine.wire(context);
         TieringEngine.wire(context, reads(base, ports));
         CheckpointEngine.wire(context, transactions);
@@ -80,7 +94,32 @@ final class RemoteEngine {
                         + " or delete records; set it on every broker");
     }
 
-    private static CurrentGeneration generation(BrokerContext base, RemotePorts ports, InternalTopicCreator topic) {
+    private static StoreAgreement agreement(BrokerContext base, RemotePorts ports, LogManager logs) {
+        var versions = new StoreAgreement.Versions() {
+            @Override
+            public long get(String generation) {
+                return logs.storeVersions()
+                        .mapToLong(file -> file.versionIn(generation))
+                        .reduce(0, Math::max);
+            }
+
+            @Override
+            public void advance(String generation, long version) {
+                logs.storeVersions().forEach(file -> file.advance(generation, version));
+            }
+        };
+        return new StoreAgreement(new StoreAgreement.Ports(
+                base.config.nodeId(),
+                base.ports.incarnation(),
+                ports,
+                base.applied::image,
+                versions,
+                base.clock,
+                base.ports.uuids()));
+    }
+
+    private static CurrentGeneration generation(
+            BrokerContext base, RemotePorts ports, InternalTopicCreator topic, StoreAgreement agreement) {
         CallContext caller = CallContext.internal(InternalTopic.REMOTE.clientId());
         Function<RemoteStorageOperation, CompletionStage<?>> controller = operation -> base.forwarder
                 .administer(
@@ -92,7 +131,8 @@ final class RemoteEngine {
         return new CurrentGeneration(
                 base.config.nodeId(),
                 new CurrentGeneration.Ports(
-                        ports.store(), base.applied::image, topic::ensureExists, controller, base.ports.uuids()));
+                        ports.store(), base.applied::image, topic::ensureExists, controller, base.ports.uuids()),
+                agreement::isEstablished);
     }
 
     private RemoteReads reads(BrokerContext base, RemotePorts ports) {

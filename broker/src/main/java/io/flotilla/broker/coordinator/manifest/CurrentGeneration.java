@@ -17,20 +17,23 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The generation in which this broker may write and delete: the current one, once the broker has read its marker. The
- * leader of the first manifest shard begins a generation if there is none. Thread-safe; polls must not overlap.
+ * The generation in which this broker may write and delete: the current one, once the broker has read its marker and
+ * the brokers have agreed on the store. The leader of the first manifest shard begins a generation if there is none.
+ * Thread-safe; polls must not overlap.
  */
 public final class CurrentGeneration implements Supplier<Optional<ObjectKeys>> {
     private static final Logger LOG = LoggerFactory.getLogger(CurrentGeneration.class);
 
     private final int brokerId;
     private final Ports ports;
+    private final BooleanSupplier agreed;
     private volatile String verified = "";
 
     /** Reused until the metadata has a generation, so that retries leave no further markers. */
@@ -44,13 +47,24 @@ public final class CurrentGeneration implements Supplier<Optional<ObjectKeys>> {
             Function<RemoteStorageOperation, CompletionStage<?>> controller,
             Supplier<UUID> uuids) {}
 
-    public CurrentGeneration(int brokerId, Ports ports) {
+    /** For a broker that needs no agreement. */
+    CurrentGeneration(int brokerId, Ports ports) {
+        this(brokerId, ports, () -> true);
+    }
+
+    public CurrentGeneration(int brokerId, Ports ports, BooleanSupplier agreed) {
         this.brokerId = brokerId;
         this.ports = ports;
+        this.agreed = agreed;
     }
 
     @Override
     public Optional<ObjectKeys> get() {
+        return marked().filter(keys -> agreed.getAsBoolean());
+    }
+
+    /** The current generation, once the broker has read its marker, which a copy of the store has too. */
+    public Optional<ObjectKeys> marked() {
         MetadataImage image = ports.image().get();
         String current = image.remote().current();
         return !current.isEmpty() && current.equals(verified)
@@ -61,7 +75,7 @@ public final class CurrentGeneration implements Supplier<Optional<ObjectKeys>> {
     /** Does nothing once the current generation is verified. */
     public CompletableFuture<?> poll() {
         MetadataImage image = ports.image().get();
-        if (get().isPresent() || !image.brokers().eligible(brokerId)) {
+        if (marked().isPresent() || !image.brokers().eligible(brokerId)) {
             return CompletableFuture.completedFuture(null);
         }
         return FeatureRange.check("remote storage needs", FeatureRange.REMOTE_STORAGE, image.featureLevel())
@@ -118,7 +132,12 @@ public final class CurrentGeneration implements Supplier<Optional<ObjectKeys>> {
     }
 
     CompletionStage<?> forget(String adopted) {
-        return ports.controller()
-                .apply(RemoteStorageOperation.newBuilder().setForget(adopted).build());
+        var operation = RemoteStorageOperation.newBuilder().setForget(adopted).build();
+        return ports.store()
+                .listAll(new ObjectKeys(ports.image().get().clusterId(), adopted).agreement())
+                .thenCompose(keys -> CompletableFuture.allOf(keys.stream()
+                        .map(entry -> ports.store().delete(entry.key()))
+                        .toArray(CompletableFuture[]::new)))
+                .thenCompose(deleted -> ports.controller().apply(operation));
     }
 }

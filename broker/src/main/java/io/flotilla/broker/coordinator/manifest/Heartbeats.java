@@ -44,7 +44,7 @@ public final class Heartbeats {
 
     /** Writes the heartbeat if it is due. */
     public CompletableFuture<?> poll() {
-        ObjectKeys keys = generation.get().orElse(null);
+        ObjectKeys keys = generation.marked().orElse(null);
         if (keys == null || (keys.equals(written) && clock.nanos() - writtenNanos < INTERVAL_NANOS)) {
             return DONE;
         }

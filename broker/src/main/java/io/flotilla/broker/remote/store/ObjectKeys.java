@@ -35,6 +35,11 @@ public record ObjectKeys(String clusterId, String generation) {
         return folder() + "heartbeat";
     }
 
+    /** The folder of the {@link StoreAgreement}. It sorts first, so a copy reaches it before the data. */
+    public String agreement() {
+        return folder() + "agreement/";
+    }
+
     /** The folder of tiered records. */
     public String logs() {
         return folder() + "logs/";

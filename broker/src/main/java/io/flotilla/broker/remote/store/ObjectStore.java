@@ -3,6 +3,7 @@ package io.flotilla.broker.remote.store;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -51,6 +52,20 @@ public interface ObjectStore {
      * @param startAfter the last key of the previous page, or empty
      */
     CompletableFuture<List<Entry>> list(String folder, String startAfter);
+
+    /** All pages, for a folder that is known to be small. */
+    default CompletableFuture<List<Entry>> listAll(String folder) {
+        return listFrom(folder, "", new ArrayList<>());
+    }
+
+    private CompletableFuture<List<Entry>> listFrom(String folder, String startAfter, List<Entry> entries) {
+        return list(folder, startAfter).thenCompose(page -> {
+            entries.addAll(page);
+            return page.size() < PAGE_ENTRIES
+                    ? CompletableFuture.completedFuture(entries)
+                    : listFrom(folder, page.get(page.size() - 1).key(), entries);
+        });
+    }
 
     /** The names of the folders directly below one, or below the root if it is empty; sorted. */
     CompletableFuture<List<String>> listFolders(String folder);

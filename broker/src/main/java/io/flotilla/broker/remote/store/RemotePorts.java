@@ -15,4 +15,8 @@ public record RemotePorts(
         ObjectStore store, RemoteSettings settings, ControlLoop loop, Executor io, Supplier<Disk> cache) {
     /** The cache's folder in a log directory. */
     public static final String CACHE_FOLDER = "remote-cache";
+
+    public RemotePorts withStore(ObjectStore other) {
+        return new RemotePorts(other, settings, loop, io, cache);
+    }
 }

@@ -9,6 +9,7 @@ import io.flotilla.broker.storage.directory.LogMove;
 import io.flotilla.broker.storage.directory.LogMoveRecovery;
 import io.flotilla.broker.storage.directory.MetadataPosition;
 import io.flotilla.broker.storage.directory.OpenLog;
+import io.flotilla.broker.storage.directory.StoreVersionFile;
 import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.model.disk.DiskException;
@@ -112,6 +113,10 @@ public final class LogManager {
     /** Never blocks on disk I/O. */
     void advanceMetadataPosition(MetadataPosition position) {
         directories.forEach(directory -> directory.advanceMetadataPosition(position));
+    }
+
+    public Stream<StoreVersionFile> storeVersions() {
+        return directories.stream().map(LogDirectory::storeVersion);
     }
 
     /** Whether every directory was shut down cleanly. One that has just been added had nothing to lose. */

@@ -35,6 +35,7 @@ record DirectoryMetadata(
         List<String> strayFolders,
         RecoveredMovesFile recoveredMoves,
         MetadataPositionFile metadataPosition,
+        StoreVersionFile storeVersion,
         CleanShutdownFile cleanShutdown) {
     static final String LOCK = ".lock";
 
@@ -70,6 +71,7 @@ record DirectoryMetadata(
                 new ArrayList<>(),
                 new RecoveredMovesFile(new DirectoryFile(disk, RecoveredMovesFile.FILE, ballast), logs),
                 new MetadataPositionFile(disk),
+                new StoreVersionFile(disk),
                 CleanShutdownFile.consume(disk, runs));
         content.findFolders(disk);
         return content;

@@ -188,11 +188,21 @@ public final class LogDirectory {
         content.metadataPosition().advance(position);
     }
 
-    /** Blocks only if the position has advanced. A failure other than a full disk takes the directory offline. */
+    /**
+     * Also writes the store version. Blocks only after a change. A failure other than a full disk takes the directory
+     * offline.
+     */
     public void flushMetadataPosition() {
         if (!health.isOffline()) {
-            health.tryRun(content.metadataPosition()::flush);
+            health.tryRun(() -> {
+                content.metadataPosition().flush();
+                content.storeVersion().flush();
+            });
         }
+    }
+
+    public StoreVersionFile storeVersion() {
+        return content.storeVersion();
     }
 
     /** Logs that the directory must hold, lost ones included. */
@@ -380,6 +390,7 @@ public final class LogDirectory {
             content.offsets().update(open.all());
             updateDirectoryFiles();
             DirectoryHealth.runIfSpace(content.metadataPosition()::flush);
+            DirectoryHealth.runIfSpace(content.storeVersion()::flush);
             maintainJournal();
         } catch (InvariantBroken e) {
             throw e;
