@@ -13,6 +13,7 @@ import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.LogSettings;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
@@ -249,6 +250,48 @@ class AppendTest {
         assertThat(partition
                         .produceConverted(TestBatches.idempotent(5, 5, 1), true)
                         .code())
+                .isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    }
+
+    @Test
+    void r20KafkaProducerMaySkipOnceTheSequencesThatARestoreHasLost() {
+        var partition = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
+        for (int sequence = 0; sequence < 7; sequence++) {
+            partition.produce(Acks.ALL, TestBatches.idempotent(5, sequence, 1));
+        }
+        partition.leadsWith(EPOCH + 1, 1, 1, 1);
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 20, 1), true)
+                        .code())
+                .as("after an ordinary election")
+                .isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+
+        partition.leadsWith(EPOCH + MetadataImage.EPOCHS_PER_RECOVERY, 2, 1, 1);
+
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 0, 1), true)
+                        .code())
+                .as("a batch that is in the log")
+                .isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 21, 1), false)
+                        .code())
+                .as("ahead of a batch that will be retried")
+                .isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 20, 1), true)
+                        .get()
+                        .duplicate())
+                .isFalse();
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 20, 1), true)
+                        .get()
+                        .duplicate())
+                .isTrue();
+        assertThat(partition
+                        .produceConverted(TestBatches.idempotent(5, 22, 1), true)
+                        .code())
+                .as("a second gap")
                 .isEqualTo(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
     }
 

@@ -56,12 +56,14 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchValidator;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.TransactionMarker;
 import java.nio.ByteBuffer;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
@@ -213,12 +215,30 @@ public final class LeaderReplica implements ReplicaRole {
                 && !request.transaction().verifyOnly()) {
             return new SequenceCheckResult.OutOfOrder(unknown.producerId(), 0, unknown.baseSequence()); // a new epoch
         }
-        if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer
-                && kafka != null
-                && kafka.mayStartAtAnySequence().getAsBoolean()) {
-            return SequenceCheckResult.ACCEPT;
+        boolean starts = sequenceCheck instanceof SequenceCheckResult.UnknownProducer
+                || (sequenceCheck instanceof SequenceCheckResult.OutOfOrder gap
+                        && request.transaction() == null
+                        && isLostInRestore(gap));
+        return starts && kafka != null && kafka.mayStartAtAnySequence().getAsBoolean()
+                ? SequenceCheckResult.ACCEPT
+                : sequenceCheck;
+    }
+
+    /**
+     * Whether the producer is ahead of its last batch, which precedes a restore. librdkafka survives no error for such
+     * a gap: UNKNOWN_PRODUCER_ID is fatal too, once a batch has been retried.
+     */
+    private boolean isLostInRestore(SequenceCheckResult.OutOfOrder gap) {
+        ProducerStateEntry entry = context.log().producers().entry(gap.producerId());
+        int skipped = (gap.baseSequence() - gap.expectedSequence()) & Integer.MAX_VALUE;
+        if (entry == null || entry.baseOffsets().isEmpty() || skipped > Integer.MAX_VALUE / 2) {
+            return false;
         }
-        return sequenceCheck;
+        // The id's generation is a lower bound, for a batch whose epoch has been deleted with it.
+        int lastEpoch = context.log().epochs().epochAt(Collections.max(entry.baseOffsets()));
+        long generation = Math.max(
+                lastEpoch / MetadataImage.EPOCHS_PER_RECOVERY, MetadataImage.recoveriesBefore(gap.producerId()));
+        return generation < state.leaderEpoch() / MetadataImage.EPOCHS_PER_RECOVERY;
     }
 
     private @Nullable FlotillaError checkNoOpenTransaction(BatchRegion batches) {

@@ -36,8 +36,8 @@ public record AppendRequest(
      *
      * @param receivedBytes its size as the client sent it; {@code max.message.bytes} applies to that
      * @param validated set if the entry is Kafka-encoded, and is then trusted; null if the batch was converted
-     * @param mayStartAtAnySequence whether it may be the first batch of an unknown producer without starting at
-     *     sequence 0 (KIP-360); evaluated on the loop, after the earlier requests were appended or rejected
+     * @param mayStartAtAnySequence whether it may skip sequences as the first batch of an unknown producer (KIP-360),
+     *     or the first after a restore; evaluated on the loop, after the earlier requests were appended or rejected
      */
     public record KafkaOrigin(
             int receivedBytes, KafkaBatchValidator.@Nullable Valid validated, BooleanSupplier mayStartAtAnySequence) {}
