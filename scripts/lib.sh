@@ -264,6 +264,13 @@ fetch_seaweedfs() {
   [ -x "$prefix/bin/weed" ] || micromamba create -q -y -p "$prefix" --override-channels -c conda-forge seaweedfs=4.18
 }
 
+# A second S3 server for the tests of the store, from conda-forge.
+fetch_minio() {
+  local prefix=$FLOTILLA_ROOT/target/minio
+  [ -x "$prefix/bin/minio" ] ||
+    micromamba create -q -y -p "$prefix" --override-channels -c conda-forge minio-server=2025.01.20.14.49.07
+}
+
 # Puts conda-forge's Helm first on the PATH, if it can be installed. Fails if there is no helm at all.
 use_helm() {
   local prefix=$FLOTILLA_ROOT/target/helm

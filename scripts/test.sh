@@ -221,6 +221,7 @@ report_left_out() {
   if $fast; then say "left out: multi-process smoke tests"; fi
   $full || say "left out: slow tests, the full multi-process suite (with ssh hosts), the examples, the console, the simulator"
   ! $full || [ -x target/seaweedfs/bin/weed ] || say "left out: the tests against S3, which need SeaweedFS from conda-forge"
+  ! $full || [ -x target/minio/bin/minio ] || say "left out: the tests against MinIO, which need it from conda-forge"
   $with_packages || say "left out: packages"
   grep '^left out: ' "$log" || true
   $containers || say "left out: container tests"
@@ -269,6 +270,7 @@ install_tools() {
     if $full; then fetch_kdc || say "could not download the Kerberos KDC"; fi
   fi
   ! $full || fetch_seaweedfs || say "could not install SeaweedFS with micromamba"
+  ! $full || fetch_minio || say "could not install MinIO with micromamba"
 }
 
 fetch_peers() {

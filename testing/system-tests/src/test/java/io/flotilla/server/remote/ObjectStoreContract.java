@@ -113,6 +113,9 @@ abstract class ObjectStoreContract {
         assertThat(store.list("logs/", "").join())
                 .extracting(ObjectStore.Entry::key)
                 .isEqualTo(keys.subList(0, 1_000));
+        assertThat(store.listAll("logs/").join())
+                .extracting(ObjectStore.Entry::key)
+                .isEqualTo(keys);
         for (int last : new int[] {40, 999, 1_002}) {
             store.delete(keys.get(last)).join();
             assertThat(store.list("logs/", keys.get(last)).join())
