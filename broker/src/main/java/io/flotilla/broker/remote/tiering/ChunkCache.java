@@ -3,6 +3,7 @@ package io.flotilla.broker.remote.tiering;
 import com.google.common.math.LongMath;
 import com.google.common.primitives.Longs;
 import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.remote.store.ReadBackoffStore;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.storage.segment.DetachedSegment;
 import io.flotilla.broker.storage.segment.LogView;
@@ -77,7 +78,8 @@ final class ChunkCache {
     }
 
     ChunkCache(RemoteReads.Ports context, ChunkFiles files) {
-        this.ports = context.remote();
+        this.ports =
+                context.remote().withStore(new ReadBackoffStore(context.remote().store(), context.clock()));
         this.files = files;
         this.verifiers = context.readers().cached();
         this.clock = context.clock();

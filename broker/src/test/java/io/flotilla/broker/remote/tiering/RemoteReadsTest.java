@@ -170,6 +170,39 @@ class RemoteReadsTest {
     }
 
     @Test
+    void failingStoreGetsOneReadAtATimeUntilItRecovers() {
+        addObjects(20, 1, 10);
+        history.store.refuses = key -> true;
+        for (int second = 0; second < 30; second++) {
+            LongStream.range(0, 20)
+                    .forEach(object -> assertThat(failure(2 * object).message()).contains("UNAVAILABLE"));
+            loop.pass(1_000);
+        }
+        assertThat(history.store.gets).as("of 600 reads").isLessThan(20);
+
+        history.store.refuses = key -> false;
+        loop.pass(5_000);
+        readAll();
+    }
+
+    @Test
+    void missingOrForbiddenObjectsSlowNoOtherRead() {
+        addObjects(8, 1, 10);
+        String forbidden = history.store.objects.firstKey();
+        history.store.refuses = forbidden::equals;
+        List.copyOf(history.store.objects.keySet()).subList(1, 6).forEach(history.store.objects::remove);
+        for (int second = 0; second < 5; second++) {
+            loop.pass(RemoteReads.BACKOFF_MS);
+            assertThat(failure(0).message()).contains(forbidden);
+        }
+        read(14);
+
+        LongStream.range(1, 6)
+                .forEach(object -> assertThat(failure(2 * object).message()).contains("NOT_FOUND"));
+        read(12);
+    }
+
+    @Test
     void downloadOutlivesTheReadThatTimedOut() {
         addObjects(1, 1, 10);
         history.delayMs = 10_000;
