@@ -5,6 +5,7 @@ import io.flotilla.broker.coordinator.manifest.Heartbeats;
 import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.store.StoreAgreement;
+import io.flotilla.broker.remote.store.ThrottledStore;
 import io.flotilla.broker.remote.tiering.ManifestClient;
 import io.flotilla.broker.remote.tiering.RemoteReads;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
@@ -18,6 +19,7 @@ import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.ManifestRequest;
 import io.flotilla.proto.internal.v1.ManifestServiceGrpc;
 import io.flotilla.proto.internal.v1.RemoteStorageOperation;
+import io.flotilla.server.config.RemoteConfig;
 import io.flotilla.server.metrics.MetricGroup;
 import java.util.List;
 import java.util.Optional;
@@ -63,8 +65,9 @@ final class RemoteEngine {
         StoreAgreement agreement = agreement(base, ports, logs);
         this.generation = generation(base, ports, hosted.topicCreator, agreement);
         this.heartbeats = new Heartbeats(base.config.clusterId(), generation, ports.store(), base.clock);
-        this.context = new RemoteContext(
-                base, ports.withStore(agreement.guardedStore()), hosted, manifests, generation, heartbeats);
+        var rates = base.config.remote().map(RemoteConfig::uploadRates).orElse(ThrottledStore.Rates.UNLIMITED);
+        var store = new ThrottledStore(agreement.guardedStore(), rates, ports.loop(), base.clock);
+        this.context = new RemoteContext(base, ports.withStore(store), hosted, manifests, generation, heartbeats);
         this.metrics = context.metrics;
         if (ports.store() instanceof MetricGroup requests) {
             metrics.add(requests);
@@ -80,6 +83,10 @@ final class RemoteEngine {
                 "remote_store_agreed",
                 "0 while this broker writes nothing, because another uses a different store or its own is outdated.",
                 agreement.permitsWrites() ? 1 : 0));
+        metrics.add(readings -> readings.counter(
+                "remote_upload_throttle_ms_total",
+                "Time by which the rate limits have delayed uploads.",
+                store.delayedMs()));
         ManifestEngine.wire(context);
         TieringEngine.wire(context, reads(base, ports));
         CheckpointEngine.wire(context, transactions);

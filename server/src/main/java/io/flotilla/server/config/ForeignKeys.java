@@ -92,7 +92,7 @@ final class ForeignKeys {
         return key.matches("remote\\.(log|fetch|list)\\.[a-z.]+|(rsm|rlmm)\\.config\\..+")
                         && !PLUGIN_ENCRYPTION.matcher(key).matches()
                         && ServerKey.named(key).isEmpty()
-                ? Optional.of("remote.storage.uri enables tiered storage, which has no plug-ins or quotas")
+                ? Optional.of("remote.storage.uri enables tiered storage, which has no plug-ins or fetch quotas")
                 : Optional.empty();
     }
 

@@ -1,13 +1,29 @@
 package io.flotilla.server.config;
 
 import io.flotilla.broker.remote.store.RemoteSettings;
+import io.flotilla.broker.remote.store.ThrottledStore;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
 import java.util.Optional;
 
-/** The object store of tiering and backup. */
-public record RemoteConfig(URI uri, Optional<URI> endpoint, Optional<String> region, RemoteSettings settings) {
+/**
+ * The object store of tiering and backup.
+ *
+ * @param pathStyle whether requests to the endpoint have the bucket in their path, instead of in their host
+ */
+public record RemoteConfig(
+        URI uri,
+        Optional<URI> endpoint,
+        Optional<String> region,
+        RemoteSettings settings,
+        boolean pathStyle,
+        ThrottledStore.Rates uploadRates) {
+    /** In path style, and without rate limits. */
+    public RemoteConfig(URI uri, Optional<URI> endpoint, Optional<String> region, RemoteSettings settings) {
+        this(uri, endpoint, region, settings, true, ThrottledStore.Rates.UNLIMITED);
+    }
+
     static Optional<RemoteConfig> of(ServerProperties properties) {
         return given(properties, ServerKey.REMOTE_STORAGE_URI)
                 .map(uri -> new RemoteConfig(
@@ -23,7 +39,11 @@ public record RemoteConfig(URI uri, Optional<URI> endpoint, Optional<String> reg
                                 properties.longNumber(ServerKey.BACKUP_RETENTION_MS),
                                 new RemoteSettings.Scrub(
                                         properties.longNumber(ServerKey.REMOTE_STORAGE_SCRUB_BYTES_PER_SECOND),
-                                        properties.longNumber(ServerKey.REMOTE_STORAGE_SCRUB_INTERVAL_MS)))));
+                                        properties.longNumber(ServerKey.REMOTE_STORAGE_SCRUB_INTERVAL_MS))),
+                        properties.flag(ServerKey.REMOTE_STORAGE_PATH_STYLE_ACCESS),
+                        new ThrottledStore.Rates(
+                                properties.longNumber(ServerKey.REMOTE_LOG_MANAGER_COPY_MAX_BYTES_PER_SECOND),
+                                properties.longNumber(ServerKey.BACKUP_UPLOAD_MAX_BYTES_PER_SECOND))));
     }
 
     private static Optional<String> given(ServerProperties properties, ServerKey key) {

@@ -709,7 +709,12 @@ public enum ServerKey {
             "remote.storage.endpoint",
             "",
             RemoteConfig::endpointDefect,
-            "the URL of an S3-compatible store, addressed in path style; empty for AWS"),
+            "the URL of an S3-compatible store, without the bucket; empty for AWS"),
+    REMOTE_STORAGE_PATH_STYLE_ACCESS(
+            "remote.storage.path.style.access",
+            "true",
+            ValueCheck.oneOf("true", "false"),
+            "whether requests to remote.storage.endpoint go to `HOST/BUCKET`; if false, to `BUCKET.HOST`"),
     REMOTE_STORAGE_REGION(
             "remote.storage.region",
             "",
@@ -725,6 +730,11 @@ public enum ServerKey {
             "30000",
             ValueCheck.between(1, Integer.MAX_VALUE),
             "how often a leader looks for records to upload or expire"),
+    REMOTE_LOG_MANAGER_COPY_MAX_BYTES_PER_SECOND(
+            "remote.log.manager.copy.max.bytes.per.second",
+            "9223372036854775807",
+            ValueCheck.between(1, Long.MAX_VALUE),
+            "the average rate at which a broker may upload tiered records"),
     REMOTE_STORAGE_SWEEP_INTERVAL_MS(
             "remote.storage.sweep.interval.ms",
             "3600000",
@@ -755,6 +765,11 @@ public enum ServerKey {
             "86400000",
             ValueCheck.between(0, 1L << 42),
             "how long a checkpoint is kept, unless it is the newest"),
+    BACKUP_UPLOAD_MAX_BYTES_PER_SECOND(
+            "backup.upload.max.bytes.per.second",
+            "9223372036854775807",
+            ValueCheck.between(1, Long.MAX_VALUE),
+            "the average rate at which a broker may upload logs for checkpoints; keep it above the rate of writes"),
     CONTROLLED_SHUTDOWN_ENABLE(
             "controlled.shutdown.enable",
             "true",

@@ -26,7 +26,7 @@ import java.util.TreeMap;
 public final class ServerProperties {
     private static final String BROKER_ID = "broker.id";
 
-    /** Version 0.3.0 ignored these keys, so an invalid value must not stop an upgraded node. */
+    /** An earlier version ignored these keys, so an invalid value must not stop an upgraded node. */
     private static final Set<ServerKey> FORMERLY_IGNORED = EnumSet.of(
             ServerKey.COMPRESSION_TYPE,
             ServerKey.NUM_NETWORK_THREADS,
@@ -36,7 +36,8 @@ public final class ServerProperties {
             ServerKey.FETCH_MAX_BYTES,
             ServerKey.REPLICA_FETCH_MAX_BYTES,
             ServerKey.REPLICA_FETCH_RESPONSE_MAX_BYTES,
-            ServerKey.NUM_REPLICA_FETCHERS);
+            ServerKey.NUM_REPLICA_FETCHERS,
+            ServerKey.REMOTE_LOG_MANAGER_COPY_MAX_BYTES_PER_SECOND);
 
     private final Map<ServerKey, String> values = new EnumMap<>(ServerKey.class);
     /** Where each key was set (a line, the command line or a variable), as a prefix for messages. */

@@ -62,7 +62,7 @@ final class S3Bucket implements Bucket {
             config.endpoint()
                     .ifPresent(endpoint -> builder.endpointOverride(
                                     URI.create(endpoint.toString().replaceFirst("^http:(.*?)(:80)?/?$", "https:$1")))
-                            .forcePathStyle(true)
+                            .forcePathStyle(config.pathStyle())
                             .region(SdkSystemSetting.AWS_REGION
                                     .getStringValue()
                                     .map(Region::of)

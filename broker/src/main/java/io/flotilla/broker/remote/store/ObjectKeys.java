@@ -21,6 +21,12 @@ public record ObjectKeys(String clusterId, String generation) {
     /** @param object has only the fields that are parts of the key */
     public record Tiered(String key, PartitionId partition, RemoteObject object) {}
 
+    /** The generation whose folder has this key. */
+    static Optional<ObjectKeys> containing(String key) {
+        String[] parts = key.split("/", 3);
+        return parts.length < 3 ? Optional.empty() : Optional.of(new ObjectKeys(parts[0], parts[1]));
+    }
+
     public String folder() {
         return clusterId + "/" + generation + "/";
     }

@@ -255,8 +255,8 @@ class StoreAgreementTest {
     private void pass(long ms) {
         for (long left = ms; left > 0; left -= POLL_MS) {
             for (StoreAgreement agreement : running.values()) {
- var unused = agreement.poll(Optional.of(KEYS));
-}
+                var unused = agreement.poll(Optional.of(KEYS));
+            }
             loop.pass(POLL_MS);
         }
     }

@@ -13,6 +13,9 @@ import com.sun.net.httpserver.HttpsServer;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.broker.remote.store.ObjectStoreException.Kind;
+import io.flotilla.broker.remote.store.RemoteSettings;
+import io.flotilla.broker.remote.store.ThrottledStore;
+import io.flotilla.server.config.RemoteConfig;
 import io.flotilla.server.metrics.Readings;
 import io.flotilla.system.support.SeaweedFs;
 import io.flotilla.system.support.Shell;
@@ -21,12 +24,14 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
+import java.net.ProxySelector;
 import java.net.URI;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -42,6 +47,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Responses that SeaweedFS does not give, from a scripted server. */
@@ -198,6 +204,36 @@ class S3ResponsesTest {
         assertThat(store.list("a/", "").join())
                 .extracting(ObjectStore.Entry::key)
                 .containsExactly("a/1", "a/2");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, http://store.test:9000/bucket/prefix/a", "false, http://bucket.store.test:9000/prefix/a"})
+    void bucketIsInThePathOrInTheHost(boolean pathStyle, URI expected) throws IOException {
+        serve(reply(404, ""));
+        store.close();
+        List<URI> requested = new CopyOnWriteArrayList<>();
+        store = ObjectStoreClient.open(new RemoteConfig(
+                URI.create("s3://bucket/prefix"),
+                Optional.of(URI.create("http://store.test:9000")),
+                Optional.of("us-east-1"),
+                new RemoteSettings(1, 1, 1, 1, 1, 1),
+                pathStyle,
+                ThrottledStore.Rates.UNLIMITED));
+        server.removeContext("/bucket");
+        server.createContext("/", exchange -> {
+            requested.add(exchange.getRequestURI());
+            reply(206, "x").handle(exchange);
+        });
+        // As a proxy, the server gets the whole URL, and no name is resolved.
+        ProxySelector usual = ProxySelector.getDefault();
+        ProxySelector.setDefault(ProxySelector.of(server.getAddress()));
+        try {
+            assertThat(store.get("a", 0, 1, InputStream::read).join()).isEqualTo('x');
+        } finally {
+            ProxySelector.setDefault(usual);
+        }
+
+        assertThat(requested).containsExactly(expected);
     }
 
     private void reopenForCommand() {

@@ -10,6 +10,7 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.RemoteFixture;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.internal.Await;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -55,6 +56,27 @@ class TieringConfigsTest {
             set(cluster, "log.local.retention.ms", "10");
             assertThatThrownBy(() -> set(cluster, "log.retention.ms", "9")).hasMessageContaining("at most 9");
             awaitLocalDeletion(cluster);
+        }
+    }
+
+    @Test
+    void throttledTieringDelaysNoCheckpoint() {
+        var keys = Map.of("remote.log.manager.copy.max.bytes.per.second", "1", "backup.interval.ms", "200");
+        try (var cluster = RemoteFixture.cluster(1, bucket, keys).start();
+                var producer = new Producer(cluster.config(Map.of("compression.type", "none")))) {
+            RemoteFixture.createTieredTopic(cluster, "orders", 1, 1, Map.of());
+            Await.until("an upload is delayed", WAIT, () -> {
+                producer.send(new ProducerRecord("orders", 0, null, new byte[20_000]))
+                        .join();
+                return Scrape.of(cluster.layout().http(1)).value("flotilla_remote_upload_throttle_ms_total") > 0;
+            });
+
+            int checkpoints = RemoteFixture.objects(bucket, "checkpoints").size();
+            Await.until(
+                    "checkpoints continue",
+                    WAIT,
+                    () -> RemoteFixture.objects(bucket, "checkpoints").size() > checkpoints + 1);
+            assertThat(RemoteFixture.objects(bucket, "logs")).hasSize(1);
         }
     }
 
