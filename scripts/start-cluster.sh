@@ -6,7 +6,8 @@
 # Reported times are measured from the start of this script.
 #
 # Usage: start-cluster.sh [--nodes N | --controllers N --brokers N] [--base-port PORT] [--timeout SECONDS] [--dry-run]
-#                         [--combined] [--dir DIR] [--secure] [--systemd] [--clean] [--set KEY=VALUE]... [--restore CHECKPOINT]
+#                         [--combined] [--dir DIR] [--secure] [--systemd] [--clean] [--set KEY=VALUE]...
+#                         [--restore CHECKPOINT [--fewer-brokers] [--read-only] [--skip-corrupt] [--insecure]]
 #        start-cluster.sh --hosts HOST,HOST,... [the options above but --clean] [--install-java]
 #                         [--user USER] [--identity FILE] [--ssh-option OPTION]...
 #
@@ -28,6 +29,10 @@
 #   --set KEY=VALUE      add a line to each new node's server.properties, such as remote.storage.uri=s3://bucket/prefix
 #   --restore CHECKPOINT fill empty nodes from remote storage (docs/operate/backup.md): latest, an id or a time. The cluster id
 #                        and, without counts, the brokers are the checkpoint's, and up to three nodes are controllers
+#   --fewer-brokers      with --restore and counts: start only those nodes, and move all replicas to them
+#   --read-only          with --restore: write nothing to the bucket, for a rehearsal whose credentials only read
+#   --skip-corrupt       with --restore: restore what is intact, and list what is lost
+#   --insecure           with --restore: let a secure cluster start without --secure
 #   --hosts HOST,...     HOST or USER@HOST, resolvable by all hosts and clients; nodes are placed round-robin
 #   --install-java       install a Java runtime if missing (Debian, as root)
 #   --user, --identity   passed as ssh -l and ssh -i
@@ -62,6 +67,8 @@ while [ $# -gt 0 ]; do
     --timeout) timeout=${2:?--timeout needs seconds}; shift 2 ;;
     --set) add_setting "${2:?--set needs KEY=VALUE}"; shift 2 ;;
     --restore) restore=${2:?--restore needs latest, an id or a time}; shift 2 ;;
+    --fewer-brokers) fewer_brokers=true; shift ;;
+    --read-only | --skip-corrupt | --insecure) restore_options+=("$1"); shift ;;
     --combined) combined=true; shift ;;
     --secure) secure=true; shift ;;
     --systemd) systemd=true; shift ;;
@@ -83,6 +90,7 @@ if ! [[ ${base_port:-9092} =~ ^[0-9]{4,5}$ ]] || [ "${base_port:-9092}" -lt 1024
 fi
 [[ $timeout =~ ^[0-9]+$ ]] || die "--timeout $timeout: must be a number of seconds"
 if [ -n "$restore" ] && { $clean || $dry_run; }; then die "--restore cannot be used with --clean or --dry-run"; fi
+if [ -z "$restore" ] && { $fewer_brokers || [ ${#restore_options[@]} -gt 0 ]; }; then die "${restore_options[0]:---fewer-brokers} needs --restore"; fi
 require_java
 require_build
 open_hosts

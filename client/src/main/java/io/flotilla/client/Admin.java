@@ -24,6 +24,7 @@ import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResult;
+import io.flotilla.proto.v1.DescribeExpiryHoldRequest;
 import io.flotilla.proto.v1.DescribeFeaturesRequest;
 import io.flotilla.proto.v1.DescribeQuorumRequest;
 import io.flotilla.proto.v1.ElectLeadersRequest;
@@ -34,6 +35,7 @@ import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeResponse;
 import io.flotilla.proto.v1.MetadataServiceGrpc;
 import io.flotilla.proto.v1.RebalanceRequest;
+import io.flotilla.proto.v1.ResumeExpiryRequest;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.proto.v1.TopicToDelete;
@@ -347,6 +349,29 @@ public final class Admin implements AutoCloseable {
         return List.copyOf(calls.call(
                         AdminServiceGrpc.getAdoptRemoteStorageMethod(), AdoptRemoteStorageRequest.getDefaultInstance())
                 .getGenerationsList());
+    }
+
+    /**
+     * Present while nothing expires, as from the restore of a checkpoint until its adoption.
+     *
+     * @return the original cluster's defaults of cleanup.policy, retention.bytes and retention.ms, if they were saved
+     */
+    public Optional<Map<String, String>> describeExpiryHold() {
+        try {
+            var response = calls.call(
+                    AdminServiceGrpc.getDescribeExpiryHoldMethod(), DescribeExpiryHoldRequest.getDefaultInstance());
+            return response.getHeld() ? Optional.of(Map.copyOf(response.getSavedDefaultsMap())) : Optional.empty();
+        } catch (FlotillaException e) {
+            if (e.error().message().contains("UNIMPLEMENTED")) {
+                return Optional.empty(); // version 0.4.0 has no hold
+            }
+            throw e;
+        }
+    }
+
+    /** Ends the hold without adopting the original's objects. */
+    public void resumeExpiry() {
+        calls.call(AdminServiceGrpc.getResumeExpiryMethod(), ResumeExpiryRequest.getDefaultInstance());
     }
 
     /** Returns all ongoing reassignments, sorted by topic and partition. */

@@ -149,6 +149,7 @@ public final class Broker {
     private void addMetadataListeners() {
         base.applied.addListeners(
                 new LargeBatchListener(base.budget),
+                change -> base.clock.onMetadata(change.after()),
                 engine.replicas(),
                 base.topicNames, // before a coordinator can write a new topic's id
                 base.coordinators,

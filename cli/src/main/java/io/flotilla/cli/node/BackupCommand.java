@@ -2,10 +2,9 @@ package io.flotilla.cli.node;
 
 import com.google.common.base.Joiner;
 import com.google.common.collect.Maps;
-import io.flotilla.cli.common.ClusterOptions;
+import io.flotilla.broker.remote.backup.Pins;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.Table;
-import io.flotilla.client.Admin;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.quorum.raft.storage.StoragePreflight;
 import io.flotilla.server.backup.BucketBackup;
@@ -14,7 +13,10 @@ import io.flotilla.server.backup.CheckpointVerifier;
 import io.flotilla.server.backup.ClusterBackup;
 import io.flotilla.server.backup.Manifest;
 import io.flotilla.server.backup.NodeBackup;
+import io.flotilla.server.backup.NodeFile;
 import io.flotilla.server.backup.NodeRestore;
+import io.flotilla.server.backup.RestoreOptions;
+import io.flotilla.server.backup.RestoredSettings;
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.ServerProperties;
@@ -23,12 +25,15 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -42,6 +47,7 @@ import picocli.CommandLine.Spec;
 /** Backs up and restores stopped nodes; see docs/operate/backup.md. */
 @Command(
         name = "backup",
+        subcommands = AdoptCommand.class,
         description = "List, verify and restore checkpoints in remote storage, or copies of stopped nodes.")
 public final class BackupCommand {
     private static final String SELECTOR = "latest|ID|TIME";
@@ -130,6 +136,46 @@ public final class BackupCommand {
         private String checkpoint = "";
     }
 
+    /** The options of a restore from a checkpoint. */
+    static final class CheckpointOptions {
+        @Option(
+                names = "--brokers",
+                split = ",",
+                paramLabel = "ID",
+                description = "move all replicas to these brokers; the same on every node")
+        private List<Integer> brokers = new ArrayList<>();
+
+        @Option(
+                names = "--settings",
+                paramLabel = "add|check|skip",
+                description = "if the file lacks saved settings: add them (default), fail, or do without")
+        private RestoreOptions.@Nullable Settings settings;
+
+        @Option(names = "--read-only", description = "write nothing to the bucket; needs the checkpoint's id")
+        private boolean readOnly;
+
+        @Option(names = "--skip-corrupt", description = "restore what is intact, and list what is lost")
+        private boolean skipCorrupt;
+
+        @Option(names = "--insecure", description = "let a secure cluster start without TLS, logins and ACLs")
+        private boolean insecure;
+
+        boolean isAnyGiven() {
+            return !brokers.isEmpty() || settings != null || readOnly || skipCorrupt || insecure;
+        }
+
+        RestoreOptions toRestore(String selector, OptionalInt generation) {
+            return new RestoreOptions(
+                    selector,
+                    generation,
+                    new TreeSet<>(brokers),
+                    Objects.requireNonNullElse(settings, RestoreOptions.Settings.ADD),
+                    readOnly,
+                    skipCorrupt,
+                    insecure);
+        }
+    }
+
     /** Whether the other nodes are restored too. */
     static final class Scope {
         @Option(
@@ -166,16 +212,20 @@ public final class BackupCommand {
         try (ObjectStoreClient store = store(config)) {
             BucketBackup bucket = bucket(store, config);
             if (options.checkpoint != null) {
-                describe(bucket, bucket.load(bucket.select(options.checkpoint)));
+                BucketBackup.Entry entry = bucket.select(options.checkpoint);
+                describe(bucket, bucket.load(entry));
+                bucket.describeChoice(options.checkpoint, entry).forEach(this::warn);
                 return;
             }
-            Table table = new Table("CHECKPOINT", "TIME", "CLUSTER", "STALE-PARTITIONS");
+            Table table = new Table("CHECKPOINT", "TIME", "CLUSTER", "STALE-PARTITIONS", "PINS");
+            Map<String, List<String>> pins = bucket.pins();
             bucket.list()
                     .forEach(entry -> table.row(
                             entry.id(),
                             entry.time(),
                             bucket.clusterId(),
-                            entry.key().stalePartitions()));
+                            entry.key().stalePartitions(),
+                            String.join(",", pins.getOrDefault(entry.id(), List.of("-")))));
             table.print(spec.commandLine().getOut());
         }
     }
@@ -187,13 +237,16 @@ public final class BackupCommand {
         say("Brokers:    " + Joiner.on(' ').join(saved.image().brokers().byId().keySet()));
         say("Partitions: " + saved.checkpoint().getPartitions());
         say("LogBytes:   " + saved.checkpoint().getLogBytes());
-        bucket.describeStale(saved).forEach(this::say);
+        say("Secure:     " + (RestoredSettings.of(saved, -1).isSecure() ? "yes" : "no"));
+        bucket.describeGaps(saved).forEach(this::say);
     }
 
-    private static ObjectStoreClient store(NodeConfig config) throws CommandFailure {
-        return ObjectStoreClient.open(config.remote()
-                .orElseThrow(() ->
-                        new CommandFailure("remote.storage.uri is not set; give it in --config or with --override")));
+    private ObjectStoreClient store(NodeConfig config) throws CommandFailure {
+        return ObjectStoreClient.openForCommand(
+                config.remote()
+                        .orElseThrow(() -> new CommandFailure(
+                                "remote.storage.uri is not set; give it in --config or with --override")),
+                this::warn);
     }
 
     private static BucketBackup bucket(ObjectStoreClient store, NodeConfig config) throws IOException {
@@ -209,8 +262,11 @@ public final class BackupCommand {
             describe(bucket, saved);
             CheckpointVerifier.Report report = CheckpointVerifier.verify(bucket, saved);
             say("Tiered:     " + report.tieredObjects() + " objects");
-            say("Orphans:    " + report.orphans().size());
+            say("Orphans:    " + report.orphanCount());
             report.orphans().forEach(key -> say("  " + store.uri(key)));
+            if (report.orphanCount() > report.orphans().size()) {
+                say("  and " + (report.orphanCount() - report.orphans().size()) + " more");
+            }
             if (!report.defects().isEmpty()) {
                 throw new CommandFailure(String.join("\n", report.defects()));
             }
@@ -218,14 +274,42 @@ public final class BackupCommand {
         }
     }
 
-    @Command(
-            name = "adopt",
-            description = "Let a restored cluster delete the original's checkpoints and objects."
-                    + " The original must never run again.")
-    void adopt(@Mixin ClusterOptions cluster) throws IOException, CommandFailure {
-        try (Admin admin = new Admin(cluster.config(Map.of()))) {
-            List<String> adopted = admin.adoptRemoteStorage();
-            say(adopted.isEmpty() ? "There is no earlier generation." : "Adopted the generations " + adopted + ".");
+    @Command(name = "pin", description = "Keep a checkpoint (by default the latest) until it is unpinned.")
+    void pin(
+            @Mixin BucketOptions options,
+            @Option(
+                            names = "--name",
+                            paramLabel = "NAME",
+                            defaultValue = "operator",
+                            description = "a checkpoint can have several pins")
+                    String name)
+            throws IOException, ConfigException, CommandFailure {
+        NodeConfig config = options.load();
+        try (ObjectStoreClient store = store(config)) {
+            BucketBackup bucket = bucket(store, config);
+            BucketBackup.Entry entry = bucket.select(options.checkpoint == null ? "latest" : options.checkpoint);
+            require(new Pins.Pin(0, name, true).restore().isEmpty(), "pin", "the names restore-N belong to restores");
+            bucket.pin(entry, name);
+            say("Pinned checkpoint " + entry + " as " + name + ".");
+        }
+    }
+
+    @Command(name = "unpin", description = "Remove a pin, so that its checkpoint can expire.")
+    void unpin(
+            @Mixin BucketOptions options,
+            @Option(
+                            names = "--name",
+                            paramLabel = "NAME",
+                            defaultValue = "operator",
+                            description = "as flotilla backup list shows it")
+                    String name)
+            throws IOException, ConfigException, CommandFailure {
+        String id = Objects.requireNonNullElse(options.checkpoint, "");
+        require(id.matches("[\\w-]+/\\d{1,18}"), "unpin", "--checkpoint must be an id from flotilla backup list");
+        NodeConfig config = options.load();
+        try (ObjectStoreClient store = store(config)) {
+            List<String> left = bucket(store, config).unpin(id, name);
+            say("Unpinned checkpoint " + id + "." + (left.isEmpty() ? "" : " It still has the pins " + left + "."));
         }
     }
 
@@ -268,6 +352,7 @@ public final class BackupCommand {
             @Mixin NodeOptions node,
             @ArgGroup(multiplicity = "1") Source source,
             @ArgGroup @Nullable Scope scope,
+            @Mixin CheckpointOptions more,
             @Option(
                             names = "--keep-voters",
                             description = "with --generation: the voters are those of the backup,"
@@ -283,6 +368,9 @@ public final class BackupCommand {
         OptionalInt generation = scope == null ? OptionalInt.empty() : OptionalInt.of(scope.generation);
         require(source.backup == null || scope != null, "restore", "--from needs --generation or --rejoin");
         require(source.backup != null || !(rejoin || keepVoters), "restore", "--rejoin and --keep-voters need --from");
+        require(source.backup == null || !more.isAnyGiven(), "restore", "--from takes no option for checkpoints");
+        require(!more.readOnly || source.checkpoint.contains("/"), "restore", "--read-only needs a checkpoint's id");
+        require(more.brokers.stream().allMatch(id -> id >= 0), "restore", "--brokers takes ids of 0 or more");
         NodeConfig config = node.load();
         require(
                 !nonVoter || (config.joinsQuorum() && !keepVoters),
@@ -293,10 +381,10 @@ public final class BackupCommand {
         }
         if (source.backup == null) {
             try (ObjectStoreClient store = store(config)) {
-                sayRestored(
-                        config,
-                        new CheckpointRestore(config, bucket(store, config))
-                                .run(source.checkpoint, generation, this::say));
+                var file = new NodeFile(node.file, node.overrides, System.getenv());
+                RestoreOptions options = more.toRestore(source.checkpoint, generation);
+                sayRestored(config, new CheckpointRestore(file, bucket(store, config), options, this::say).run());
+                say("Nothing will expire until you run flotilla backup adopt.");
             }
         } else if (rejoin) {
             new NodeRestore(config, source.backup).rejoin();
@@ -342,6 +430,11 @@ public final class BackupCommand {
                 node.hasMetadata() ? "yes" : "no",
                 node.bytes()));
         table.print(spec.commandLine().getOut());
+    }
+
+    private void warn(String line) {
+        spec.commandLine().getErr().println(line);
+        spec.commandLine().getErr().flush();
     }
 
     private void say(String line) {

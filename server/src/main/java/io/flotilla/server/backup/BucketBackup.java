@@ -2,14 +2,19 @@ package io.flotilla.server.backup;
 
 import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.broker.remote.backup.Checkpoints;
+import io.flotilla.broker.remote.backup.Pins;
 import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BackupRules;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.proto.internal.v1.Checkpoint;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.format.DateTimeParseException;
@@ -19,9 +24,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** The checkpoints of all generations of one cluster id. Methods block; the caller closes the store. */
 public record BucketBackup(ObjectStore store, String clusterId) {
+    private static final Duration GAP_REPORTED_FROM = Duration.ofMinutes(10);
+
     /** A listed checkpoint. */
     public record Entry(ObjectKeys keys, CheckpointKey key) {
         public String id() {
@@ -86,9 +94,75 @@ public record BucketBackup(ObjectStore store, String clusterId) {
     public List<Entry> list() {
         return folders().stream()
                 .map(folder -> new ObjectKeys(clusterId, folder))
-                .flatMap(keys ->
-                        new Checkpoints(store, keys).list().join().stream().map(key -> new Entry(keys, key)))
+                .flatMap(keys -> new Checkpoints(store, keys)
+                        .listWithPinned().join().stream().map(key -> new Entry(keys, key)))
                 .toList();
+    }
+
+    /** The names of the pins, by the id of their checkpoint. */
+    public Map<String, List<String>> pins() {
+        Map<String, List<String>> names = new TreeMap<>();
+        for (String folder : folders()) {
+            new Pins(store, new ObjectKeys(clusterId, folder))
+                    .list()
+                    .join()
+                    .forEach(pin -> names.computeIfAbsent(folder + "/" + pin.checkpoint(), id -> new ArrayList<>())
+                            .add(pin.owner()));
+        }
+        return names;
+    }
+
+    /** Throws unless the checkpoint's cluster honours pins. */
+    public void pin(Entry entry, String name) throws IOException {
+        var checkpoints = new Checkpoints(store, entry.keys());
+        CheckpointKey newest = checkpoints.list().join().stream().reduce(entry.key(), (earlier, later) -> later);
+        int level = checkpoints.read(newest).join().getFeatureLevel();
+        Optional<FlotillaError> tooOld = FeatureRange.check("pins need", FeatureRange.CHECKPOINT_PINS, level);
+        if (tooOld.isPresent()) {
+            throw new IOException(tooOld.get().message() + ", and wait for a checkpoint");
+        }
+        new Pins(store, entry.keys()).pin(entry.key(), name).join();
+    }
+
+    /** Returns the checkpoint's other pins. Throws if it has no such pin. */
+    public List<String> unpin(String id, String name) throws IOException {
+        List<String> names = new ArrayList<>(pins().getOrDefault(id, List.of()));
+        if (!names.remove(name)) {
+            throw new IOException("checkpoint " + id + " has no pin named " + ErrorMessages.excerpt(name)
+                    + (names.isEmpty() ? "" : "; give one of " + names + " with --name"));
+        }
+        int slash = id.indexOf('/');
+        new Pins(store, new ObjectKeys(clusterId, id.substring(0, slash)))
+                .unpin(Long.parseLong(id.substring(slash + 1)), name)
+                .join();
+        return names;
+    }
+
+    /** Lines that name what a selector other than an id has passed over. */
+    public List<String> describeChoice(String selector, Entry chosen) throws IOException {
+        if (selector.contains("/")) {
+            return List.of();
+        }
+        Instant limit = selector.equals("latest") ? Instant.MAX : time(selector);
+        Map<ObjectKeys, String> lines = new LinkedHashMap<>();
+        for (Entry entry : list()) {
+            if (!entry.keys().equals(chosen.keys())
+                    && !entry.time().isAfter(limit)
+                    && (entry.time().isAfter(chosen.time())
+                            || recoveries(entry.keys().generation())
+                                    > recoveries(chosen.keys().generation()))) {
+                lines.put(
+                        entry.keys(),
+                        "Not restoring checkpoint " + entry + ", whose cluster was a rehearsal or has been replaced.");
+            }
+        }
+        if (!limit.equals(Instant.MAX) && chosen.time().plus(GAP_REPORTED_FROM).isBefore(limit)) {
+            lines.put(
+                    chosen.keys(),
+                    "No checkpoint is closer to " + limit + "; this one is "
+                            + Duration.between(chosen.time(), limit).toMinutes() + " minutes older.");
+        }
+        return List.copyOf(lines.values());
     }
 
     public Loaded load(Entry entry) {
@@ -98,13 +172,23 @@ public record BucketBackup(ObjectStore store, String clusterId) {
                 entry, checkpoint, checkpoints.readMetadata(checkpoint).join());
     }
 
-    /** Lines that name the stale partitions, and say what restoring them means. None for a complete checkpoint. */
-    public List<String> describeStale(Loaded saved) {
+    /** Lines that name what the checkpoint lacks: stale partitions, and topics that are not backed up. */
+    public List<String> describeGaps(Loaded saved) {
+        List<String> lines = describeStale(saved);
+        saved.image().topics().byName().values().stream()
+                .filter(topic -> !BackupRules.isEnabled(topic.configs()))
+                .forEach(topic -> lines.add("Excluded:   " + topic.name() + " has backup.enable=false, so "
+                        + (topic.tiering().isEnabled() ? "only its tiered records are" : "none of its records is")
+                        + " restored"));
+        return lines;
+    }
+
+    private List<String> describeStale(Loaded saved) {
         List<String> lines = new ArrayList<>();
         if (saved.entry().key().isPartial()) {
             new SavedLogs(store, saved.entry().keys())
                     .forEach(saved.checkpoint(), log -> {
-                        if (log.hasStaleSinceMs()) {
+                        if (log.hasStaleSinceMs() && !log.getExcluded()) {
                             String topic = saved.image()
                                     .topics()
                                     .withId(SavedLogs.id(log).topic())

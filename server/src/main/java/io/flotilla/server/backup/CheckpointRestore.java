@@ -1,20 +1,20 @@
 package io.flotilla.server.backup;
 
-import io.flotilla.broker.remote.backup.LogRestore;
-import io.flotilla.broker.remote.backup.SavedLogs;
-import io.flotilla.broker.storage.LogConfig;
-import io.flotilla.broker.storage.directory.DirectorySettings;
+import io.flotilla.broker.remote.backup.Pins;
+import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.broker.storage.directory.InvalidLogDirectoryException;
-import io.flotilla.broker.storage.directory.LogDirectory;
 import io.flotilla.broker.storage.directory.StoppedDirectory;
 import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.model.disk.DiskException;
-import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.proto.internal.v1.SavedLog;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.retry.Backoff;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.quorum.command.ControllerState;
+import io.flotilla.quorum.command.admin.RestoredBrokers;
 import io.flotilla.quorum.command.admin.RestoredMetadata;
 import io.flotilla.quorum.raft.config.NodeIdentity;
 import io.flotilla.quorum.raft.config.Voter;
@@ -22,72 +22,170 @@ import io.flotilla.quorum.raft.storage.LostMajorityRecovery;
 import io.flotilla.server.backup.BucketBackup.Loaded;
 import io.flotilla.server.backup.RestoreClaims.Plan;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.security.SecureRandom;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
+import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.UUID;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.stream.IntStream;
 
 /** As {@link NodeRestore}, from a checkpoint. It can be repeated until the cluster starts. One thread. */
 public final class CheckpointRestore {
     private static final int CLAIM_ATTEMPTS = 10;
-    private static final int DISK_THREADS = 8;
 
+    private final NodeFile file;
     private final NodeConfig config;
     private final BucketBackup bucket;
+    private final RestoreOptions options;
+    private final Consumer<String> notes;
     private final NodeDirectories directories;
     private final List<Voter> voters;
     private final boolean isVoter;
-    private final SecureRandom random = new SecureRandom();
 
-    public CheckpointRestore(NodeConfig config, BucketBackup bucket) {
-        this.config = config;
+    public CheckpointRestore(NodeFile file, BucketBackup bucket, RestoreOptions options, Consumer<String> notes)
+            throws IOException {
+        this.file = file;
+        this.config = file.load();
         this.bucket = bucket;
+        this.options = options;
+        this.notes = notes;
         this.directories = new NodeDirectories(config);
         this.voters = NodeRestore.configuredVoters(config);
         this.isVoter = config.controller() && !config.joinsQuorum();
     }
 
-    /** Returns the generation. See {@link BucketBackup#select} for the selector. */
-    public int run(String selector, OptionalInt generation, Consumer<String> notes)
-            throws IOException, InterruptedException {
+    /** Returns the generation. */
+    public int run() throws IOException, InterruptedException {
         NodeRestore.refuseRunningControllers(config, voters);
-        var claims = new RestoreClaims(bucket, config.nodeId(), controllers());
-        for (int attempt = 0; attempt < CLAIM_ATTEMPTS; attempt++) {
-            Plan plan = claims.propose(selector, generation);
+        var claims = new RestoreClaims(bucket, config.nodeId(), controllers(), options);
+        var backoff = new Backoff(new Backoff.Limits(200, 1_000), new SecureRandom()::nextDouble);
+        while (backoff.failures() < CLAIM_ATTEMPTS) {
+            Plan plan = claims.propose();
             Loaded saved = bucket.load(plan.checkpoint());
-            if (!config.broker()
-                    && saved.image().topics().loads().of(config.nodeId()).replicas() > 0) {
-                throw new IOException(
-                        "node " + config.nodeId() + " has replicas in the checkpoint; add broker to its process.roles");
-            }
+            MetadataImage image = assignReplicas(saved.image());
             boolean complete = isComplete(plan);
             if (!complete) {
                 directories.requireEmpty(directories.all());
             }
-            if (claims.claim(plan, selector)) {
-                notes.accept((plan.joined() ? "Continuing" : "Beginning") + " the restore of checkpoint "
-                        + plan.checkpoint() + ", which has the brokers "
-                        + saved.image().brokers().byId().keySet() + ".");
-                bucket.describeStale(saved).forEach(notes);
+            var settings = RestoredSettings.of(saved, config.nodeId());
+            if (!options.insecure()) {
+                settings.requireSecure(config);
+            }
+            List<String> remarks = new ArrayList<>(plan.remarks());
+            SortedMap<String, String> missing = settings.missingIn(config, !options.insecure(), remarks::add);
+            if (options.settings() == RestoreOptions.Settings.CHECK && !missing.isEmpty()) {
+                throw lacksSettings(missing, "");
+            }
+            if (claims.claim(plan)) {
+                describe(plan, saved, image);
+                remarks.forEach(notes);
+                pin(plan, saved);
+                NodeConfig restored = addSettings(settings, missing, plan);
                 if (!complete) {
-                    restore(plan, saved);
+                    restore(plan, saved, image, restored);
                 }
                 return plan.generation();
             }
-            Thread.sleep(random.nextInt(1_000));
+            TimeUnit.NANOSECONDS.sleep(backoff.nextNanos());
         }
         throw new IOException("other nodes restore another checkpoint in the same generation;"
                 + " restore every node with the same checkpoint id, and a higher --generation");
+    }
+
+    private MetadataImage assignReplicas(MetadataImage saved) throws IOException {
+        SortedSet<Integer> brokers = options.brokers();
+        if (!brokers.isEmpty() && config.broker() != brokers.contains(config.nodeId())) {
+            throw new IOException("--brokers must list exactly the brokers of the restored cluster, and node "
+                    + config.nodeId() + (config.broker() ? " is one" : " is none"));
+        }
+        MetadataImage image = brokers.isEmpty() ? saved : RestoredBrokers.of(saved, brokers);
+        if (!config.broker() && image.topics().loads().of(config.nodeId()).replicas() > 0) {
+            throw new IOException("node " + config.nodeId()
+                    + " has replicas in the checkpoint; add broker to its process.roles, or list the brokers with"
+                    + " --brokers");
+        }
+        return image;
+    }
+
+    /** start-cluster.sh reads the first line. */
+    private void describe(Plan plan, Loaded saved, MetadataImage image) {
+        notes.accept((plan.joined() ? "Continuing" : "Beginning") + " the restore of checkpoint " + plan.checkpoint()
+                + ", which has the brokers " + saved.image().brokers().byId().keySet() + ".");
+        if (!options.brokers().isEmpty()) {
+            List<String> reduced = saved.image().topics().byName().values().stream()
+                    .filter(topic -> topic.partitions().stream()
+                            .anyMatch(state ->
+                                    state.replicas().size() > options.brokers().size()))
+                    .map(TopicImage::name)
+                    .toList();
+            notes.accept("Assigning its replicas to the brokers "
+                    + image.brokers().byId().keySet() + "."
+                    + (reduced.isEmpty()
+                            ? ""
+                            : " The replication factor falls to "
+                                    + options.brokers().size() + " for " + ErrorMessages.excerpt(reduced.toString())
+                                    + "."));
+        }
+        bucket.describeGaps(saved).forEach(notes);
+    }
+
+    /** The original, if it still runs, would delete the checkpoint's objects when it expires. */
+    private void pin(Plan plan, Loaded saved) {
+        String id = plan.checkpoint().id();
+        if (saved.checkpoint().getFeatureLevel() < FeatureRange.CHECKPOINT_PINS) {
+            notes.accept(
+                    "The checkpoint is of feature level " + saved.checkpoint().getFeatureLevel()
+                            + ", and cannot be pinned. If the original cluster still runs, it deletes tiered records"
+                            + " that this one needs after backup.retention.ms.");
+        } else if (!options.readOnly()) {
+            String owner = Pins.ownerOfRestore(plan.generation());
+            new Pins(bucket.store(), plan.checkpoint().keys())
+                    .pin(plan.checkpoint().key(), owner)
+                    .join();
+            notes.accept("Pinned it until adopt. After a rehearsal, run: flotilla backup unpin --checkpoint " + id
+                    + " --name " + owner);
+        } else if (!bucket.pins().containsKey(id)) {
+            notes.accept("The checkpoint is not pinned, so the original cluster deletes its objects when it expires."
+                    + " With credentials that may write, run: flotilla backup pin --checkpoint " + id);
+        }
+    }
+
+    private NodeConfig addSettings(RestoredSettings settings, SortedMap<String, String> missing, Plan plan)
+            throws IOException {
+        if (settings.saved().isEmpty() && config.broker()) {
+            notes.accept("The checkpoint has no broker settings, because version 0.4.0 wrote it. Give every broker the"
+                    + " original's retention and ACL settings before you run adopt.");
+        }
+        if (missing.isEmpty()) {
+            return config;
+        }
+        String lines = NodeFile.lines(missing).indent(2).stripTrailing();
+        if (options.settings() == RestoreOptions.Settings.SKIP) {
+            notes.accept("Not restoring these settings:\n" + lines);
+            return config;
+        }
+        try {
+            NodeConfig restored = file.add(
+                    missing, "Restored from checkpoint " + plan.checkpoint().id());
+            notes.accept("Added the checkpoint's settings to " + file.path() + ":\n" + lines);
+            return restored;
+        } catch (IOException e) {
+            throw lacksSettings(missing, ", which cannot be added (" + ErrorMessages.describe(e) + ")");
+        }
+    }
+
+    private IOException lacksSettings(SortedMap<String, String> missing, String reason) {
+        return new IOException(file.path() + " lacks settings of the saved cluster" + reason
+                + ". Set these keys, to other values if you prefer, or pass --settings skip:\n"
+                + NodeFile.lines(missing).indent(2).stripTrailing());
     }
 
     private List<String> controllers() {
@@ -120,69 +218,34 @@ public final class CheckpointRestore {
         }
     }
 
-    private void restore(Plan plan, Loaded saved) throws IOException {
-        String generation = Integer.toString(plan.generation());
-        directories.beginRestore(directories.logs, generation);
+    private void restore(Plan plan, Loaded saved, MetadataImage assigned, NodeConfig restored)
+            throws IOException, InterruptedException {
         if (config.broker()) {
-            restoreLogs(plan, saved);
+            try {
+                new NodeLogsRestore(restored, bucket, plan, options.skipCorrupt(), notes).run(saved, assigned);
+            } catch (ObjectStoreException | CompletionException e) {
+                if (StatusErrors.unwrap(e) instanceof ObjectStoreException store) {
+                    throw new IOException(store.getMessage()
+                            + (store.kind() == ObjectStoreException.Kind.UNAVAILABLE
+                                    ? ". Run the restore again to continue it"
+                                    : ". To restore all that is intact, run the restore again with --skip-corrupt"));
+                }
+                throw e;
+            }
         }
         // Only now, because it may be inside a log directory, which must be empty to be formatted.
-        directories.beginRestore(directories.metadata.stream().toList(), generation);
+        directories.beginRestore(directories.metadata.stream().toList(), Integer.toString(plan.generation()));
         if (isVoter) {
             UUID quorum = quorumId(plan);
-            MetadataImage image = RestoredMetadata.of(saved.image(), plan.id(), plan.generation(), quorum.toString());
+            // From the first broker's settings, because all voters must write the same metadata.
+            MetadataImage held = RestoredSettings.of(saved, -1).hold().addTo(assigned);
             LostMajorityRecovery.formatVoter(
                     directories.metadata.orElseThrow(),
                     new NodeIdentity(config.clusterId(), config.nodeId(), quorum),
                     voters,
-                    ControllerState.capture(image),
+                    ControllerState.capture(RestoredMetadata.of(held, plan.id(), plan.generation(), quorum.toString())),
                     LostMajorityRecovery.Position.FIRST);
         }
         NodeDirectories.finishRestore(directories.all());
-    }
-
-    private void restoreLogs(Plan plan, Loaded saved) {
-        var source = new SavedLogs(bucket.store(), saved.entry().keys());
-        List<SavedLog> own = new ArrayList<>();
-        source.forEach(
-                        saved.checkpoint(),
-                        log -> saved.image()
-                                .topics()
-                                .partition(SavedLogs.id(log))
-                                .flatMap(state -> state.replica(config.nodeId()))
-                                .ifPresent(replica -> own.add(log)))
-                .join();
-        own.sort(Comparator.comparingLong(SavedLogs::sizeBytes)); // so that each directory gets some of the large ones
-        var logConfig = new LogConfig(
-                config.storage().logs().segmentBytes(),
-                LogConfig.DEFAULT.indexIntervalBytes(),
-                LogConfig.DEFAULT.producers());
-        int count = directories.logs.size();
-        for (int i = 0; i < count; i++) {
-            List<SavedLog> logs = IntStream.iterate(i, next -> next < own.size(), next -> next + count)
-                    .mapToObj(own::get)
-                    .toList();
-            var id = new DirectoryId(i == 0 ? plan.id() : UUID.randomUUID());
-            FileDisk disk = FileDisk.at(directories.logs.get(i));
-            LogDirectory directory = LogDirectory.open(
-                    disk,
-                    new DirectorySettings(config.clusterId(), config.nodeId(), id, logConfig, 0, random.nextLong()),
-                    Runnable::run,
-                    failure -> {});
-            ExecutorService threads = Executors.newFixedThreadPool(DISK_THREADS);
-            try {
-                LogRestore.run(source, disk, directory, saved.image(), logs, threads)
-                        .join();
-                directory.recordIncarnation(new IncarnationId(plan.id()));
-                saved.image()
-                        .brokers()
-                        .broker(config.nodeId())
-                        .ifPresent(broker -> directory.recordBrokerEpoch(broker.epoch()));
-            } finally {
-                directory.close(threads);
-                threads.shutdown();
-            }
-            directory.health().checkOnline();
-        }
     }
 }

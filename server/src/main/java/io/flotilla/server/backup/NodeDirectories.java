@@ -100,8 +100,25 @@ public final class NodeDirectories {
             for (Path leftover : contents(directory)) {
                 FileTrees.delete(leftover);
             }
-            DurableFiles.replace(directory.resolve(RESTORE_MARKER), generation);
+            mark(directory, generation);
         }
+    }
+
+    /** As {@link #beginRestore}, but keeps the contents if the directory has the expected mark. */
+    void continueRestore(Path directory, String expected, String next) throws IOException {
+        if (isMarked(directory)
+                && Files.readString(directory.resolve(RESTORE_MARKER)).strip().equals(expected)) {
+            mark(directory, next);
+        } else {
+            if (isMarked(directory)) {
+                mark(directory, "deleting"); // or an attempt with the earlier mark could continue from a part
+            }
+            beginRestore(List.of(directory), next);
+        }
+    }
+
+    static void mark(Path directory, String text) throws IOException {
+        DurableFiles.replace(directory.resolve(RESTORE_MARKER), text);
     }
 
     static void finishRestore(List<Path> targets) throws IOException {

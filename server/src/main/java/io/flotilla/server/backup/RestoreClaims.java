@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.flotilla.broker.remote.store.ObjectStoreException;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletionException;
@@ -20,21 +20,39 @@ import java.util.concurrent.CompletionException;
  *
  * @param controllers the addresses that this node knows, which tell its restore from that of other nodes
  */
-record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers) {
+record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers, RestoreOptions options) {
     private static final String SUFFIX = "-restore";
+    private static final String BROKERS = "brokers ";
 
-    /** @param joined whether an earlier command began this restore */
-    record Plan(int generation, BucketBackup.Entry checkpoint, boolean joined) {
+    /** Beside a running cluster, the latest checkpoint changes while the nodes of one restore are started. */
+    private static final Duration JOIN_LAG_MAX = Duration.ofMinutes(10);
+
+    /**
+     * @param brokers a line for those of {@link RestoreOptions#brokers}, or empty
+     * @param joined whether an earlier command began this restore
+     * @param remarks what the operator must know about the choice
+     */
+    record Plan(int generation, BucketBackup.Entry checkpoint, String brokers, boolean joined, List<String> remarks) {
         UUID id() {
-            return UUID.nameUUIDFromBytes((generation + " " + checkpoint.id()).getBytes(UTF_8));
+            return UUID.nameUUIDFromBytes((generation + " " + checkpoint.id() + brokers).getBytes(UTF_8));
         }
     }
 
-    /** Stored as lines: the checkpoint's id, the selector, and each controller. */
-    private record Claim(int generation, String checkpoint, String selector, List<String> controllers) {}
+    /** Stored as lines: the checkpoint's id, the selector, each controller, and any list of brokers. */
+    private record Claim(int generation, String checkpoint, String selector, List<String> controllers) {
+        String brokers() {
+            return controllers.stream()
+                    .filter(line -> line.startsWith(BROKERS))
+                    .findFirst()
+                    .orElse("");
+        }
+    }
 
     /** Changes nothing. With a generation, joins that restore whatever its controllers are. */
-    Plan propose(String selector, OptionalInt generation) throws IOException {
+    Plan propose() throws IOException {
+        String selector = options.selector();
+        OptionalInt generation = options.generation();
+        String brokers = options.brokers().isEmpty() ? "" : BROKERS + options.brokers();
         List<String> folders = bucket.folders();
         int started = folders.stream()
                 .filter(name -> !name.endsWith(SUFFIX))
@@ -51,17 +69,22 @@ record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers) 
                 .mapToInt(Claim::generation)
                 .max()
                 .orElse(0));
-        List<Claim> claims =
+        List<Claim> earlier =
                 open.stream().filter(claim -> claim.generation() == joinable).toList();
-        Optional<BucketBackup.Entry> chosen = bucket.list().stream()
-                .filter(entry -> claims.stream()
-                        .anyMatch(claim -> claim.selector().equals(selector)
-                                && claim.checkpoint().equals(entry.id())))
-                .findFirst();
-        BucketBackup.Entry checkpoint = chosen.isPresent() ? chosen.get() : bucket.selectForRestore(selector);
+        List<Claim> claims = earlier.stream()
+                .filter(claim -> claim.brokers().equals(brokers))
+                .toList();
+        List<String> remarks = new ArrayList<>();
+        BucketBackup.Entry checkpoint = choose(claims, remarks);
+        bucket.describeChoice(selector, checkpoint).forEach(remarks::add);
         if (claims.stream().anyMatch(claim -> claim.checkpoint().equals(checkpoint.id()))) {
-            return new Plan(joinable, checkpoint, true);
+            return new Plan(joinable, checkpoint, brokers, true, remarks);
         }
+        earlier.stream()
+                .findFirst()
+                .ifPresent(claim -> remarks.add("Not continuing the unfinished restore of checkpoint "
+                        + (claim.checkpoint() + " " + claim.brokers()).strip() + " in generation " + joinable
+                        + ". A node that it has filled must be emptied, and restored again."));
         int used = Math.max(
                 open.stream().mapToInt(Claim::generation).max().orElse(started),
                 BucketBackup.recoveries(checkpoint.keys().generation()));
@@ -72,21 +95,55 @@ record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers) 
                     + "; omit --generation, or delete the folders of past rehearsals in "
                     + bucket.store().uri(bucket.clusterId()));
         }
-        return new Plan(next, checkpoint, false);
+        return new Plan(next, checkpoint, brokers, false, remarks);
+    }
+
+    /** Follows the first node's choice for the same selector, unless much newer records exist. */
+    private BucketBackup.Entry choose(List<Claim> claims, List<String> remarks) throws IOException {
+        String selector = options.selector();
+        BucketBackup.Entry claimed = bucket.list().stream()
+                .filter(entry -> claims.stream()
+                        .anyMatch(claim -> claim.selector().equals(selector)
+                                && claim.checkpoint().equals(entry.id())))
+                .findFirst()
+                .orElse(null);
+        if (claimed == null) {
+            return bucket.selectForRestore(selector);
+        }
+        BucketBackup.Entry current = bucket.select(selector);
+        if (!current.keys().equals(claimed.keys())
+                || current.time().isAfter(claimed.time().plus(JOIN_LAG_MAX))) {
+            throw new IOException("an unfinished restore on these controllers took checkpoint " + claimed + " for '"
+                    + selector + "', which is now " + current + ". Give the id of the first to continue that restore,"
+                    + " or of the second to begin again on every node");
+        } else if (!current.equals(claimed)) {
+            remarks.add("Checkpoint " + current + " is newer than the first node's choice. To restore it instead,"
+                    + " give its id on every node.");
+        }
+        return claimed;
     }
 
     /** Returns false if another checkpoint is claimed in the plan's generation. */
-    boolean claim(Plan plan, String selector) {
+    boolean claim(Plan plan) throws IOException {
+        if (options.readOnly()) {
+            return true;
+        }
         String folder = folder(plan.generation());
         String key = folder + plan.id() + "-" + nodeId;
         boolean repeated = bucket.keysIn(folder).contains(key);
         if (!repeated) {
-            bucket.store()
-                    .put(
-                            key,
-                            (plan.checkpoint().id() + "\n" + selector + "\n" + String.join("\n", controllers))
-                                    .getBytes(UTF_8))
-                    .join();
+            String text = plan.checkpoint().id() + "\n" + options.selector() + "\n" + String.join("\n", controllers)
+                    + "\n" + plan.brokers();
+            try {
+                bucket.store().put(key, text.getBytes(UTF_8)).join();
+            } catch (CompletionException e) {
+                if (e.getCause() instanceof ObjectStoreException refused && refused.isDenied()) {
+                    throw new IOException(refused.getMessage()
+                            + ". For a rehearsal that writes nothing, pass --read-only" + " and the checkpoint's id, "
+                            + plan.checkpoint().id());
+                }
+                throw e;
+            }
         }
         boolean agreed = bucket.keysIn(folder).stream().allMatch(other -> other.startsWith(folder + plan.id()));
         if (!agreed && !repeated) {

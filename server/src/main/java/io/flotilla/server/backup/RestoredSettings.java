@@ -1,13 +1,166 @@
 package io.flotilla.server.backup;
 
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ExpiryHold;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.security.AclsImage;
 import io.flotilla.proto.internal.v1.SavedSettings;
+import io.flotilla.server.config.LogDefaults;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.SecurityConfig;
+import io.flotilla.server.config.ServerKey;
+import io.flotilla.server.config.ServerProperties;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
-/** The static settings that a checkpoint saves. */
-public final class RestoredSettings {
-    private RestoredSettings() {}
+/**
+ * The static settings that a checkpoint saves, as they apply to one restored node.
+ *
+ * @param saved those of the same broker, or else of the first; empty for a checkpoint of version 0.4.0
+ */
+public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage image) {
+    /** Keys that describe the host, its addresses, its files or its share of the hardware, and not the data. */
+    private static final Pattern OF_THE_HOST = Pattern.compile(String.join(
+            "|",
+            "process\\.roles|node\\.id|cluster\\.id|broker\\.rack",
+            "(advertised\\.)?listeners|listener\\..*|http\\..*|controller\\.quorum\\..*",
+            "(?!.*(\\.rules|\\.claim\\.name)$)(ssl|sasl|gssapi|security)\\..*",
+            "log\\.dirs|.*\\.dir|.*free\\.bytes\\.min|log\\.open\\.files\\.max",
+            "remote\\.storage\\.(uri|endpoint|region|cache\\.bytes|.*style.*|.*virtual.*)",
+            ".*\\.threads.*|num\\.partition\\.loops|.*memory\\.max\\.bytes|log\\.cleaner\\.dedupe\\.buffer\\.size"));
+
+    private static final Pattern ACLS = Pattern.compile("authorizer\\..*|super\\.users|allow\\.everyone\\..*");
+
+    /** @param nodeId any id that is no broker's selects the first broker */
+    public static RestoredSettings of(BucketBackup.Loaded checkpoint, int nodeId) {
+        List<SavedSettings> all = checkpoint.checkpoint().getSettingsList();
+        return new RestoredSettings(
+                all.stream()
+                        .filter(each -> each.getBrokerId() == nodeId)
+                        .findFirst()
+                        .or(() -> all.stream().findFirst()),
+                checkpoint.image());
+    }
 
     public static SavedSettings toSave(NodeConfig config) {
-        return SavedSettings.newBuilder().setBrokerId(config.nodeId()).build();
+        return SavedSettings.newBuilder()
+                .setBrokerId(config.nodeId())
+                .addAllLines(config.settings().stream()
+                        .filter(setting -> setting.given() && isSaved(setting.key()))
+                        .map(setting -> setting.key() + "=" + setting.value())
+                        .sorted()
+                        .toList())
+                .setAuthenticates(authenticates(config))
+                .setEncrypts(encrypts(config))
+                .build();
+    }
+
+    static boolean isSaved(String name) {
+        return ServerKey.named(name).filter(key -> !key.isSecret()).isPresent()
+                && !OF_THE_HOST.matcher(name).matches();
+    }
+
+    private static boolean authenticates(NodeConfig config) {
+        return config.security().clients().values().stream()
+                .allMatch(listener -> listener.protocol().isSasl()
+                        || (listener.protocol().isTls() && listener.clientAuth().equals("required")));
+    }
+
+    private static boolean encrypts(NodeConfig config) {
+        return config.security().clients().values().stream()
+                .allMatch(listener -> listener.protocol().isTls());
+    }
+
+    /** Throws if this broker would admit clients that the original refused. */
+    void requireSecure(NodeConfig config) throws IOException {
+        String weaker = "";
+        if (saved.isEmpty()) {
+            boolean open = config.security().clients().values().stream()
+                    .allMatch(listener -> listener.protocol() == SecurityConfig.Protocol.PLAINTEXT);
+            weaker = open && hasUsersOrAcls() ? "had users or ACLs" : "";
+        } else if (saved.get().getAuthenticates() && !authenticates(config)) {
+            weaker = "authenticated every client";
+        } else if (saved.get().getEncrypts() && !encrypts(config)) {
+            weaker = "used TLS for every client";
+        }
+        if (config.broker() && !weaker.isEmpty()) {
+            throw new IOException("the saved cluster " + weaker + ", but node " + config.nodeId() + " would start"
+                    + " without that protection. Secure its listeners (start-cluster.sh --secure, or"
+                    + " docs/operate/security.md), or accept an open cluster with --insecure");
+        }
+    }
+
+    public boolean isSecure() {
+        return saved.map(settings -> settings.getAuthenticates() || settings.getEncrypts())
+                .orElseGet(this::hasUsersOrAcls);
+    }
+
+    private boolean hasUsersOrAcls() {
+        return !image.security().credentials().isEmpty()
+                || !image.security().acls().equals(AclsImage.EMPTY);
+    }
+
+    /**
+     * The saved values that the node's configuration lacks. Its own values stay.
+     *
+     * @param notes gets each saved value that the node overrides
+     */
+    SortedMap<String, String> missingIn(NodeConfig config, boolean withAcls, Consumer<String> notes) {
+        Map<String, String> wanted = new TreeMap<>(config.broker() ? values() : Map.of());
+        // The active controller's file decided these for all brokers.
+        image.brokerConfigs()
+                .of(BrokerConfigsImage.STATIC_CONTROLLER)
+                .forEach(config.controller() ? wanted::put : (key, value) -> {});
+        wanted.keySet()
+                .removeIf(
+                        key -> !isSaved(key) || (!withAcls && ACLS.matcher(key).matches()));
+        SortedMap<String, String> missing = new TreeMap<>();
+        wanted.forEach((key, value) -> {
+            List<String> own = config.settings().stream()
+                    .filter(setting ->
+                            setting.given() && withoutUnit(setting.key()).equals(withoutUnit(key)))
+                    .map(setting -> setting.key() + "=" + setting.value())
+                    .toList();
+            if (own.isEmpty()) {
+                missing.put(key, value);
+            } else if (!own.contains(key + "=" + value)) {
+                notes.accept("Keeping this node's " + String.join(" and ", own) + "; the checkpoint has " + key + "="
+                        + value + ".");
+            }
+        });
+        return missing;
+    }
+
+    /** Of these keys the finest unit wins, so adding one could override another that the operator has set. */
+    private static String withoutUnit(String key) {
+        return key.replaceFirst("^(log\\.(retention|roll))\\.(ms|minutes|hours)$", "$1");
+    }
+
+    private Map<String, String> values() {
+        Map<String, String> values = new TreeMap<>();
+        saved.stream()
+                .flatMap(settings -> settings.getLinesList().stream())
+                .map(line -> line.split("=", 2))
+                .forEach(parts -> values.put(parts[0], parts[1]));
+        return values;
+    }
+
+    ExpiryHold hold() {
+        Map<String, String> defaults = new TreeMap<>();
+        if (saved.isPresent()) {
+            LogDefaults.of(ServerProperties.of("the checkpoint", values(), Map.of())).ofTopics().stream()
+                    .filter(setting -> TopicConfigKey.named(setting.key())
+                            .filter(ExpiryHold.KEYS::contains)
+                            .isPresent())
+                    .forEach(setting -> defaults.put(setting.key(), setting.value()));
+        }
+        return new ExpiryHold(defaults);
     }
 }

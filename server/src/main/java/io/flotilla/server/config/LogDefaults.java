@@ -32,7 +32,7 @@ public record LogDefaults(
         CompactionRules compaction,
         TimestampBounds timestamps,
         List<Setting> ofTopics) {
-    static LogDefaults of(ServerProperties properties) {
+    public static LogDefaults of(ServerProperties properties) {
         int segmentBytes = properties.number(ServerKey.LOG_SEGMENT_BYTES);
         long segmentMs = properties.text(ServerKey.LOG_ROLL_MS).isEmpty()
                 ? TimeUnit.HOURS.toMillis(properties.longNumber(ServerKey.LOG_ROLL_HOURS))

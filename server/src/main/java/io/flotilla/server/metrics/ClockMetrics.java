@@ -13,6 +13,11 @@ public record ClockMetrics(BrokerClock clock) implements MetricGroup {
                 Map.of(),
                 clock.isExpiryPaused() ? 1 : 0);
         readings.gauge(
+                "restore_expiry_held",
+                "1 while nothing expires because the cluster was restored, and has not been adopted.",
+                Map.of(),
+                clock.isExpiryHeld() ? 1 : 0);
+        readings.gauge(
                 "clock_max_skew_seconds",
                 "Largest difference between this broker's clock and that of a broker it polls.",
                 Map.of(),

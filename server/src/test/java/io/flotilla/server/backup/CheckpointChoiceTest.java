@@ -20,6 +20,8 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -29,6 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 class CheckpointChoiceTest {
     private ObjectStoreClient store;
     private BucketBackup bucket;
+    private final SortedSet<Integer> brokers = new TreeSet<>();
+    private String remarks = "";
 
     @BeforeEach
     void open(@TempDir Path root) {
@@ -106,31 +110,69 @@ class CheckpointChoiceTest {
         original(30);
         assertThat(restore(1, "b:1", "latest")).isEqualTo("0-a/30 in 2");
         assertThat(restore(1, "b:1", "0-a/10")).isEqualTo("0-a/10 in 3");
-        assertThat(claims(2, "alias:1")
-                        .propose("latest", OptionalInt.of(1))
+        assertThat(claims(2, "alias:1", "latest", OptionalInt.of(1))
+                        .propose()
                         .checkpoint()
                         .id())
                 .isEqualTo("0-a/20");
-        assertThatThrownBy(() -> claims(2, "a:1").propose("0-a/10", OptionalInt.of(1)))
+        assertThatThrownBy(() -> claims(2, "a:1", "0-a/10", OptionalInt.of(1)).propose())
                 .hasMessageContaining("must be above 3");
     }
 
     @Test
+    void unfinishedRestoreNeverDecidesALaterOneSilently() throws IOException {
+        restore(1, "a:1", "latest");
+        original(25);
+        assertThat(restore(2, "a:1", "latest")).isEqualTo("0-a/20 in 1");
+        assertThat(remarks).contains("0-a/25", "is newer");
+
+        original(50_000);
+        assertThatThrownBy(() -> restore(1, "a:1", "latest"))
+                .hasMessageContainingAll("unfinished", "0-a/20", "0-a/50000");
+        assertThat(restore(1, "a:1", "0-a/50000")).isEqualTo("0-a/50000 in 2");
+        assertThat(remarks).contains("Not continuing", "0-a/20");
+    }
+
+    @Test
+    void choiceNamesTheClustersAndTheTimeThatItPassesOver() throws IOException {
+        write(30, "restored", new RemoteGenerations("1-b", List.of("0-a"), List.of()));
+        original(40);
+
+        restore(1, "a:1", "latest");
+        assertThat(remarks).contains("Not restoring checkpoint 1-b/30");
+        restore(1, "b:1", "1970-01-01T02:40Z");
+        assertThat(remarks).contains("120 minutes older");
+    }
+
+    @Test
+    void nodesWithOtherBrokersDoNotShareARestore() throws IOException {
+        restore(1, "a:1", "latest");
+        brokers.add(1);
+
+        assertThat(restore(1, "a:1", "latest")).isEqualTo("0-a/20 in 2");
+        assertThat(restore(2, "a:1", "latest")).isEqualTo("0-a/20 in 2");
+    }
+
+    @Test
     void loserOfARaceJoinsTheWinner() throws IOException {
-        Plan slow = claims(1, "a:1").propose("latest", OptionalInt.empty());
+        Plan slow = claims(1, "a:1", "latest", OptionalInt.empty()).propose();
         original(30);
         assertThat(restore(2, "a:1", "latest")).isEqualTo("0-a/30 in 1");
-        assertThat(claims(1, "a:1").claim(slow, "latest")).isFalse();
+        assertThat(claims(1, "a:1", "latest", OptionalInt.empty()).claim(slow)).isFalse();
         assertThat(restore(1, "a:1", "latest")).isEqualTo("0-a/30 in 1");
     }
 
-    private RestoreClaims claims(int node, String controller) {
-        return new RestoreClaims(bucket, node, List.of(controller));
+    private RestoreClaims claims(int node, String controller, String selector, OptionalInt generation) {
+        var options =
+                new RestoreOptions(selector, generation, brokers, RestoreOptions.Settings.ADD, false, false, false);
+        return new RestoreClaims(bucket, node, List.of(controller), options);
     }
 
     private String restore(int node, String controller, String selector) throws IOException {
-        Plan plan = claims(node, controller).propose(selector, OptionalInt.empty());
-        assertThat(claims(node, controller).claim(plan, selector)).isTrue();
+        RestoreClaims claims = claims(node, controller, selector, OptionalInt.empty());
+        Plan plan = claims.propose();
+        assertThat(claims.claim(plan)).isTrue();
+        remarks = String.join("\n", plan.remarks());
         return plan.checkpoint().id() + " in " + plan.generation();
     }
 

@@ -1,5 +1,7 @@
 package io.flotilla.broker.membership.clock;
 
+import io.flotilla.model.image.ExpiryHold;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import java.time.Instant;
 import java.util.Map;
@@ -23,6 +25,9 @@ public final class BrokerClock implements Clock {
     private final Clock system;
     private final Settings settings;
     private final Map<Integer, Sample> samples = new TreeMap<>();
+
+    /** Whether the cluster has an {@link ExpiryHold}. */
+    private volatile boolean restoreHold;
 
     /** Equals {@link #trustedOffsetMs} in state TRUSTED, else NONE. The other mutable fields are guarded by this. */
     private volatile long lockFreeOffsetMs = NONE;
@@ -80,6 +85,9 @@ public final class BrokerClock implements Clock {
 
     @Override
     public long expiryMs() {
+        if (restoreHold) {
+            return 0;
+        }
         long localMs = system.wallMs();
         return agree(localMs - monotonicMs(), lockFreeOffsetMs) ? localMs : check().expiryMs();
     }
@@ -88,6 +96,19 @@ public final class BrokerClock implements Clock {
     @Override
     public boolean isWallTimeVerified() {
         return agree(system.wallMs() - monotonicMs(), lockFreeOffsetMs) || check().verified();
+    }
+
+    /** Call it with each image, before the partitions and coordinators see that. */
+    public void onMetadata(MetadataImage image) {
+        boolean held = ExpiryHold.isIn(image);
+        if (held && !restoreHold) {
+            LOG.warn("Nothing expires, because this cluster was restored; end that with flotilla backup adopt");
+        }
+        restoreHold = held;
+    }
+
+    public boolean isExpiryHeld() {
+        return restoreHold;
     }
 
     public synchronized boolean isExpiryPaused() {

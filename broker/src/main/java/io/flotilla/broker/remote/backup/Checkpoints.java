@@ -36,8 +36,7 @@ import java.util.zip.CRC32C;
  */
 public record Checkpoints(ObjectStore store, ObjectKeys keys) {
     /** Ends the message about a corrupt object that later checkpoints may name too. */
-    public static final String CORRUPTION_REMEDY = ". Restore a checkpoint from before it was written."
-            + " If the cluster still runs, delete this object: after the next sweep, all logs are uploaded again";
+    public static final String CORRUPTION_REMEDY = "; see docs/operate/backup.md#corrupt-objects";
 
     private static final int MAGIC = 0x464c4350; // FLCP
     private static final int VERSION = 1;

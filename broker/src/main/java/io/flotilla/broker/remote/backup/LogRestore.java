@@ -1,5 +1,6 @@
 package io.flotilla.broker.remote.backup;
 
+import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.broker.storage.FlushTask;
 import io.flotilla.broker.storage.FollowerAppendResult;
 import io.flotilla.broker.storage.PartitionLog;
@@ -17,9 +18,12 @@ import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.MirrorBatchWriter;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ObjectRange;
 import io.flotilla.proto.internal.v1.SavedBatches;
 import io.flotilla.proto.internal.v1.SavedLog;
+import java.io.IOException;
+import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -33,12 +37,15 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Rebuilds logs as a new follower would: from the producer state at the log start offset, and the batches after it.
- * Each object is downloaded once, to a temporary file, which stays until every log has reached its ranges in it.
+ * Each object is downloaded once, to a temporary file, which stays until every log has reached its ranges in it. It
+ * continues the logs that an interrupted attempt with the same arguments has left. Used once.
  */
 public final class LogRestore {
     private static final int APPEND_BYTES = 256 << 10;
@@ -46,12 +53,32 @@ public final class LogRestore {
     /** A rolled segment's index stays in memory until the next flush. */
     private static final long FLUSH_BYTES = 128 << 20;
 
+    private static final String DOWNLOAD = ".download" + LogFileNames.TEMPORARY;
+
     private record Target(SavedLog saved, PartitionLog log, Queue<SavedBatches> missing) {}
 
-    private record Downloaded(String path, long position) {}
+    private record Downloaded(String path, long position, boolean verified) {}
+
+    /** @param what names the offsets and the object */
+    public record Loss(PartitionId partition, String what) {}
+
+    /** Any thread may call it. */
+    public interface Listener {
+        /** @param earlier whether an earlier attempt has restored these bytes */
+        default void onRestored(long bytes, boolean earlier) {}
+
+        /** Whether to go on after a missing or corrupt object. */
+        default boolean acceptsLoss() {
+            return false;
+        }
+
+        default void onLoss(Loss loss) {}
+    }
 
     private final SavedLogs source;
     private final Disk disk;
+    private final LogDirectory directory;
+    private final Listener listener;
     private final List<Target> targets = new ArrayList<>();
     private final Map<ObjectRange, Target> owners = new HashMap<>();
     private final Map<ObjectRange, Downloaded> downloaded = new HashMap<>();
@@ -59,55 +86,76 @@ public final class LogRestore {
     /** How many ranges of each temporary file have yet to be appended. */
     private final Map<String, Integer> unread = new HashMap<>();
 
-    private LogRestore(SavedLogs source, Disk disk) {
+    /** @param directory open on that disk, with no open log */
+    public LogRestore(SavedLogs source, Disk disk, LogDirectory directory, Listener listener) {
         this.source = source;
         this.disk = disk;
+        this.directory = directory;
+        this.listener = listener;
     }
 
     /**
-     * The logs are durable once the caller has closed the directory without a failure. If this fails, discard it.
+     * The logs are durable once the caller has closed the directory without a failure.
      *
-     * @param directory open on that disk, and without these logs
      * @param image has their topics
      */
-    public static CompletableFuture<?> run(
-            SavedLogs source,
-            Disk disk,
-            LogDirectory directory,
-            MetadataImage image,
-            Collection<SavedLog> logs,
-            Executor blocking) {
-        return run(source, disk, directory, id -> image.topics().withId(id).orElseThrow(), logs, blocking);
+    public CompletableFuture<?> run(MetadataImage image, Collection<SavedLog> logs, Executor blocking) {
+        return run(id -> image.topics().withId(id).orElseThrow(), logs, blocking);
     }
 
-    static CompletableFuture<?> run(
-            SavedLogs source,
-            Disk disk,
-            LogDirectory directory,
-            Function<TopicId, TopicImage> topics,
-            Collection<SavedLog> logs,
-            Executor blocking) {
-        var restore = new LogRestore(source, disk);
-        Map<ObjectRange, ByteBuffer> snapshots = new HashMap<>();
-        return source.readWhole(
-                        logs.stream()
-                                .filter(SavedLog::hasProducers)
-                                .map(SavedLog::getProducers)
-                                .toList(),
-                        snapshots::put)
+    CompletableFuture<?> run(Function<TopicId, TopicImage> topics, Collection<SavedLog> logs, Executor blocking) {
+        return readSnapshots(logs.stream().filter(SavedLog::hasProducers).toList())
                 .thenComposeAsync(
-                        done -> {
-                            restore.create(directory, topics, logs);
-                            restore.restart(snapshots);
+                        snapshots -> {
+                            open(topics, logs);
+                            restart(snapshots);
                             return SavedLogs.inParallel(
-                                    restore.spans(),
-                                    span -> restore.download(span).thenAcceptAsync(restore::onDownloaded, blocking));
+                                    spans(),
+                                    span -> download(span)
+                                            .thenAcceptAsync(verified -> onDownloaded(span, verified), blocking));
                         },
                         blocking)
-                .thenRunAsync(() -> restore.targets.forEach(LogRestore::finish), blocking);
+                .thenRunAsync(() -> targets.forEach(LogRestore::finish), blocking);
     }
 
-    private void create(LogDirectory directory, Function<TopicId, TopicImage> topics, Collection<SavedLog> logs) {
+    private CompletableFuture<Map<ObjectRange, ByteBuffer>> readSnapshots(List<SavedLog> logs) {
+        Map<ObjectRange, ByteBuffer> snapshots = new ConcurrentHashMap<>();
+        CompletableFuture<?> all =
+                source.readWhole(logs.stream().map(SavedLog::getProducers).toList(), snapshots::put);
+        return orSalvage(
+                        all,
+                        () -> SavedLogs.inParallel(
+                                logs.stream()
+                                        .filter(log -> !snapshots.containsKey(log.getProducers()))
+                                        .toList(),
+                                log -> orSalvage(source.readWhole(List.of(log.getProducers()), snapshots::put), () -> {
+                                    onLoss(
+                                            log,
+                                            "the state of its producers below offset " + log.getStartOffset(),
+                                            log.getProducers());
+                                    return CompletableFuture.completedFuture(true);
+                                })))
+                .thenApply(intact -> snapshots);
+    }
+
+    /** Completes with whether the read has succeeded. */
+    private CompletableFuture<Boolean> orSalvage(CompletableFuture<?> read, Supplier<CompletableFuture<?>> salvage) {
+        return read.thenApply(done -> true)
+                .exceptionallyCompose(failure -> listener.acceptsLoss()
+                                && StatusErrors.unwrap(failure) instanceof ObjectStoreException e
+                                && e.kind() != ObjectStoreException.Kind.UNAVAILABLE
+                        ? salvage.get().thenApply(done -> false)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private void onLoss(SavedLog log, String what, ObjectRange range) {
+        String uri = source.store().uri(source.keys().backup() + range.getName());
+        listener.onLoss(new Loss(SavedLogs.id(log), what + ", in " + uri));
+    }
+
+    private void open(Function<TopicId, TopicImage> topics, Collection<SavedLog> logs) {
+        disk.list("").stream().filter(name -> name.endsWith(DOWNLOAD)).forEach(disk::delete);
+        directory.delete(directory.lost());
         Map<PartitionId, String> names = new LinkedHashMap<>();
         logs.stream()
                 .map(SavedLogs::id)
@@ -115,12 +163,26 @@ public final class LogRestore {
         directory.create(names);
         for (SavedLog saved : logs) {
             PartitionId id = SavedLogs.id(saved);
-            var target = new Target(saved, directory.recoverLog(id), new ArrayDeque<>(saved.getBatchesList()));
+            var target = new Target(saved, directory.recoverLog(id), new ArrayDeque<>());
+            if (target.log().corruption() != null) {
+                throw new IllegalStateException("the partly restored log of " + id + " is corrupt; repeat the restore");
+            }
             target.log().configure(topics.apply(id.topic()).settings().log());
-            target.missing().forEach(batches -> owners.put(batches.getRange(), target));
+            for (SavedBatches batches : saved.getBatchesList()) {
+                if (isBegun(target) && batches.getNextOffset() <= target.log().logEnd()) {
+                    listener.onRestored(batches.getRange().getSizeBytes(), true);
+                } else {
+                    target.missing().add(batches);
+                    owners.put(batches.getRange(), target);
+                }
+            }
             targets.add(target);
         }
         directory.completeRecovery();
+    }
+
+    private static boolean isBegun(Target target) {
+        return target.log().logEnd() > target.saved().getStartOffset();
     }
 
     /** All logs take each step together, so that they share its checkpoint write. */
@@ -128,7 +190,7 @@ public final class LogRestore {
         List<Iterator<Runnable>> restarts = new ArrayList<>();
         for (Target target : targets) {
             SavedLog saved = target.saved();
-            if (saved.getStartOffset() > 0) {
+            if (saved.getStartOffset() > 0 && !isBegun(target)) {
                 long offset = saved.getStartOffset() - (needsFiller(saved) ? 1 : 0);
                 restarts.add(target.log()
                         .fullTruncationSteps(offset, snapshots.remove(saved.getProducers()))
@@ -164,47 +226,80 @@ public final class LogRestore {
     }
 
     private static String path(List<ObjectRange> span) {
-        return span.get(0).getName() + "-" + span.get(0).getPosition() + LogFileNames.TEMPORARY;
+        return span.get(0).getName() + "-" + span.get(0).getPosition() + DOWNLOAD;
     }
 
-    private CompletableFuture<List<ObjectRange>> download(List<ObjectRange> span) {
-        return source.get(span, in -> {
-            disk.deleteIfExists(path(span));
-            try (DiskFile file = disk.create(path(span))) {
+    /** Writes the ranges without their gaps, and completes with whether all have matched their checksums. */
+    private CompletableFuture<Boolean> download(List<ObjectRange> span) {
+        CompletableFuture<?> verified = source.get(span, in -> {
+            try (DiskFile file = create(span)) {
                 return source.copy(span, in, file::append);
             }
         });
+        return orSalvage(
+                verified,
+                () -> orSalvage(
+                        source.get(span, in -> copyUnverified(span, in)),
+                        () -> CompletableFuture.completedFuture(createEmpty(span))));
     }
 
-    private synchronized void onDownloaded(List<ObjectRange> span) {
+    private DiskFile create(List<ObjectRange> span) {
+        disk.deleteIfExists(path(span));
+        return disk.create(path(span));
+    }
+
+    private boolean createEmpty(List<ObjectRange> span) {
+        create(span).close();
+        return true;
+    }
+
+    /** The file is shorter than the ranges if the object is. */
+    private boolean copyUnverified(List<ObjectRange> span, InputStream in) throws IOException {
+        try (DiskFile file = create(span)) {
+            long position = span.get(0).getPosition();
+            for (ObjectRange range : span) {
+                in.readNBytes((int) (range.getPosition() - position));
+                file.append(ByteBuffer.wrap(in.readNBytes(range.getSizeBytes())));
+                position = range.getPosition() + range.getSizeBytes();
+            }
+        }
+        return true;
+    }
+
+    private synchronized void onDownloaded(List<ObjectRange> span, boolean verified) {
         String path = path(span);
         unread.put(path, span.size());
         long position = 0;
         for (ObjectRange range : span) {
-            downloaded.put(range, new Downloaded(path, position));
+            downloaded.put(range, new Downloaded(path, position, verified));
             position += range.getSizeBytes();
             Target target = Objects.requireNonNull(owners.remove(range));
             while (!target.missing().isEmpty()
                     && downloaded.containsKey(target.missing().element().getRange())) {
-                appendRange(target, target.missing().remove().getRange());
+                appendRange(target, target.missing().remove());
             }
         }
     }
 
-    private void appendRange(Target target, ObjectRange range) {
+    private void appendRange(Target target, SavedBatches saved) {
+        ObjectRange range = saved.getRange();
         Downloaded at = Objects.requireNonNull(downloaded.remove(range));
         PartitionLog log = target.log();
         try (DiskFile file = disk.open(at.path())) {
-            int bytesMax = Math.min(APPEND_BYTES, log.config().segmentBytes());
-            for (int done = 0; done < range.getSizeBytes(); ) {
-                ByteBuffer batches =
-                        readBatches(file, at.position() + done, Math.min(bytesMax, range.getSizeBytes() - done));
-                done += batches.remaining();
-                if (append(target, batches) instanceof FollowerAppendResult.Rejected rejected) {
-                    throw source.corrupt(range, "does not continue " + log.folder() + ": " + rejected.reason());
-                }
+            if (at.verified()) {
+                appendVerified(target, range, file, at.position());
+            } else {
+                ByteBuffer bytes = ByteBuffer.allocate(range.getSizeBytes());
+                file.read(at.position(), bytes);
+                new RangeSalvage(
+                                log,
+                                target.saved(),
+                                batch -> append(target, batch) instanceof FollowerAppendResult.Appended,
+                                offsets -> onLoss(target.saved(), offsets, range))
+                        .run(saved, bytes.flip());
             }
         }
+        listener.onRestored(range.getSizeBytes(), false);
         if (unread.merge(at.path(), -1, Integer::sum) == 0) {
             disk.delete(at.path());
         }
@@ -213,6 +308,18 @@ public final class LogRestore {
             FlushTask flush = log.beginSync();
             flush.run();
             log.completeSync(flush);
+        }
+    }
+
+    private void appendVerified(Target target, ObjectRange range, DiskFile file, long position) {
+        PartitionLog log = target.log();
+        int bytesMax = Math.min(APPEND_BYTES, log.config().segmentBytes());
+        for (int done = 0; done < range.getSizeBytes(); ) {
+            ByteBuffer batches = readBatches(file, position + done, Math.min(bytesMax, range.getSizeBytes() - done));
+            done += batches.remaining();
+            if (append(target, batches) instanceof FollowerAppendResult.Rejected rejected) {
+                throw source.corrupt(range, "does not continue " + log.folder() + ": " + rejected.reason());
+            }
         }
     }
 
@@ -240,7 +347,7 @@ public final class LogRestore {
         PartitionLog log = target.log();
         long start = target.saved().getStartOffset();
         for (BatchView batch : BatchRegion.of(batches)) {
-            if (batch.nextOffset() <= start) {
+            if (batch.nextOffset() <= Math.max(start, log.logEnd())) {
                 batches.position(batch.end());
             } else if (batch.baseOffset() < start) {
                 log.truncateFullyAndStartAt(batch.baseOffset(), log.producers().encode());

@@ -19,6 +19,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.BrokersImage;
+import io.flotilla.model.image.ExpiryHold;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicImage;
@@ -69,7 +70,10 @@ public final class ReplicaChanges {
     }
 
     private TopicSnapshot side(MetadataImage image, Optional<TopicImage> topic) {
-        return new TopicSnapshot(image, isRegistered(image), topic.map(known -> known.onBroker(ownDefaults(image))));
+        return new TopicSnapshot(
+                image,
+                isRegistered(image),
+                topic.map(known -> ExpiryHold.applyTo(known.onBroker(ownDefaults(image)), image)));
     }
 
     private Map<String, String> ownDefaults(MetadataImage image) {
@@ -110,6 +114,7 @@ public final class ReplicaChanges {
                 changedBrokers(change.before().brokers(), change.after().brokers());
         if (change.delta().isEmpty()
                 || change.changesTopicDefaults()
+                || ExpiryHold.isIn(change.before()) != ExpiryHold.isIn(change.after())
                 || change.before().batchBytesMax() != change.after().batchBytesMax()
                 || !ownDefaults(change.before()).equals(ownDefaults(change.after()))
                 || change.before().featureLevel() != change.after().featureLevel()) {

@@ -89,6 +89,7 @@ class RoundTripTest {
             return false;
         }
         leader.commit(saved);
+        leader.interruptions = (int) (leader.last.getNumber() % 8);
         List<PartitionLog> restored = leader.restore();
         for (int i = 0; i < PARTITIONS; i++) {
             var actual = describe(i, restored.get(i));

@@ -3,6 +3,7 @@ package io.flotilla.broker.remote.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
+import com.google.common.base.Throwables;
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.remote.store.MemoryStore;
 import io.flotilla.broker.remote.store.ObjectKeys;
@@ -28,6 +29,7 @@ import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.Checkpoint;
 import io.flotilla.proto.internal.v1.ObjectRange;
 import io.flotilla.proto.internal.v1.SavedLog;
+import io.flotilla.sim.disk.PowerLostError;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -40,6 +42,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
@@ -65,6 +69,8 @@ final class SavedDirectory {
     long retentionMs = Purge.DAY_MS;
     long nowMs = 100 * Purge.DAY_MS;
     LogUploads uploads;
+    int interruptions;
+    LogRestore.Listener listener = new LogRestore.Listener() {};
     Checkpoint last = Checkpoint.getDefaultInstance();
     private long round;
 
@@ -87,7 +93,9 @@ final class SavedDirectory {
                 new DirectorySettings("cluster", 1, new DirectoryId(new UUID(2, 2)), config),
                 Runnable::run,
                 failure -> {
-                    throw new AssertionError(failure);
+                    if (!(Throwables.getRootCause(failure) instanceof PowerLostError)) {
+                        throw new AssertionError(failure);
+                    }
                 });
     }
 
@@ -240,13 +248,35 @@ final class SavedDirectory {
         return logs;
     }
 
-    /** The logs of the last checkpoint, after a restore and a power loss. */
+    /** The logs of the last checkpoint, after a restore that was killed at random steps, and a power loss. */
     List<PartitionLog> restore() {
         var empty = new SimulatedDisk("restored");
-        LogDirectory target = open(empty);
-        LogRestore.run(source, empty, target, topic -> TopicImage.empty("t", topic), saved(), Runnable::run)
-                .join();
-        target.close();
+        var random = new Random(round);
+        var interrupted = new AtomicBoolean(true);
+        for (int attempt = 0; interrupted.getAndSet(false); attempt++) {
+            if (attempt < interruptions) {
+                empty.failPowerAfter(random.nextInt(1 << random.nextInt(10)), () -> {
+                    interrupted.set(true);
+                    if (random.nextBoolean()) {
+                        empty.crash(random);
+                    } else {
+                        empty.kill();
+                    }
+                });
+            }
+            try {
+                LogDirectory target = open(empty);
+                new LogRestore(source, empty, target, listener)
+                        .run(topic -> TopicImage.empty("t", topic), saved(), Runnable::run)
+                        .join();
+                target.close();
+            } catch (PowerLostError | CompletionException e) {
+                if (!interrupted.get()) {
+                    throw e;
+                }
+            }
+            empty.restorePower();
+        }
         empty.crash(new Random(round));
         assertThat(empty.list("")).noneMatch(name -> name.endsWith(LogFileNames.TEMPORARY));
         LogDirectory reopened = open(empty);

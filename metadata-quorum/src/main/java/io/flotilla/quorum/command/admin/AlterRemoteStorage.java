@@ -1,11 +1,15 @@
 package io.flotilla.quorum.command.admin;
 
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ExpiryHold;
 import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.wire.RemoteMessages;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.internal.v1.RemoteStorageOperation;
 import io.flotilla.quorum.command.decision.Draft;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -32,9 +36,13 @@ final class AlterRemoteStorage {
                         old.adopted().stream()
                                 .filter(name -> !name.equals(operation.getForget()))
                                 .toList());
+            case RESUME_EXPIRY -> old;
             case KIND_NOT_SET -> throw new IllegalArgumentException("unknown operation on remote storage");
         };
         draft.setGenerations(next);
+        if ((operation.hasAdopt() || operation.hasResumeExpiry()) && ExpiryHold.isIn(draft.image())) {
+            draft.add(new MetadataRecord.BrokerConfigSet(BrokerConfigsImage.MARKS, ExpiryHold.MARK, Optional.empty()));
+        }
         return new Administration.Result(
                 AdministrativeResult.newBuilder().setRemoteStorage(RemoteMessages.toMessage(next)), 1);
     }

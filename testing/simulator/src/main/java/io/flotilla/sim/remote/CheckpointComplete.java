@@ -202,7 +202,8 @@ final class CheckpointComplete implements Predicate {
         List<SavedLog> logs = checkpoint.logs().values().stream()
                 .map(SavedCheckpoint.Log::saved)
                 .toList();
-        LogRestore.run(new SavedLogs(checker.bucket, keys), disk, directory, checkpoint.image(), logs, Runnable::run)
+        new LogRestore(new SavedLogs(checker.bucket, keys), disk, directory, new LogRestore.Listener() {})
+                .run(checkpoint.image(), logs, Runnable::run)
                 .join();
         directory.close();
         directory = open(disk);

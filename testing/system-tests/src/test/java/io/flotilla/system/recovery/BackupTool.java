@@ -2,6 +2,7 @@ package io.flotilla.system.recovery;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.flotilla.cli.Main;
@@ -14,6 +15,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Properties;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -37,9 +39,11 @@ final class BackupTool {
         return run(Stream.concat(common, Stream.of(options)).toArray(String[]::new));
     }
 
-    Command onCheckpoint(String command, int id, String checkpoint) {
+    Command onCheckpoint(String command, int id, String checkpoint, String... options) {
         try {
-            return run(command, "--config", file(id), "--checkpoint", checkpoint);
+            return run(Stream.concat(
+                            Stream.of(command, "--config", file(id), "--checkpoint", checkpoint), Stream.of(options))
+                    .toArray(String[]::new));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -76,11 +80,20 @@ final class BackupTool {
         cluster.put(id, InProcessCluster.newNode(properties));
     }
 
+    /** Gives the node what its file has after the last command. */
+    void reload(int id) throws IOException {
+        var file = new Properties();
+        try (var in = Files.newBufferedReader(cluster.home(id).resolve("server.properties"))) {
+            file.load(in);
+        }
+        configure(id, false, Maps.fromProperties(file));
+    }
+
     private Map<String, String> properties(int id) {
         return configured.getOrDefault(id, cluster.layout().properties(id, cluster.home(id), false));
     }
 
-    private String file(int id) throws IOException {
+    String file(int id) throws IOException {
         Path file = Files.createDirectories(cluster.home(id)).resolve("server.properties");
         return Files.write(
                         file,

@@ -2,20 +2,16 @@ package io.flotilla.system.recovery;
 
 import static io.flotilla.system.recovery.BackupTool.fails;
 import static io.flotilla.system.recovery.BackupTool.succeeds;
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.collect.Iterables;
 import com.google.common.io.MoreFiles;
-import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.Kv;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.Producer;
-import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.security.ScramUser;
 import io.flotilla.proto.v1.AcknowledgeType;
@@ -27,40 +23,21 @@ import io.flotilla.system.support.StubQueue;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restores the checkpoints of running clusters, as docs/operate/backup.md describes. */
 @Tag("slow")
-class CheckpointRestoreTest {
-    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+class CheckpointRestoreTest extends RestoreFixture {
     private static final TopicPartition EVENTS = new TopicPartition("events", 0);
-
-    @TempDir
-    Path bucket;
-
-    private final Deque<AutoCloseable> opened = new ArrayDeque<>();
-
-    private record Site(InProcessCluster cluster, BackupTool tool) {}
-
-    @AfterEach
-    void close() throws Exception {
-        while (!opened.isEmpty()) {
-            opened.pop().close();
-        }
-    }
 
     @Test
     void restoredClusterHasAllStateAndServesWithoutItsTieredHistory() throws IOException {
@@ -125,9 +102,11 @@ class CheckpointRestoreTest {
         String first = succeeds(copy.tool().onCheckpoint("restore", 1, "latest"));
         awaitCheckpoint("0-");
         assertThat(succeeds(copy.tool().onCheckpoint("restore", 2, "latest")))
-                .isEqualTo(first.replace("Beginning", "Continuing").replace("node 1", "node 2"));
+                .contains(first.lines().findFirst().orElseThrow().replace("Beginning", "Continuing"), "generation 1");
         copy.cluster().start().awaitFullIsr();
         assertThat(read(copy.cluster(), "events", 0, events.size())).isEqualTo(events);
+        succeeds(BackupTool.run(
+                "adopt", "--expiry-only", "--bootstrap-server", copy.cluster().address(1)));
         writeUntilTiered(copy.cluster());
         assertThat(objects("1-", "logs")).isNotEmpty();
         Await.until("the topic is deleted", TIMEOUT, () -> {
@@ -275,7 +254,7 @@ class CheckpointRestoreTest {
         // The second time, the damaged checkpoint is one that builds on no other.
         for (int i = 0; i < 2; i++) {
             List<Path> packs = corrupt(objects("0-", "backup"), "unreadable");
-            assertThat(fails(site.tool().onCheckpoint("verify", 1, "latest"))).contains("delete this object");
+            assertThat(fails(site.tool().onCheckpoint("verify", 1, "latest"))).contains("is corrupt");
             for (Path pack : packs) {
                 Files.delete(pack);
             }
@@ -284,76 +263,6 @@ class CheckpointRestoreTest {
                     TIMEOUT,
                     () -> site.tool().onCheckpoint("verify", 1, "latest").code() == 0);
         }
-    }
-
-    private void restart(Site site, Map<String, String> more) {
-        site.cluster().stop(1);
-        site.tool().configure(1, false, properties(more));
-        site.cluster().start();
-    }
-
-    /** Changes the value in the files that have it, and returns those. */
-    private static List<Path> corrupt(Iterable<Path> files, String value) throws IOException {
-        List<Path> changed = new ArrayList<>();
-        for (Path file : files) {
-            String content;
-            try {
-                content = Files.isDirectory(file) ? "" : Files.readString(file, ISO_8859_1);
-            } catch (NoSuchFileException deleted) {
-                continue;
-            }
-            if (content.contains(value)) {
-                changed.add(Files.writeString(file, content.replace(value, "?".repeat(value.length())), ISO_8859_1));
-            }
-        }
-        assertThat(changed).isNotEmpty();
-        return changed;
-    }
-
-    private static void invertFirstBytes(Path... objects) throws IOException {
-        for (Path object : objects) {
-            byte[] bytes = Files.readAllBytes(object);
-            bytes[0] = (byte) ~bytes[0];
-            Files.write(object, bytes);
-        }
-    }
-
-    private Map<String, String> properties(Map<String, String> more) {
-        Map<String, String> properties = RemoteFixture.properties(bucket);
-        properties.putAll(Map.of(
-                "cluster.id",
-                "shop",
-                "backup.interval.ms",
-                "500",
-                "offsets.topic.num.partitions",
-                "1",
-                "transaction.state.log.num.partitions",
-                "1",
-                "controlled.shutdown.enable",
-                "false"));
-        properties.putAll(more);
-        return properties;
-    }
-
-    private Site site(int nodes, Map<String, String> more) {
-        InProcessCluster cluster = open(InProcessCluster.ofNodes(nodes));
-        var tool = new BackupTool(cluster);
-        cluster.layout().ids().forEach(id -> tool.configure(id, false, properties(more)));
-        return new Site(cluster, tool);
-    }
-
-    /** Returns the values, of which at least the first is only in the bucket. */
-    private List<String> writeUntilTiered(InProcessCluster cluster) {
-        List<String> values = new ArrayList<>(List.of("first"));
-        try (Producer producer = new Producer(cluster.config(Map.of()))) {
-            long first = send(producer, "events", "first");
-            Await.until("a record is only in the bucket", TIMEOUT, () -> {
-                values.add("event " + values.size());
-                send(producer, "events", Iterables.getLast(values));
-                return RemoteFixture.localStart(cluster, 1, "events", 0) > first;
-            });
-        }
-        return values;
     }
 
     /** Returns the producer of an open transaction. */
@@ -378,51 +287,7 @@ class CheckpointRestoreTest {
         return producer;
     }
 
-    /** Returns the id of a checkpoint that began after this call. */
-    private String awaitCheckpoint(String generation) {
-        long nowMs = System.currentTimeMillis();
-        List<String> ids = new ArrayList<>();
-        Await.until("a checkpoint is written", TIMEOUT, () -> {
-            for (Path object : objects(generation, "checkpoints")) {
-                CheckpointKey.parse(object.toString())
-                        .filter(key -> key.timeMs() > nowMs)
-                        .ifPresent(key -> ids.add(bucket.relativize(object).getName(1) + "/" + key.number()));
-            }
-            return !ids.isEmpty();
-        });
-        return ids.get(0);
-    }
-
-    private List<Path> objects(String generation, String folder) {
-        return RemoteFixture.objects(bucket, folder).stream()
-                .filter(path -> path.toString().contains("/shop/" + generation))
-                .toList();
-    }
-
     private Consumer group(InProcessCluster cluster) {
         return open(new Consumer(cluster.config(Map.of("group.id", "shipping"))));
-    }
-
-    private static long send(Producer producer, String topic, String value) {
-        return producer.send(ProducerRecord.of(topic, null, value)).join().offset();
-    }
-
-    private static List<String> read(InProcessCluster cluster, String topic, long offset, int count) {
-        List<String> values = new ArrayList<>();
-        try (Consumer consumer = new Consumer(
-                cluster.config(Map.of("auto.offset.reset", "none", "isolation.level", "read_committed")))) {
-            consumer.assign(List.of(new TopicPartition(topic, 0)));
-            consumer.seek(new TopicPartition(topic, 0), offset);
-            Await.until(count + " records of " + topic + " are read", TIMEOUT, () -> {
-                consumer.poll(Duration.ofMillis(100)).forEach(record -> values.add(new String(record.value(), UTF_8)));
-                return values.size() >= count;
-            });
-        }
-        return values;
-    }
-
-    private <T extends AutoCloseable> T open(T resource) {
-        opened.push(resource);
-        return resource;
     }
 }

@@ -57,6 +57,8 @@ final class GrpcSamples {
             entry("Rebalance", "drain_broker_ids: 99"),
             entry("UnregisterBroker", "broker_id: 99"),
             entry("AdoptRemoteStorage", ""),
+            entry("DescribeExpiryHold", ""),
+            entry("ResumeExpiry", ""),
             entry("UpdateFeatures", "level: 8 validate_only: true"),
             entry("Join", "hello { group: '$group' member_id: 'member' subscription { topics: '$topic' } }"),
             entry("CommitOffsets", "group: '$group' member_epoch: -1 offsets { topic { name: '$topic' } }"),

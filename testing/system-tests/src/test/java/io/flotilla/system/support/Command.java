@@ -40,9 +40,14 @@ public record Command(int code, String output) {
 
     /** Runs the command with additional JVM options. */
     public static Command runWithJvmOptions(List<String> options, String... args) throws IOException {
+        return end(startWithJvmOptions(options, args));
+    }
+
+    /** The caller must end the process. */
+    public static Process startWithJvmOptions(List<String> options, String... args) throws IOException {
         ProcessBuilder builder = builder(NodeProcess.distribution() + "/*", "io.flotilla.cli.Main", args);
         builder.command().addAll(1, options);
-        return end(builder.redirectErrorStream(true).start());
+        return builder.redirectErrorStream(true).start();
     }
 
     /** Runs the command with stdout redirected to /dev/full. The result's output is stderr. */

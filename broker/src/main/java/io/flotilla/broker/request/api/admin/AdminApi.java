@@ -56,6 +56,8 @@ import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResponse;
 import io.flotilla.proto.v1.DescribeConfigsResult;
+import io.flotilla.proto.v1.DescribeExpiryHoldRequest;
+import io.flotilla.proto.v1.DescribeExpiryHoldResponse;
 import io.flotilla.proto.v1.DescribeFeaturesRequest;
 import io.flotilla.proto.v1.DescribeFeaturesResponse;
 import io.flotilla.proto.v1.DescribeLogDirsRequest;
@@ -70,6 +72,8 @@ import io.flotilla.proto.v1.RebalanceRequest;
 import io.flotilla.proto.v1.RebalanceResponse;
 import io.flotilla.proto.v1.RemoveControllerRequest;
 import io.flotilla.proto.v1.RemoveControllerResponse;
+import io.flotilla.proto.v1.ResumeExpiryRequest;
+import io.flotilla.proto.v1.ResumeExpiryResponse;
 import io.flotilla.proto.v1.TopicToDelete;
 import io.flotilla.proto.v1.TransferLeadershipRequest;
 import io.flotilla.proto.v1.TransferLeadershipResponse;
@@ -336,6 +340,15 @@ public final class AdminApi {
                 (empty, same) -> generations
                         .checkAdoption(caller)
                         .thenCompose(checked -> operations.adoptRemoteStorage(caller)));
+    }
+
+    public CompletableFuture<DescribeExpiryHoldResponse> describeExpiryHold(
+            DescribeExpiryHoldRequest request, CallContext caller) {
+        return authorizer.ifAllowed(caller, ALTER, Resource.CLUSTER, () -> operations.describeExpiryHold(caller));
+    }
+
+    public CompletableFuture<ResumeExpiryResponse> resumeExpiry(ResumeExpiryRequest request, CallContext caller) {
+        return alterCluster(request, caller, (empty, same) -> operations.resumeExpiry(caller));
     }
 
     public CompletableFuture<UpdateFeaturesResponse> updateFeatures(UpdateFeaturesRequest request, CallContext caller) {

@@ -11,6 +11,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.ExpiryHold;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.ClusterViews;
@@ -40,6 +41,7 @@ import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResponse;
+import io.flotilla.proto.v1.DescribeExpiryHoldResponse;
 import io.flotilla.proto.v1.DescribeFeaturesRequest;
 import io.flotilla.proto.v1.DescribeFeaturesResponse;
 import io.flotilla.proto.v1.DescribeLogDirsRequest;
@@ -55,6 +57,7 @@ import io.flotilla.proto.v1.RebalanceRequest;
 import io.flotilla.proto.v1.RebalanceResponse;
 import io.flotilla.proto.v1.RemoveControllerRequest;
 import io.flotilla.proto.v1.RemoveControllerResponse;
+import io.flotilla.proto.v1.ResumeExpiryResponse;
 import io.flotilla.proto.v1.TransferLeadershipRequest;
 import io.flotilla.proto.v1.TransferLeadershipResponse;
 import io.flotilla.proto.v1.UnregisterBrokerRequest;
@@ -211,6 +214,28 @@ final class AdminOperations {
                 result -> AdoptRemoteStorageResponse.newBuilder()
                         .addAllGenerations(result.getRemoteStorage().getAdoptedList())
                         .build());
+    }
+
+    CompletionStage<ResumeExpiryResponse> resumeExpiry(CallContext caller) {
+        var operation = AdministrativeOperation.newBuilder();
+        operation.getRemoteStorageBuilder().setResumeExpiry(true);
+        return revisions
+                .await(1, caller)
+                .thenCompose(image -> ExpiryHold.isIn(image) // otherwise a voter may not know the operation
+                        ? administer(
+                                operation,
+                                ByteString.EMPTY,
+                                caller,
+                                result -> ResumeExpiryResponse.getDefaultInstance())
+                        : CompletableFuture.completedFuture(ResumeExpiryResponse.getDefaultInstance()));
+    }
+
+    CompletableFuture<DescribeExpiryHoldResponse> describeExpiryHold(CallContext caller) {
+        return revisions.read(1, caller, image -> {
+            var response = DescribeExpiryHoldResponse.newBuilder();
+            ExpiryHold.of(image).ifPresent(hold -> response.setHeld(true).putAllSavedDefaults(hold.savedDefaults()));
+            return response.build();
+        });
     }
 
     CompletionStage<UnregisterBrokerResponse> unregisterBroker(UnregisterBrokerRequest request, CallContext caller) {

@@ -30,6 +30,8 @@ public final class AdminService {
                 .unary(AdminServiceGrpc.getRebalanceMethod(), api::rebalance)
                 .unary(AdminServiceGrpc.getUnregisterBrokerMethod(), api::unregisterBroker)
                 .unary(AdminServiceGrpc.getAdoptRemoteStorageMethod(), api::adoptRemoteStorage)
+                .unary(AdminServiceGrpc.getResumeExpiryMethod(), api::resumeExpiry)
+                .cancellable(AdminServiceGrpc.getDescribeExpiryHoldMethod(), api::describeExpiryHold)
                 .unary(AdminServiceGrpc.getUpdateFeaturesMethod(), api::updateFeatures)
                 .unary(AdminServiceGrpc.getVerifyReplicasMethod(), api::verifyReplicas)
                 .unary(AdminServiceGrpc.getDeleteRecordsMethod(), api::deleteRecords)

@@ -1,0 +1,92 @@
+package io.flotilla.cli.node;
+
+import io.flotilla.cli.common.ClusterOptions;
+import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.client.Admin;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.time.SystemClock;
+import io.flotilla.server.input.ErrorMessages;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** Ends a restore; see docs/operate/backup.md. */
+@Command(
+        name = "adopt",
+        description = "Let a restored cluster expire records, and delete the original's checkpoints and objects."
+                + " The original must never run again.")
+final class AdoptCommand implements Callable<Integer> {
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec spec;
+
+    @Mixin
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private ClusterOptions cluster;
+
+    @Option(names = "--dry-run", description = "only say what would expire")
+    private boolean dryRun;
+
+    @Option(names = "--expiry-only", description = "let records expire, but leave the original's objects alone")
+    private boolean expiryOnly;
+
+    @Option(names = "--force", description = "also if records expire that the original cluster may have kept")
+    private boolean force;
+
+    @Override
+    public Integer call() throws IOException, CommandFailure {
+        try (Admin admin = new Admin(cluster.config(Map.of()))) {
+            Optional<Map<String, String>> hold = admin.describeExpiryHold();
+            if (hold.isPresent()) {
+                preview(admin, hold.get());
+            } else if (dryRun || expiryOnly) {
+                say("Expiry is not on hold.");
+            }
+            if (dryRun) {
+                return 0;
+            } else if (!expiryOnly) {
+                List<String> adopted = admin.adoptRemoteStorage();
+                say(adopted.isEmpty() ? "There is no earlier generation." : "Adopted the generations " + adopted + ".");
+            } else if (hold.isPresent()) {
+                admin.resumeExpiry();
+            }
+            hold.ifPresent(ended -> say("Expiry has resumed."));
+            return 0;
+        }
+    }
+
+    private void preview(Admin admin, Map<String, String> savedDefaults) throws CommandFailure {
+        ExpiryPreview preview;
+        try {
+            preview = new ExpiryPreview(admin, savedDefaults, new SystemClock().wallMs());
+        } catch (FlotillaException e) {
+            String reason = "cannot find out which records would expire: " + e.getMessage();
+            if (!force || dryRun) {
+                throw new CommandFailure(reason + "; retry, or adopt with --force");
+            }
+            say("Warning: " + reason);
+            return;
+        }
+        say(preview.lines.isEmpty() ? "No record is due to expire." : "Retention will delete records of these topics:");
+        preview.lines.forEach(line -> say("  " + line));
+        say("The offsets of groups that were empty for offsets.retention.minutes expire too.");
+        if (!preview.doubtful.isEmpty() && !force) {
+            throw new CommandFailure("nothing was changed: the original cluster may have kept the records of "
+                    + ErrorMessages.excerpt(preview.doubtful.toString())
+                    + ". Set their retention, or log.retention.ms for all brokers, with flotilla configs;"
+                    + " or let them expire with --force");
+        }
+    }
+
+    private void say(String line) {
+        spec.commandLine().getOut().println(line);
+        spec.commandLine().getOut().flush();
+    }
+}

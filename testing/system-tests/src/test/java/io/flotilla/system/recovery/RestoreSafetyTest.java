@@ -1,0 +1,216 @@
+package io.flotilla.system.recovery;
+
+import static io.flotilla.system.recovery.BackupTool.fails;
+import static io.flotilla.system.recovery.BackupTool.succeeds;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.Admin;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.OffsetSpec;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.RemoteFixture;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.testkit.internal.Await;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A restore deletes nothing, and starts no cluster that differs from the original without saying so. */
+@Tag("slow")
+class RestoreSafetyTest extends RestoreFixture {
+    private static final TopicPartition BILLS = new TopicPartition("bills", 0);
+
+    @Test
+    void lostRetentionSettingIsRestoredAndKeepsOldRecordsAfterAdoption() throws IOException {
+        loseClusterWithOldRecords();
+        Site copy = site(1, Map.of("offsets.retention.minutes", "5"));
+
+        assertThat(fails(copy.tool().onCheckpoint("restore", 1, "latest", "--settings", "check")))
+                .contains("lacks settings", "log.retention.ms=-1");
+        assertThat(succeeds(copy.tool().onCheckpoint("restore", 1, "latest")))
+                .contains("Added", "log.retention.ms=-1", "Keeping this node's offsets.retention.minutes=5");
+        copy.tool().reload(1);
+        copy.cluster().start();
+
+        copy.cluster().createTopic(new NewTopic("short", 1, 1).withConfigs(Map.of("retention.ms", "1000")));
+        open(new Producer(copy.cluster().config(Map.of())))
+                .send(record("short", 0, 1_000, "old"))
+                .join();
+
+        assertThat(succeeds(adopt(copy)))
+                .contains("short: up to 1 records", "Adopted", "Expiry has resumed")
+                .doesNotContain("bills");
+        awaitEmpty(copy, new TopicPartition("short", 0));
+        assertThat(read(copy.cluster(), "bills", 0, 1)).containsExactly("old");
+    }
+
+    @Test
+    void nothingExpiresBeforeAdoptionWhichRefusesToDeleteWhatTheOriginalKept() throws IOException {
+        loseClusterWithOldRecords();
+        Site copy = site(1, Map.of("log.retention.bytes", "0"));
+        succeeds(copy.tool().onCheckpoint("restore", 1, "latest", "--settings", "skip"));
+        copy.cluster().start();
+        for (int i = 0; i < 4; i++) { // many retention checks
+            awaitCheckpoint("1-");
+        }
+
+        assertThat(held(copy)).isEqualTo(1);
+        assertThat(fails(adopt(copy))).contains("bills: up to 1 records", "retention.ms=-1", "--force");
+        assertThat(succeeds(adopt(copy, "--dry-run", "--force")))
+                .contains("bills")
+                .doesNotContain("Adopted");
+        assertThat(read(copy.cluster(), "bills", 0, 1)).containsExactly("old");
+
+        succeeds(adopt(copy, "--force"));
+        awaitEmpty(copy, BILLS);
+        assertThat(held(copy)).isZero();
+    }
+
+    @Test
+    void rehearsalKeepsItsRecordsAfterTheOriginalHasDeletedThem() throws IOException {
+        Site live = site(1, Map.of());
+        RemoteFixture.createTieredTopic(live.cluster().start(), "events", 1, 1, Map.of());
+        List<String> events = writeUntilTiered(live.cluster());
+        String checkpoint = awaitCheckpoint("0-");
+        Site copy = site(1, Map.of());
+        succeeds(copy.tool().onCheckpoint("restore", 1, checkpoint));
+
+        live.cluster().admin().deleteTopics(List.of("events"));
+        String later = awaitCheckpoint("0-");
+        succeeds(Command.run(
+                "configs",
+                "--bootstrap-server",
+                live.cluster().address(1),
+                "--alter",
+                "--entity-type",
+                "brokers",
+                "--entity-default",
+                "--add-config",
+                "backup.retention.ms=1000"));
+        Await.until(
+                "later checkpoints are deleted",
+                TIMEOUT,
+                () -> objects("0-", "checkpoints").stream()
+                        .noneMatch(object -> object.toString().contains("0" + later.split("/", -1)[1] + "-1")));
+        awaitCheckpoint("0-");
+
+        assertThat(read(copy.cluster().start(), "events", 0, events.size())).isEqualTo(events);
+        succeeds(live.tool().onCheckpoint("pin", 1, checkpoint, "--name", "audit"));
+        assertThat(succeeds(BackupTool.run("list", "--config", live.tool().file(1))))
+                .containsPattern(checkpoint + " .* audit,restore-1");
+        succeeds(live.tool().onCheckpoint("verify", 1, checkpoint));
+
+        assertThat(fails(live.tool().onCheckpoint("unpin", 1, checkpoint))).contains("[audit, restore-1]");
+        assertThat(succeeds(live.tool().onCheckpoint("unpin", 1, checkpoint, "--name", "restore-1")))
+                .contains("still has the pins [audit]");
+        succeeds(live.tool().onCheckpoint("unpin", 1, checkpoint, "--name", "audit"));
+        Await.until(
+                "the tiered objects are deleted",
+                TIMEOUT,
+                () -> objects("0-", "logs").isEmpty());
+    }
+
+    @Test
+    void secureClusterStartsOpenOnlyOnRequest() throws IOException {
+        Site secure = site(
+                1,
+                Map.of(
+                        "listener.security.protocol.map", "CLIENT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT",
+                        "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"));
+        secure.cluster().node(1).start();
+        awaitCheckpoint("0-");
+        secure.cluster().stop(1);
+
+        Site open = site(1, Map.of());
+        assertThat(fails(open.tool().onCheckpoint("restore", 1, "latest"))).contains("authenticated", "--insecure");
+        assertThat(succeeds(open.tool().onCheckpoint("restore", 1, "latest", "--insecure")))
+                .doesNotContain("authorizer");
+
+        Site withLogins = site(1, Map.of("listener.security.protocol.map", "CLIENT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT"));
+        assertThat(succeeds(withLogins.tool().onCheckpoint("restore", 1, "latest")))
+                .contains("authorizer.class.name=");
+    }
+
+    @Test
+    void threeBrokersAreRestoredAsTwo() throws IOException {
+        Site lost = site(3, Map.of());
+        lost.cluster().start().createTopic(new NewTopic("bills", 1, 3));
+        lost.cluster().createTopic(new NewTopic("single", 3, 1));
+        Producer producer = open(new Producer(lost.cluster().config(Map.of())));
+        send(producer, "bills", "kept");
+        for (int partition = 0; partition < 3; partition++) {
+            producer.send(record("single", partition, System.currentTimeMillis(), "kept"))
+                    .join();
+        }
+        awaitCheckpoint("0-");
+        lost.cluster().stop(1, 2, 3);
+
+        Site copy = site(2, Map.of());
+        assertThat(fails(copy.tool().onCheckpoint("restore", 2, "latest", "--brokers", "1")))
+                .contains("node 2 is one");
+        for (int id = 1; id <= 2; id++) {
+            assertThat(succeeds(copy.tool().onCheckpoint("restore", id, "latest", "--brokers", "1,2")))
+                    .containsPattern("falls to 2 for .*bills");
+        }
+        copy.cluster().start().awaitFullIsr();
+
+        Admin admin = copy.cluster().admin();
+        assertThat(admin.describeCluster().brokers()).hasSize(2);
+        assertThat(admin.describeTopics().get("bills").replicationFactor()).isEqualTo(2);
+        for (int partition = 0; partition < 3; partition++) {
+            assertThat(admin.listOffsets(Map.of(new TopicPartition("single", partition), OffsetSpec.latest()))
+                            .values())
+                    .containsExactly(1L);
+        }
+        assertThat(send(open(new Producer(copy.cluster().config(Map.of()))), "bills", "new"))
+                .isEqualTo(1);
+        assertThat(read(copy.cluster(), "bills", 0, 2)).containsExactly("kept", "new");
+        awaitCheckpoint("1-");
+    }
+
+    /** "bills" keeps its month-old record through the node's file. */
+    private void loseClusterWithOldRecords() {
+        Site lost = site(1, Map.of("log.retention.ms", "-1", "offsets.retention.minutes", "9"));
+        lost.cluster().start().createTopic(new NewTopic("bills", 1, 1));
+        Producer producer = open(new Producer(lost.cluster().config(Map.of())));
+        long monthAgoMs = Instant.now().minus(Duration.ofDays(30)).toEpochMilli();
+        producer.send(record("bills", 0, monthAgoMs, "old")).join();
+        awaitCheckpoint("0-");
+        lost.cluster().stop(1);
+        RemoteFixture.expireHeartbeats(bucket);
+    }
+
+    private static ProducerRecord record(String topic, int partition, long timestampMs, String value) {
+        return new ProducerRecord(topic, partition, timestampMs, null, value.getBytes(UTF_8), List.of());
+    }
+
+    private static Command adopt(Site site, String... options) {
+        return BackupTool.run(Stream.concat(
+                        Stream.of("adopt", "--bootstrap-server", site.cluster().address(1)), Stream.of(options))
+                .toArray(String[]::new));
+    }
+
+    private static double held(Site site) throws IOException {
+        return Scrape.of(site.cluster().layout().http(1)).value("flotilla_restore_expiry_held");
+    }
+
+    private static void awaitEmpty(Site site, TopicPartition partition) {
+        Await.until(
+                partition + " has expired",
+                TIMEOUT,
+                () -> site.cluster()
+                                .admin()
+                                .listOffsets(Map.of(partition, OffsetSpec.earliest()))
+                                .get(partition)
+                        == 1);
+    }
+}
