@@ -48,11 +48,6 @@ final class CheckpointHistory {
 
     private boolean loaded;
 
-    /** The last checkpoint found to lack an object, and the last one that the rounds have stopped building on. */
-    private long damaged;
-
-    private long discarded;
-
     CheckpointHistory(CheckpointPorts ports, ObjectKeys keys, int epoch) {
         this.checkpoints = new Checkpoints(ports.remote().store(), keys);
         this.ports = ports;
@@ -94,10 +89,6 @@ final class CheckpointHistory {
 
     /** Begins a round. */
     CompletableFuture<?> load() {
-        if (newest != null && damaged > discarded) {
-            discarded = newest.getNumber();
-            newest = null;
-        }
         return loaded
                 ? CompletableFuture.completedFuture(true)
                 : confirm()
@@ -242,12 +233,6 @@ final class CheckpointHistory {
     /** Empty until this leader may delete. */
     Optional<CheckpointSweep> sweep() {
         return Optional.ofNullable(confirmed)
-                .map(key -> new CheckpointSweep(
-                        ports,
-                        checkpoints,
-                        key.number(),
-                        retained,
-                        pinned,
-                        number -> loop.execute(() -> damaged = number)));
+                .map(key -> new CheckpointSweep(ports, checkpoints, key.number(), retained, pinned));
     }
 }

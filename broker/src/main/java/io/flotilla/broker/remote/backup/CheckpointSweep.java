@@ -3,18 +3,14 @@ package io.flotilla.broker.remote.backup;
 import com.google.common.collect.Lists;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
-import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.wire.StatusErrors;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,15 +21,13 @@ import org.slf4j.LoggerFactory;
  * and newer objects.
  *
  * @param confirmed the round that decided what is retained
- * @param onDamaged gets the number of the newest checkpoint, if its successors would inherit a lost object
  */
 record CheckpointSweep(
         CheckpointPorts ports,
         Checkpoints checkpoints,
         long confirmed,
         List<CheckpointKey> retained,
-        List<Long> pinned,
-        LongConsumer onDamaged) {
+        List<Long> pinned) {
     private static final Logger LOG = LoggerFactory.getLogger(CheckpointSweep.class);
     private static final int DELETES_IN_FLIGHT = 4;
 
@@ -41,26 +35,24 @@ record CheckpointSweep(
     private static final int RUNNING_INTERVALS = 5;
 
     CompletableFuture<?> run() {
-        CompletableFuture<?> chain = checkNewest()
-                .thenCompose(done -> checkpoints.objects())
-                .thenCompose(objects -> {
-                    Set<CheckpointKey> kept = new HashSet<>(retained);
-                    List<CheckpointKey> expired = keys(objects)
-                            .filter(key -> key.number() < confirmed && !kept.contains(key))
-                            .toList();
-                    List<CheckpointKey> roots = Stream.concat(
-                                    retained.stream().limit(1), expired.stream().filter(this::isPinned))
-                            .toList();
-                    return delete(
-                                    checkpoints.keys(),
-                                    expired.stream()
-                                            .filter(key -> !isPinned(key))
-                                            .map(key -> key.in(checkpoints.keys()))
-                                            .toList(),
-                                    DELETES_IN_FLIGHT)
-                            .thenCompose(done -> namedBy(roots))
-                            .thenCompose(named -> deleteUnnamed(named, ""));
-                });
+        CompletableFuture<?> chain = checkpoints.objects().thenCompose(objects -> {
+            Set<CheckpointKey> kept = new HashSet<>(retained);
+            List<CheckpointKey> expired = keys(objects)
+                    .filter(key -> key.number() < confirmed && !kept.contains(key))
+                    .toList();
+            List<CheckpointKey> roots = Stream.concat(
+                            retained.stream().limit(1), expired.stream().filter(this::isPinned))
+                    .toList();
+            return delete(
+                            checkpoints.keys(),
+                            expired.stream()
+                                    .filter(key -> !isPinned(key))
+                                    .map(key -> key.in(checkpoints.keys()))
+                                    .toList(),
+                            DELETES_IN_FLIGHT)
+                    .thenCompose(done -> namedBy(roots))
+                    .thenCompose(named -> deleteUnnamed(named, ""));
+        });
         for (String generation : ports.image().get().remote().adopted()) {
             var adopted = new Checkpoints(
                     checkpoints.store(), new ObjectKeys(checkpoints.keys().clusterId(), generation));
@@ -79,40 +71,6 @@ record CheckpointSweep(
 
     private static Stream<CheckpointKey> keys(List<ObjectStore.Entry> objects) {
         return objects.stream().flatMap(object -> CheckpointKey.parse(object.key()).stream());
-    }
-
-    private CompletableFuture<?> checkNewest() {
-        if (retained.isEmpty()) {
-            return CompletableFuture.completedFuture(true);
-        }
-        CheckpointKey newest = retained.get(retained.size() - 1);
-        return namedBy(List.of(newest))
-                .thenCompose(named -> requireListed(named, ""))
-                .exceptionally(failure -> {
-                    if (StatusErrors.unwrap(failure) instanceof ObjectStoreException e
-                            && e.kind() != ObjectStoreException.Kind.UNAVAILABLE) {
-                        LOG.warn(
-                                "Checkpoint {} is damaged, so the next uploads all logs again: {}",
-                                newest.number(),
-                                e.getMessage());
-                        onDamaged.accept(newest.number());
-                    }
-                    return false;
-                });
-    }
-
-    private CompletableFuture<Boolean> requireListed(Set<String> names, String after) {
-        String folder = checkpoints.keys().backup();
-        return checkpoints.store().list(folder, after).thenCompose(page -> {
-            if (page.isEmpty()) {
-                String uri = checkpoints.store().uri(folder + Collections.min(names));
-                throw new ObjectStoreException(ObjectStoreException.Kind.NOT_FOUND, uri + " does not exist", null);
-            }
-            page.forEach(object -> names.remove(object.key().substring(folder.length())));
-            return names.isEmpty()
-                    ? CompletableFuture.completedFuture(true)
-                    : requireListed(names, page.get(page.size() - 1).key());
-        });
     }
 
     /** Oldest first, because each key invalidates earlier ones. Without a complete one here, they must have expired. */

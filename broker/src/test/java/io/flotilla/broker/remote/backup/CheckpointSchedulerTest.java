@@ -305,21 +305,6 @@ class CheckpointSchedulerTest implements Clock {
     }
 
     @Test
-    void missingObjectMakesOneCheckpointUploadEverythingAgain() {
-        start(MINUTE);
-        store.objects.remove(objects(KEYS.backup()).get(0).key());
-        marksTimeOut = true;
-        loop.pass(MINUTE + 10_000);
-        assertThat(requests.get(requests.size() - 1).hasPrevious()).isFalse();
-
-        marksTimeOut = false;
-        loop.pass(MINUTE + 10_000);
-
-        assertThat(listed().subList(1, 3)).allSatisfy(this::metadata);
-        assertThat(objects(KEYS.backup())).hasSize(1);
-    }
-
-    @Test
     void metadataThatABrokerFindsDamagedIsWrittenAgain() {
         start(MINUTE);
         store.objects.get(objects(KEYS.backup()).get(0).key())[0]++;
