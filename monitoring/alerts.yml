@@ -172,6 +172,13 @@ groups:
         annotations:
           summary: "Checkpoints lack recent records of {{ $value }} partitions"
           runbook: docs/operate/backup.md#partial-checkpoints
+      - alert: FlotillaRestoreNotAdopted
+        expr: max by (job) (flotilla_restore_expiry_held) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Nothing expires, because the cluster was restored and has not been adopted"
+          runbook: docs/operate/backup.md#adopt
       - alert: FlotillaMirrorStopped
         expr: sum by (job, mirror) (flotilla_mirror_stopped_partitions) > 0
         labels: {severity: critical}

@@ -33,7 +33,7 @@ choose_checkpoint() {
   # backup restore refuses a partial checkpoint unless the operator has given its id.
   [[ $chosen == *'(partial)' ]] || restore=${chosen%% *}
   if grep -q '^Secure: *yes' "$work/checkpoint" && ! $secure && [ ${#node_at[@]} = 0 ] &&
-    [[ " ${restore_options[*]:-} ${!set_keys[*]} " != *' '@(--insecure|listener.security.protocol.map)' '* ]]; then
+    [[ " ${restore_options[*]:-} ${!set_keys[*]} " != *' '@(--insecure|listener.security.protocol.map|authorizer.class.name)' '* ]]; then
     die "nothing was restored: the saved cluster was secure, and this one would be open; add --secure, or accept that with --insecure"
   fi
 }

@@ -84,7 +84,7 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
         if (saved.isEmpty()) {
             boolean open = config.security().clients().values().stream()
                     .allMatch(listener -> listener.protocol() == SecurityConfig.Protocol.PLAINTEXT);
-            weaker = open && hasUsersOrAcls() ? "had users or ACLs" : "";
+            weaker = open && !config.security().acls().enabled() && hasUsersOrAcls() ? "had users or ACLs" : "";
         } else if (saved.get().getAuthenticates() && !authenticates(config)) {
             weaker = "authenticated every client";
         } else if (saved.get().getEncrypts() && !encrypts(config)) {

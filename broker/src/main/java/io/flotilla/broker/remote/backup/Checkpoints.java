@@ -35,7 +35,7 @@ import java.util.zip.CRC32C;
  * {@link ObjectStoreException}.
  */
 public record Checkpoints(ObjectStore store, ObjectKeys keys) {
-    /** Ends the message about a corrupt object that later checkpoints may name too. */
+    /** Ends the message about a corrupt object. */
     public static final String CORRUPTION_REMEDY = "; see docs/operate/backup.md#corrupt-objects";
 
     private static final int MAGIC = 0x464c4350; // FLCP

@@ -2,7 +2,6 @@ package io.flotilla.system.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.RemoteFixture;
@@ -35,13 +34,7 @@ final class ReleasedBucket {
 
     /** Waits for a checkpoint of all that is written so far. */
     static void awaitCheckpoint(Path home) {
-        long nowMs = System.currentTimeMillis();
-        Await.until(
-                "a checkpoint is written",
-                ReleasedData.TIMEOUT,
-                () -> RemoteFixture.objects(home.resolve(ReleasedData.BUCKET), "checkpoints").stream()
-                        .flatMap(object -> CheckpointKey.parse(object.toString()).stream())
-                        .anyMatch(key -> key.timeMs() > nowMs));
+        RemoteFixture.awaitCheckpoint(home.resolve(ReleasedData.BUCKET));
     }
 
     /** Starts a node from the last checkpoint, in an empty directory. The caller closes it. */

@@ -6,6 +6,7 @@ import io.flotilla.chaos.fault.ReplicaAgreement;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ElectionKind;
 import io.flotilla.system.support.Release;
+import io.flotilla.system.support.RemoteFixture;
 import io.flotilla.system.support.Repository;
 import io.flotilla.testkit.internal.Await;
 import java.nio.file.Files;
@@ -122,6 +123,43 @@ class ClusterOperationsTest {
     @Order(4)
     void transactionThatWasOpenThroughoutCommits() throws Exception {
         livedIn.commitOpenTransaction();
+    }
+
+    @Test
+    @Order(5)
+    void checkpointRestoresTheClusterWithoutAnyDiskOrConfigurationFile() throws Exception {
+        Path bucket = folder.resolve("bucket");
+        try (var check = InventoryCheck.begin(cluster.bootstrap(), folder)) {
+            RemoteFixture.awaitCheckpoint(bucket);
+            cluster.run("scripts/stop-cluster.sh --kill");
+            Files.move(folder.resolve("cluster"), folder.resolve("lost-cluster"));
+            RemoteFixture.expireHeartbeats(bucket);
+
+            String restore = cluster.command("backup.md#restore-a-checkpoint", "--restore latest")
+                    .replace("s3://bucket/prefix", bucket.toUri().toString());
+            // The script restores and starts in one command, so the loss is declared for the same checkpoint first.
+            String listed = cluster.run(
+                    "flotilla backup list --checkpoint latest --override remote.storage.uri=" + bucket.toUri());
+            String time = find("Checkpoint: \\S+ of (\\S+)", listed);
+            check.printedLossSince(Instant.parse(time));
+            assertThat(cluster.run(restore + " --base-port " + cluster.basePort))
+                    .contains(time, "log.retention.ms=-1");
+            // Node 3 is an initial voter again.
+            check.printed("config broker 3 listeners", "(?!.*RAFT).*");
+            check.printed("config broker 3 controller.quorum.voters", "1@.*");
+
+            assertThat(cluster.run(cluster.command("backup.md#restore-a-checkpoint", "backup adopt")))
+                    .contains("No record is due to expire");
+            Await.until(
+                    "the original's checkpoints are deleted",
+                    Bootstrap.TIMEOUT,
+                    () -> RemoteFixture.objects(bucket, "checkpoints").stream()
+                            .allMatch(object -> bucket.relativize(object)
+                                    .getName(1)
+                                    .toString()
+                                    .startsWith("2-")));
+            assertNoDifferences(check);
+        }
     }
 
     /** The inventory reads from the leaders, so every node must lead its share, and the followers must agree. */

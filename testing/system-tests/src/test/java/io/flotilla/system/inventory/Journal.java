@@ -71,10 +71,6 @@ final class Journal {
         lostUntil = clock.instant();
     }
 
-    synchronized boolean hasLoss() {
-        return lostFrom.isBefore(lostUntil);
-    }
-
     /** Returns the differences that nothing explains, and the promises that were not kept. */
     synchronized List<String> unexplained(Inventory before, Inventory after) {
         Set<String> facts = new TreeSet<>();

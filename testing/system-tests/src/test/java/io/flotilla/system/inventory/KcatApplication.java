@@ -32,8 +32,7 @@ final class KcatApplication implements Application {
     private final Journal journal;
     private final Path folder;
     private final ClientProcess consumer;
-    private ClientProcess producer;
-    private boolean restarted;
+    private final ClientProcess producer;
 
     /** Reports do not name their records, but those of one partition come in order. */
     private final List<String> sent = new ArrayList<>();
@@ -69,22 +68,10 @@ final class KcatApplication implements Application {
         try {
             producer.send(value + PADDING);
         } catch (IOException exited) {
-            restartProducer();
+            throw new AssertionError(
+                    "kcat exited: " + producer.errors().replaceAll(".*Message delivered.*\n", ""), exited);
         }
         return readReports() && !consumer.output().isEmpty();
-    }
-
-    /** As the manual says, it fails when a restore has taken its last sequence numbers. It may fail on nothing else. */
-    private void restartProducer() throws IOException {
-        String errors = producer.errors().replaceAll(".*Message delivered.*\n", "");
-        assertThat(journal.hasLoss() && !restarted && errors.contains("out of order sequence number"))
-                .as("kcat exited: %s", errors)
-                .isTrue();
-        readReports();
-        restarted = true;
-        sent.clear();
-        reported = 0;
-        producer = kcat(PRODUCE);
     }
 
     /** Returns whether a record has a higher offset than all before. */

@@ -28,7 +28,7 @@ final class ScriptedCluster {
     private final Thread killOnExit = new Thread(new FutureTask<>(() -> run(KILL)), "kill-nodes");
 
     private final Manual manual = new Manual(Repository.ROOT.resolve("docs/operate"));
-    private final int basePort = FreePorts.takeConsecutive(10 * NODES.size());
+    final int basePort = FreePorts.takeConsecutive(10 * NODES.size());
     private final Path folder;
     private Path checkout;
     private Path lib;

@@ -1,5 +1,6 @@
 package io.flotilla.system.support;
 
+import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.client.NewTopic;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.LocalCluster;
@@ -60,6 +61,17 @@ public final class RemoteFixture {
                 .map(File::toPath)
                 .sorted()
                 .toList();
+    }
+
+    /** Waits for a checkpoint of all that is written so far. */
+    public static void awaitCheckpoint(Path bucket) {
+        long nowMs = System.currentTimeMillis();
+        Await.until(
+                "a checkpoint is written",
+                Duration.ofSeconds(90),
+                () -> objects(bucket, "checkpoints").stream()
+                        .flatMap(object -> CheckpointKey.parse(object.toString()).stream())
+                        .anyMatch(key -> key.timeMs() > nowMs));
     }
 
     /** Saves the wait for the heartbeats of stopped clusters to expire. */
