@@ -160,12 +160,28 @@ final class DamagedObjects {
                         LOG.info("The object with {} is intact again", describe(object));
                     } else {
                         damage.defect = defect.get();
-                        if (!wrote) {
-                            report(damage, obstacle == null ? Obstacle.OTHER_BATCHES : obstacle);
-                        }
                     }
-                    manager.checks.releaseAfterSuccess();
-                    resume(damage);
+                    if (defect.isEmpty() || wrote) {
+                        onAnswered(damage);
+                    } else {
+                        confirm(damage, obstacle == null ? Obstacle.OTHER_BATCHES : obstacle);
+                    }
+                },
+                cause -> onFailed(damage, cause));
+    }
+
+    /** It is lost only if the manifest still names it: a later leader may have deleted it. */
+    private void confirm(Damage damage, Obstacle obstacle) {
+        RemoteObject object = damage.verifier.object();
+        manager.whenDone(
+                manager.find(leader, object.getNextOffset() - 1, 1),
+                found -> {
+                    if (found.stream().anyMatch(named -> named.getNonce() == object.getNonce())) {
+                        report(damage, obstacle);
+                    } else {
+                        damaged.remove(object.getNextOffset());
+                    }
+                    onAnswered(damage);
                 },
                 cause -> onFailed(damage, cause));
     }
@@ -185,6 +201,11 @@ final class DamagedObjects {
                     object.getNextOffset());
         }
         damage.obstacle = obstacle;
+    }
+
+    private void onAnswered(Damage damage) {
+        manager.checks.releaseAfterSuccess();
+        resume(damage);
     }
 
     private void onFailed(Damage damage, Throwable cause) {

@@ -72,13 +72,13 @@ public final class RemoteObjectWriter implements ObjectStore.Content, AutoClosea
         while (next < object.getNextOffset() && batches.sizeBytes() < object.getSizeBytes()) {
             next = add(view, from, next, Long.MAX_VALUE, object.getSizeBytes());
         }
-        RemoteObject own = finish(view, from, next)
-                .setGeneration(object.getGeneration())
-                .setLeaderEpoch(object.getLeaderEpoch())
-                .setNonce(object.getNonce())
-                .setFooterBytes(object.getFooterBytes())
-                .build();
-        return own.equals(object) && fitFooter(object.getFooterBytes());
+        RemoteObject.Builder own = finish(view, from, next);
+        return own.getNextOffset() == object.getNextOffset()
+                && own.getSizeBytes() == object.getSizeBytes()
+                && own.getMaxTimestampMs() == object.getMaxTimestampMs()
+                && own.getNewestMs() == object.getNewestMs()
+                && own.getEpochsList().equals(object.getEpochsList())
+                && fitFooter(object.getFooterBytes());
     }
 
     /** Version 0.4.0 also ended chunks with the uploader's segments, so its footers can have another length. */

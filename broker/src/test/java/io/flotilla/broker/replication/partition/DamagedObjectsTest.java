@@ -39,6 +39,9 @@ class DamagedObjectsTest {
         upload(55);
         Map<String, byte[]> uploaded = new TreeMap<>(remote.store.objects);
         byte[] bytes = uploaded.get(key(2));
+        objects()
+                .replaceAll(
+                        object -> object.toBuilder().setCommittedAtCheckpoint(3).build());
         switch (fault) {
             case "lost" -> remote.store.objects.remove(key(2));
             case "shorter" -> remote.store.objects.put(key(2), Arrays.copyOf(bytes, bytes.length - 1));
@@ -165,6 +168,19 @@ class DamagedObjectsTest {
         remote.intervals(10);
         assertThat(remote.store.objects.get(key(0))).isEqualTo(lost);
         assertThat(leader.log().logStart()).isEqualTo(48);
+    }
+
+    @Test
+    void aDeposedLeaderDoesNotReportAnObjectThatItsSuccessorHasDeleted() {
+        upload(50);
+        remote.generations = new RemoteGenerations("1-b", List.of("0-a"), List.of());
+        remote.store.objects.remove(key(0));
+        tier(NO_LOCAL);
+
+        objects().remove(0);
+        remote.intervals(10);
+
+        assertThat(damaged()).isZero();
     }
 
     @Test
