@@ -60,6 +60,11 @@ public final class RemoteLoad implements RunObserver, Predicate {
         return checker;
     }
 
+    /** A fault, and the invariant that goes with it. */
+    public Predicate lostObjects() {
+        return new LostObjectsStayLocal(checker, context.world());
+    }
+
     /** Ends total retention, so that the final records stay readable. */
     public void heal() {
         healed = true;

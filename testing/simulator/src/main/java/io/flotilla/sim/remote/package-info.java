@@ -2,8 +2,8 @@
  * The load and the invariants of tiering and backup (docs/design/remote-storage.md). They read the bucket and the
  * replicas' files, and must not know the brokers' manifests in memory.
  *
- * <p>The classes {@code LocalOrRemote}, {@code ObjectsMatchLog}, {@code CheckpointComplete} and
- * {@code CheckpointAtomic} are invariants. The others are:
+ * <p>The classes {@code LocalOrRemote}, {@code LostObjectsStayLocal}, {@code ObjectsMatchLog},
+ * {@code CheckpointComplete} and {@code CheckpointAtomic} are invariants. The others are:
  *
  * <ul>
  *   <li>{@code NamedObjectsExist}: the bucket has every object that a manifest or a restorable checkpoint names.

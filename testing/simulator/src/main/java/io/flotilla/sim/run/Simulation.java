@@ -171,7 +171,9 @@ public final class Simulation {
         clients.mirror().ifPresent(load -> predicates.add(load.invariant()));
         clients.kv().ifPresent(kv -> predicates.add(0, kv));
         if (workload.remote()) {
-            RemoteChecker checker = clients.addRemote(cluster, operator).checker();
+            RemoteLoad load = clients.addRemote(cluster, operator);
+            RemoteChecker checker = load.checker();
+            predicates.add(0, load.lostObjects());
             predicates.add(0, checker);
             cluster.observers().add(checker);
         }
