@@ -100,6 +100,8 @@ final class ManifestUpdater {
             return false;
         }
         boolean findExpired = log != null && retentionDue && checkRetention(log, List.of());
+        // Commits and lookups take turns while they fail: a full manifest must expire, and a lost page stop no upload.
+        boolean lookupsTurn = findExpired && backoff.failures() % 2 == 1;
         long start = targetStart();
         RemoteObject object = uncommitted;
         ManifestId id = leader.manifestId();
@@ -108,7 +110,7 @@ final class ManifestUpdater {
         } else if (start > tiered.manifest().getStartOffset()) {
             TrimManifest trim = TrimManifest.newBuilder().setStartOffset(start).build();
             request(() -> manager.manifests.trim(id, leader.leaderEpoch(), trim), this::onTrimmed);
-        } else if (object != null && !(findExpired && backoff.failures() > 0)) { // a full manifest must expire
+        } else if (object != null && !lookupsTurn) {
             request(() -> manager.manifests.commit(id, leader.leaderEpoch(), object), this::onCommitted);
         } else {
             retentionDue = false;

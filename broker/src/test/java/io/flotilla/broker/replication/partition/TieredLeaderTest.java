@@ -236,6 +236,20 @@ class TieredLeaderTest {
     }
 
     @Test
+    void commitsContinueWhileTheLookupsOfRetentionFail() {
+        produce(leader, 40);
+        tier(NO_LOCAL);
+        remote.dropsRequest = ManifestRequest::hasFind;
+        tier(NO_LOCAL, "retention.bytes=25000");
+        remote.intervals(10);
+
+        produce(leader, 20);
+        remote.intervals(20);
+
+        assertThat(manifest.end).isEqualTo(120);
+    }
+
+    @Test
     void withCopyingDisabledOnlyTotalRetentionDeletes() {
         produce(leader, 50);
         tier(NO_LOCAL);
