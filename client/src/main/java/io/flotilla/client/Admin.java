@@ -490,6 +490,11 @@ public final class Admin implements AutoCloseable {
         return new MirrorAdmin(calls);
     }
 
+    /** Returns the operations that restore a topic from a checkpoint. */
+    public RestoreAdmin restores() {
+        return new RestoreAdmin(calls, revision);
+    }
+
     /** Returns the queue operations. */
     public QueueAdmin queues() {
         return queues;

@@ -3,10 +3,12 @@ package io.flotilla.server;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.request.api.admin.AdminApi;
 import io.flotilla.broker.request.api.admin.LogLevels;
+import io.flotilla.broker.request.api.admin.RestoreApi;
 import io.flotilla.broker.request.api.admin.StaticBrokerConfig;
 import io.flotilla.broker.request.api.data.ControllerRevision;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.MetadataPartitionResolver;
+import io.flotilla.broker.request.api.data.MirrorLogs;
 import io.flotilla.broker.request.api.data.PartitionLookup;
 import io.flotilla.broker.request.api.data.ProducerIdSource;
 import io.flotilla.broker.request.api.data.RackAwareReplicaSelector;
@@ -25,6 +27,7 @@ import io.flotilla.broker.request.network.ForwardedProduceCall;
 import io.flotilla.broker.request.network.LargeResponses;
 import io.flotilla.broker.request.rpc.admin.AdminService;
 import io.flotilla.broker.request.rpc.admin.MetadataService;
+import io.flotilla.broker.request.rpc.admin.RestoreService;
 import io.flotilla.broker.request.rpc.data.LogService;
 import io.flotilla.broker.request.rpc.group.GroupsService;
 import io.flotilla.broker.request.rpc.replication.ProbeService;
@@ -45,6 +48,7 @@ import io.flotilla.gateway.rpc.QueuesService;
 import io.flotilla.gateway.rpc.StreamService;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.ServerKey;
@@ -156,6 +160,25 @@ final class BrokerServices {
                 remote.map(engine -> engine.heartbeats::requireUnused));
     }
 
+    private RestoreApi restoreApi(BrokerContext base) {
+        var coordinators = shares.admin.router().with(base.peers.method(CoordinationServiceGrpc.getCoordinateMethod()));
+        return new RestoreApi(
+                admin,
+                new RestoreApi.Ports(
+                        base.forwarder,
+                        base.revisions,
+                        base.applied::image,
+                        base.security.authorizer(),
+                        new MirrorLogs(clientPath),
+                        coordinators::toCoordinator,
+                        base.ports.uuids(),
+                        base.ports.mirrorConverters(),
+                        base.config
+                                .remote()
+                                .map(remote -> remote.settings().objectBytes())
+                                .orElse(0)));
+    }
+
     private static IsolationDetector isolationDetector(BrokerContext base) {
         long sessionNanos =
                 TimeUnit.MILLISECONDS.toNanos(base.config.replication().sessionTimeoutMs());
@@ -205,6 +228,7 @@ final class BrokerServices {
                 AdminService.definition(admin, CLIENT, base.clock),
                 AdminService.quorumDefinition(admin, CLIENT, base.clock),
                 AdminService.securityDefinition(admin.security(), CLIENT, base.clock),
+                RestoreService.definition(restoreApi(base), CLIENT, base.clock),
                 MetadataService.definition(metadata, CLIENT, base.clock),
                 GroupsService.definition(groups, CLIENT, base.clock),
                 KvServices.forClients(kv, consume, CLIENT, base.clock),

@@ -47,11 +47,11 @@ import picocli.CommandLine.Spec;
 /** Backs up and restores stopped nodes; see docs/operate/backup.md. */
 @Command(
         name = "backup",
-        subcommands = AdoptCommand.class,
+        subcommands = {AdoptCommand.class, RestoreTopicCommand.class},
         description = "List, verify and restore checkpoints in remote storage, or copies of stopped nodes.")
 public final class BackupCommand {
     private static final String SELECTOR = "latest|ID|TIME";
-    private static final String ANY_CLUSTER = "_any_";
+    static final String ANY_CLUSTER = "_any_";
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -94,7 +94,8 @@ public final class BackupCommand {
         private Map<String, String> overrides = new LinkedHashMap<>();
 
         @Option(names = "--checkpoint", paramLabel = SELECTOR, description = "this checkpoint only")
-        private @Nullable String checkpoint;
+        @Nullable
+        String checkpoint;
 
         NodeConfig load() throws ConfigException {
             if (file != null) {

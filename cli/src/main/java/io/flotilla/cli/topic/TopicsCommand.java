@@ -15,6 +15,7 @@ import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.v1.Topic;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -212,6 +213,13 @@ public final class TopicsCommand implements Callable<Integer> {
                         ? admin.describeTopics()
                         : admin.describeTopics(List.of(topic)))
                 .values().stream().filter(each -> shown.test(each.name())).toList();
+        if (topic != null
+                && admin.restores().describe(topic).filter(Topic::getRestoring).isPresent()) {
+            spec.commandLine()
+                    .getErr()
+                    .println("Topic " + topic
+                            + " is incomplete and read-only until flotilla backup restore-topic completes.");
+        }
         if (underReplicated || unavailable || underMinIsr || atMinIsr) {
             List<Row> rows = rows(topics);
             if (underMinIsr || atMinIsr) {

@@ -65,6 +65,7 @@ final class Causes {
             case REBALANCE -> "requested a rebalance";
             case UNREGISTER_BROKER -> "unregistered one of its brokers";
             case MIRROR -> "updated, promoted or deleted its mirror";
+            case TOPIC_RESTORE -> "began or completed its restore";
             case REMOTE_STORAGE -> "changed the generations in remote storage";
             case OPERATION_NOT_SET -> "requested an unknown operation";
         };

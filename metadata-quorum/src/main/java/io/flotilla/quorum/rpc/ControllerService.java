@@ -200,7 +200,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
         operation.setSkipRetiredBrokers(operation.hasUpdateFeatures() && quorum.noVoterIsFenced());
         Command.Builder command =
                 Command.newBuilder().setContext(request.getContext()).setAdminister(operation);
-        if (operation.getMirror().hasSync()) {
+        if (operation.getMirror().hasSync() || operation.getTopicRestore().hasCreate()) {
             command.setTopicDefaults(topicDefaults);
         }
         submit(

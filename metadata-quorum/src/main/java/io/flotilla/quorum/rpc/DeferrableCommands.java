@@ -70,6 +70,7 @@ final class DeferrableCommands {
         return switch (operation.getOperationCase()) {
             case CREATE_PARTITIONS, GROW_OFFSETS_TOPIC, REBALANCE, REMOTE_STORAGE -> true;
             case ALTER_PARTITION_REASSIGNMENTS -> false;
+            case TOPIC_RESTORE -> operation.getTopicRestore().hasCreate();
             case MIRROR ->
                 operation.getMirror().hasCreate() || operation.getMirror().hasSync();
             case ALTER_CONFIGS ->

@@ -6,6 +6,7 @@ import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.image.TopicMirror;
+import io.flotilla.model.image.TopicRestore;
 import io.flotilla.model.image.TopicTiering;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.QuotaKey;
@@ -53,6 +54,9 @@ public sealed interface MetadataRecord {
 
     /** A topic's tiering began or ended, or one of its partitions had an unclean election. */
     record TopicTieringSet(TopicId topic, TopicTiering change) implements MetadataRecord {}
+
+    /** A topic's restore began, or is complete. */
+    record TopicRestoreSet(TopicId topic, TopicRestore state) implements MetadataRecord {}
 
     /** A mirror was created or changed, or deleted if it is empty. */
     record MirrorSet(String name, Optional<Mirror> mirror) implements MetadataRecord {}

@@ -18,6 +18,7 @@ import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.delta.MetadataRecord.TopicRestoreSet;
 import io.flotilla.model.delta.MetadataRecord.TopicTieringSet;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
@@ -87,6 +88,9 @@ public final class Replay {
                     image.topics().with(topic(image, set.topic()).withMirror(set.state())));
         } else if (record instanceof RemoteGenerationsSet set) {
             return image.withRemote(set.generations());
+        } else if (record instanceof TopicRestoreSet set) {
+            return image.withTopics(
+                    image.topics().with(topic(image, set.topic()).withRestore(set.state())));
         } else if (record instanceof TopicTieringSet set) {
             return image.withTopics(
                     image.topics().with(topic(image, set.topic()).withTiering(set.change())));

@@ -16,6 +16,7 @@ import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
+import io.flotilla.model.delta.MetadataRecord.TopicRestoreSet;
 import io.flotilla.model.delta.MetadataRecord.TopicTieringSet;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
@@ -88,6 +89,7 @@ public final class Snapshot {
         if (topic.tiering().isEnabled()) {
             sink.accept(new TopicTieringSet(topic.id(), topic.tiering()));
         }
+        topic.restore().ifPresent(state -> sink.accept(new TopicRestoreSet(topic.id(), state)));
         if (topic.mirror().isPresent()) {
             sink.accept(new TopicMirrorSet(topic.id(), topic.mirror()));
         }

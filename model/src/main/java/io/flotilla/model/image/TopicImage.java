@@ -26,10 +26,18 @@ public record TopicImage(
         PMap<String, String> defaults,
         PVector<PartitionState> partitions,
         Optional<TopicMirror> mirror,
-        TopicTiering tiering) {
+        TopicTiering tiering,
+        Optional<TopicRestore> restore) {
     public static TopicImage empty(String name, TopicId id) {
         return new TopicImage(
-                name, id, TreePMap.empty(), TreePMap.empty(), TreePVector.empty(), Optional.empty(), TopicTiering.NONE);
+                name,
+                id,
+                TreePMap.empty(),
+                TreePMap.empty(),
+                TreePVector.empty(),
+                Optional.empty(),
+                TopicTiering.NONE,
+                Optional.empty());
     }
 
     public Optional<PartitionState> partition(int number) {
@@ -90,7 +98,7 @@ public record TopicImage(
     TopicImage withDefaults(PMap<String, String> newDefaults) {
         return defaults.equals(newDefaults)
                 ? this
-                : new TopicImage(name, id, configs, newDefaults, partitions, mirror, tiering);
+                : new TopicImage(name, id, configs, newDefaults, partitions, mirror, tiering, restore);
     }
 
     /** Replaces partition {@code number}, or appends it if {@code number} equals the partition count. */
@@ -106,7 +114,8 @@ public record TopicImage(
                 defaults,
                 number == partitions.size() ? partitions.plus(state) : partitions.with(number, state),
                 mirror,
-                tiering);
+                tiering,
+                restore);
     }
 
     public TopicImage withConfig(String key, Optional<String> value) {
@@ -117,15 +126,39 @@ public record TopicImage(
                 defaults,
                 partitions,
                 mirror,
-                tiering);
+                tiering,
+                restore);
     }
 
     public TopicImage withTiering(TopicTiering change) {
-        return new TopicImage(name, id, configs, defaults, partitions, mirror, tiering.with(change));
+        return new TopicImage(name, id, configs, defaults, partitions, mirror, tiering.with(change), restore);
     }
 
     public TopicImage withMirror(Optional<TopicMirror> newMirror) {
-        return new TopicImage(name, id, configs, defaults, partitions, newMirror, tiering);
+        return new TopicImage(name, id, configs, defaults, partitions, newMirror, tiering, restore);
+    }
+
+    public TopicImage withRestore(TopicRestore state) {
+        return new TopicImage(name, id, configs, defaults, partitions, mirror, tiering, Optional.of(state));
+    }
+
+    /** Whether only its restore may write to it. */
+    public boolean isRestoring() {
+        return restore.isPresent() && !restore.get().complete();
+    }
+
+    /** The error for a step of a restore, unless the topic with this id is being restored. */
+    public static Optional<FlotillaError> checkRestoring(TopicId id, Optional<TopicImage> topic) {
+        if (topic.isEmpty()) {
+            return Optional.of(FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_ID, "there is no topic with id " + id));
+        }
+        return topic.filter(found -> !found.isRestoring())
+                .map(found -> FlotillaError.notApplied(
+                        ErrorCode.POLICY_VIOLATION, "topic '" + found.name + "' is not being restored"));
+    }
+
+    public boolean isReadOnly() {
+        return isMirrored() || isRestoring();
     }
 
     /** Whether its mirror copies its configs. Not while a partition is stopped, so that retention can be raised. */
@@ -138,8 +171,16 @@ public record TopicImage(
         return mirror.isPresent() && !mirror.get().promoted();
     }
 
-    /** The error for any other write while it is mirrored. Clients do not retry it. */
+    /** The error for any other write while it is read-only. Clients do not retry it. */
     public Optional<FlotillaError> readOnlyError() {
+        if (isRestoring()) {
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.POLICY_VIOLATION,
+                    "topic '" + name + "' is read-only until its restore from checkpoint "
+                            + restore.orElseThrow().checkpoint()
+                            + " is complete; wait for 'flotilla backup restore-topic', repeat that command if it was"
+                            + " interrupted, or delete the topic to cancel it"));
+        }
         return mirror.filter(state -> !state.promoted())
                 .map(state -> FlotillaError.notApplied(
                         ErrorCode.POLICY_VIOLATION,

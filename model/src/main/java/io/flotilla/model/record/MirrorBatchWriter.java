@@ -3,8 +3,9 @@ package io.flotilla.model.record;
 import java.nio.ByteBuffer;
 
 /**
- * Writes the entries of one append to a mirrored partition. They keep the source's offsets, with fillers for those that
- * have no record. They have no producer, because this cluster allocates the same ids. Owned by one thread.
+ * Writes the entries of one append to a mirrored or restored partition. They keep the source's offsets, with fillers
+ * for those that have no record. They have no producer, because this cluster allocates the same ids. Owned by one
+ * thread.
  */
 public final class MirrorBatchWriter {
     /** An append goes into one segment, whose index holds 32-bit relative offsets. */
@@ -104,6 +105,25 @@ public final class MirrorBatchWriter {
         onWritten(at);
     }
 
+    /** Copies a stored batch of committed records that starts at {@link #nextOffset}, and keeps its append time. */
+    public void addStored(BatchView batch) {
+        writeFiller();
+        int at = reserve(batch.sizeBytes());
+        BatchView copy = BatchView.at(entries.put(at, batch.buffer(), batch.position(), batch.sizeBytes()), at);
+        if (copy.isTransactional()) {
+            BatchPatch.transactional(copy, false);
+        }
+        if (copy.isKafkaEncoded()) {
+            BatchPatch.kafkaProducer(
+                    copy, BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE);
+        } else {
+            BatchPatch.producer(
+                    copy, BatchLayout.NO_PRODUCER_ID, BatchLayout.NO_PRODUCER_EPOCH, BatchLayout.NO_SEQUENCE);
+        }
+        onWritten(at);
+        BatchPatch.assign(copy, batch.baseOffset(), 0, batch.appendTimeMs());
+    }
+
     private static void clearProducer(ByteBuffer batch, int keptAttributes) {
         batch.putShort(KafkaBatch.ATTRIBUTES, (short) (batch.getShort(KafkaBatch.ATTRIBUTES) & keptAttributes))
                 .putLong(KafkaBatch.PRODUCER_ID, BatchLayout.NO_PRODUCER_ID)
@@ -142,6 +162,11 @@ public final class MirrorBatchWriter {
 
     public long nextOffset() {
         return nextOffset;
+    }
+
+    /** Of the entries so far, without a filler after them. */
+    public int sizeBytes() {
+        return entries.position();
     }
 
     public long records() {

@@ -39,7 +39,12 @@ public final class ClusterViews {
                 .setId(Ids.bytes(topic.id()))
                 .putAllConfigs(topic.effectiveConfigs())
                 .setDurability(durability(settings.durability()))
-                .setMinInsyncReplicas(settings.minInsyncReplicas());
+                .setMinInsyncReplicas(settings.minInsyncReplicas())
+                .setRestoring(topic.isRestoring());
+        topic.restore()
+                .ifPresent(state -> message.getRestoredFromBuilder()
+                        .setCheckpoint(state.checkpoint())
+                        .setTopicId(Ids.bytes(state.sourceId())));
         for (int number = 0; number < topic.partitions().size(); number++) {
             message.addPartitions(partition(number, topic.partitions().get(number)));
         }

@@ -19,6 +19,7 @@ import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.delta.MetadataRecord.TopicRestoreSet;
 import io.flotilla.model.delta.MetadataRecord.TopicTieringSet;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
@@ -87,6 +88,8 @@ public final class MetadataRecords {
             message.setTopicMirror(MirrorMessages.toMessage(set));
         } else if (record instanceof RemoteGenerationsSet set) {
             message.setRemoteGenerations(RemoteMessages.toMessage(set.generations()));
+        } else if (record instanceof TopicRestoreSet set) {
+            message.setTopicRestore(RemoteMessages.toMessage(set));
         } else if (record instanceof TopicTieringSet set) {
             message.setTopicTiering(RemoteMessages.toMessage(set));
         } else if (record instanceof AclSet set) {
@@ -141,6 +144,7 @@ public final class MetadataRecords {
                         message.getGroupConfigs().getGroup(),
                         message.getGroupConfigs().getOverridesMap());
             case MIRROR -> MirrorMessages.mirror(message.getMirror());
+            case TOPIC_RESTORE -> RemoteMessages.topicRestore(message.getTopicRestore());
             case TOPIC_MIRROR -> MirrorMessages.topicMirror(message.getTopicMirror());
             case REMOTE_GENERATIONS -> RemoteMessages.generations(message.getRemoteGenerations());
             case TOPIC_TIERING -> RemoteMessages.tiering(message.getTopicTiering());

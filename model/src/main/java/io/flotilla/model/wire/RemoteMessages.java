@@ -1,10 +1,13 @@
 package io.flotilla.model.wire;
 
 import io.flotilla.model.delta.MetadataRecord.RemoteGenerationsSet;
+import io.flotilla.model.delta.MetadataRecord.TopicRestoreSet;
 import io.flotilla.model.delta.MetadataRecord.TopicTieringSet;
 import io.flotilla.model.image.RemoteGenerations;
+import io.flotilla.model.image.TopicRestore;
 import io.flotilla.model.image.TopicTiering;
 import io.flotilla.proto.internal.v1.RemoteGenerationsRecord;
+import io.flotilla.proto.internal.v1.TopicRestoreRecord;
 import io.flotilla.proto.internal.v1.TopicTieringRecord;
 import org.pcollections.TreePMap;
 
@@ -37,5 +40,21 @@ public final class RemoteMessages {
         return new TopicTieringSet(
                 Ids.topic(message.getTopicId()),
                 new TopicTiering(message.getTieredRevision(), TreePMap.from(message.getUncleanEpochsMap())));
+    }
+
+    static TopicRestoreRecord toMessage(TopicRestoreSet set) {
+        return TopicRestoreRecord.newBuilder()
+                .setTopicId(Ids.bytes(set.topic()))
+                .setCheckpoint(set.state().checkpoint())
+                .setSourceTopicId(Ids.bytes(set.state().sourceId()))
+                .setComplete(set.state().complete())
+                .build();
+    }
+
+    static TopicRestoreSet topicRestore(TopicRestoreRecord message) {
+        return new TopicRestoreSet(
+                Ids.topic(message.getTopicId()),
+                new TopicRestore(
+                        message.getCheckpoint(), Ids.topic(message.getSourceTopicId()), message.getComplete()));
     }
 }

@@ -5,6 +5,7 @@ import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.delta.MetadataRecord.TopicRestoreSet;
 import io.flotilla.model.id.PartitionId;
 
 /** Selects the metadata changes that the group coordinator must process. */
@@ -12,7 +13,8 @@ final class TopicChanges {
     private TopicChanges() {}
 
     /**
-     * Whether the feature level or a group config changed, or a topic was created, deleted or given more partitions.
+     * Whether the feature level or a group config changed, or a topic was created, deleted, restored or given more
+     * partitions.
      */
     static boolean affectGroups(MetadataChange change) {
         return change.before().featureLevel() != change.after().featureLevel()
@@ -29,6 +31,6 @@ final class TopicChanges {
                     .partition(new PartitionId(set.topic(), set.partition()))
                     .isEmpty();
         }
-        return record instanceof TopicCreated || record instanceof TopicRemoved;
+        return record instanceof TopicCreated || record instanceof TopicRemoved || record instanceof TopicRestoreSet;
     }
 }

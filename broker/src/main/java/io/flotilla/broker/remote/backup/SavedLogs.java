@@ -210,7 +210,7 @@ public record SavedLogs(ObjectStore store, ObjectKeys keys) {
     }
 
     /** For small ranges. Visits each once, one at a time, after verifying it. */
-    CompletableFuture<?> readWhole(List<ObjectRange> ranges, BiConsumer<ObjectRange, ByteBuffer> visitor) {
+    public CompletableFuture<?> readWhole(List<ObjectRange> ranges, BiConsumer<ObjectRange, ByteBuffer> visitor) {
         return readWhole(ranges, visitor, FAIL);
     }
 

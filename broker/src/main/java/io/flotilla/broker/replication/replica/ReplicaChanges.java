@@ -136,6 +136,8 @@ public final class ReplicaChanges {
                 ofTopic(replicas, removed.id()).forEach(add);
             } else if (record instanceof TopicConfigSet set) {
                 ofTopic(replicas, set.topic()).forEach(add);
+            } else if (record instanceof MetadataRecord.TopicRestoreSet set) {
+                ofTopic(replicas, set.topic()).forEach(add);
             } else if (record instanceof MetadataRecord.TopicMirrorSet set) {
                 ofTopic(replicas, set.topic()).forEach(add);
             }
@@ -181,7 +183,7 @@ public final class ReplicaChanges {
                         topic.name(),
                         settings,
                         side.compression.orElse(null),
-                        topic.isMirrored(),
+                        topic.isReadOnly(),
                         TieringConfig.of(topic, number),
                         state,
                         side.brokers));

@@ -93,10 +93,7 @@ public final class AdminCalls {
             long leftMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(retry.remainingNanos(clock.nanos())));
             FlotillaError error;
             try {
-                CallOptions options = CallOptions.DEFAULT
-                        .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
-                        .withDeadlineAfter(Math.min(leftMs, timeouts.attemptMs()), TimeUnit.MILLISECONDS);
-                A response = ClientCalls.blockingUnaryCall(channels.to(broker), method, options, request);
+                A response = attempt(method, request, broker, Math.min(leftMs, timeouts.attemptMs()));
                 Optional<FlotillaError> embedded = errorIn.apply(response);
                 if (embedded.isEmpty()) {
                     return retry.onResponse(response);
@@ -118,6 +115,23 @@ public final class AdminCalls {
             }
             pause(retry.waitNanos(clock.nanos()));
         }
+    }
+
+    /** Makes one attempt, for a caller that chooses the broker of the next. */
+    public <Q, A> A callOnce(MethodDescriptor<Q, A> method, Q request, Endpoint broker) {
+        try {
+            return attempt(method, request, broker, timeouts.attemptMs());
+        } catch (StatusRuntimeException e) {
+            channels.discardUnlessReady(broker);
+            throw StatusErrors.ofFailure(e).exception();
+        }
+    }
+
+    private <Q, A> A attempt(MethodDescriptor<Q, A> method, Q request, Endpoint broker, long timeoutMs) {
+        CallOptions options = CallOptions.DEFAULT
+                .withMaxInboundMessageSize(RESPONSE_BYTES_MAX)
+                .withDeadlineAfter(timeoutMs, TimeUnit.MILLISECONDS);
+        return ClientCalls.blockingUnaryCall(channels.to(broker), method, options, request);
     }
 
     private void putLast(Endpoint failed) {

@@ -80,6 +80,14 @@ public final class Administration {
                 }
                 outcome = change.result();
             }
+            case TOPIC_RESTORE -> {
+                RestoreTopic step = new RestoreTopic(draft, operation.getTopicRestore());
+                Optional<FlotillaError> invalid = step.decide(command.getTopicDefaults(), command.getSeed());
+                if (invalid.isPresent()) {
+                    return Decision.reject(invalid.get());
+                }
+                outcome = step.result();
+            }
             default -> {
                 return Decision.reject(ErrorCode.INVALID_REQUEST, "this version does not support the operation type");
             }
@@ -100,6 +108,7 @@ public final class Administration {
             case REBALANCE, UNREGISTER_BROKER -> FeatureRange.BROKER_REMOVAL;
             case MIRROR -> FeatureRange.MIRRORS;
             case REMOTE_STORAGE -> FeatureRange.REMOTE_STORAGE;
+            case TOPIC_RESTORE -> FeatureRange.TOPIC_RESTORE;
             default -> FeatureRange.OPERATIONS;
         };
         if (image.featureLevel() < level && operation.getOperationCase() != OperationCase.UPDATE_FEATURES) {

@@ -34,8 +34,10 @@ final class CreatePartitions {
             TopicsImage topics = draft.image().topics();
             Optional<FlotillaError> invalid = names.add(requested.getTopic())
                     ? topics.named(requested.getTopic())
-                            .filter(TopicImage::isMirrored)
-                            .map(topic -> AlterMirror.copiedByMirror(topic, "the partition count"))
+                            .filter(TopicImage::isReadOnly)
+                            .map(topic -> topic.isMirrored()
+                                    ? AlterMirror.copiedByMirror(topic, "the partition count")
+                                    : topic.readOnlyError().orElseThrow())
                     : Optional.of(NewTopic.duplicateName(requested.getTopic()));
             if (invalid.isEmpty()) {
                 invalid = add(draft, requested, limit, topics.partitionCount() - before, seed + i);

@@ -35,14 +35,19 @@ public final class InventoryCheck implements AutoCloseable {
     private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(3);
     private final List<Running> clients = new ArrayList<>();
 
-    private InventoryCheck(Bootstrap cluster) throws Exception {
+    private InventoryCheck(Bootstrap cluster, Inventory before) {
         this.cluster = cluster;
-        before = Inventory.take(cluster);
+        this.before = before;
     }
 
     /** Takes the inventory, and returns once the clients work. They keep their files in the folder. */
     public static InventoryCheck begin(Bootstrap cluster, Path folder) throws Exception {
-        InventoryCheck check = new InventoryCheck(cluster);
+        return begin(cluster, folder, Inventory.take(cluster));
+    }
+
+    /** Compares with an earlier inventory, for an operation during which the clients cannot work. */
+    static InventoryCheck begin(Bootstrap cluster, Path folder, Inventory before) throws Exception {
+        InventoryCheck check = new InventoryCheck(cluster, before);
         try {
             check.start(new JavaApplication(cluster, check.journal));
             check.start(new KcatApplication(cluster, check.journal, folder));

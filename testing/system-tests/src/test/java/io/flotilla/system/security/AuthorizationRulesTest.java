@@ -125,6 +125,9 @@ class AuthorizationRulesTest {
             cluster.DESCRIBE: MirrorService/DescribeMirrors
             cluster.ALTER: MirrorService/CheckMirror, MirrorService/CreateMirror, MirrorService/AlterMirror
             cluster.ALTER: MirrorService/PromoteMirror, MirrorService/DeleteMirror
+            cluster.ALTER topic.CREATE: RestoreService/BeginTopicRestore
+            cluster.ALTER: RestoreService/RestoreBatches, RestoreService/RestoreGroup
+            cluster.ALTER: RestoreService/CompleteTopicRestore
             cluster.ALTER: SecurityService/CreateAcls, SecurityService/DeleteAcls, SecurityService/AlterUsers
             cluster.DESCRIBE_CONFIGS: SecurityService/DescribeClientQuotas, AdminService/DescribeConfigs broker
             cluster.ALTER_CONFIGS: SecurityService/AlterClientQuotas, AdminService/AlterConfigs broker

@@ -59,6 +59,9 @@ final class GrpcSamples {
             entry("AdoptRemoteStorage", ""),
             entry("DescribeExpiryHold", ""),
             entry("ResumeExpiry", ""),
+            entry(
+                    "BeginTopicRestore",
+                    "topic { name: '$topic' } source { topic_id: '0123456789abcdef' } validate_only: true"),
             entry("UpdateFeatures", "level: 8 validate_only: true"),
             entry("Join", "hello { group: '$group' member_id: 'member' subscription { topics: '$topic' } }"),
             entry("CommitOffsets", "group: '$group' member_epoch: -1 offsets { topic { name: '$topic' } }"),

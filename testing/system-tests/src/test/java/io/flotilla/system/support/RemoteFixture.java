@@ -2,6 +2,10 @@ package io.flotilla.system.support;
 
 import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.client.NewTopic;
+import io.flotilla.server.config.ConfigException;
+import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.ServerProperties;
+import io.flotilla.server.remote.ObjectStoreClient;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.LocalCluster;
 import java.io.File;
@@ -10,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /** Remote storage in a directory, with small objects and short intervals. */
@@ -40,6 +45,23 @@ public final class RemoteFixture {
         Map<String, String> properties = properties(bucket);
         properties.putAll(overrides);
         return InProcessCluster.ofNodes(nodes, properties);
+    }
+
+    /** The bucket as a command opens it. The caller closes it. */
+    public static ObjectStoreClient open(Path bucket, Consumer<String> notes) throws ConfigException {
+        var config = NodeConfig.of(
+                "test",
+                ServerProperties.of(
+                        "test",
+                        Map.of(
+                                "process.roles", "broker",
+                                "node.id", "0",
+                                "cluster.id", "unused",
+                                "log.dirs", "unused",
+                                "controller.quorum.bootstrap.servers", "unused:1",
+                                "remote.storage.uri", bucket.toUri().toString()),
+                        Map.of()));
+        return ObjectStoreClient.openForCommand(config.remote().orElseThrow(), notes);
     }
 
     /** Retries, because a broker waits only briefly for the cluster's generation. */

@@ -88,21 +88,26 @@ final class CommittedOffsets {
     }
 
     /**
-     * The partitions that have pending offsets, among those wanted.
+     * The partitions that have pending offsets, among those wanted, and the named ones that are being restored. A
+     * consumer would otherwise reset its position before the restore has stored its offset and reached it.
      *
      * @param wanted absent means all
      */
     static List<FetchedOffset> unstable(
             @Nullable Group group, Optional<List<NamedPartitions>> wanted, GroupContext context) {
-        if (group == null || group.pending().isEmpty()) {
+        Collection<PartitionId> pending =
+                group == null ? List.of() : group.pending().partitions();
+        if (pending.isEmpty()
+                && wanted.orElse(List.of()).stream()
+                        .map(named -> context.topics().find(named.topic()))
+                        .noneMatch(topic -> topic != null && topic.isRestoring())) {
             return List.of();
         }
-        Collection<PartitionId> partitions = wanted.isPresent()
-                ? context.topics().existing(wanted.get()).all()
-                : group.pending().partitions();
+        Collection<PartitionId> partitions =
+                wanted.isPresent() ? context.topics().existing(wanted.get()).all() : pending;
         return partitions.stream()
-                .filter(group.pending().partitions()::contains)
                 .flatMap(partition -> context.topics().withId(partition.topic()).stream()
+                        .filter(topic -> topic.isRestoring() || pending.contains(partition))
                         .map(topic -> FetchedOffset.unstable(topic.name(), topic.id(), partition.partition())))
                 .toList();
     }

@@ -27,6 +27,7 @@ import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.CopiedOffset;
+import io.flotilla.proto.internal.v1.SavedOffset;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -384,8 +385,8 @@ public final class GroupCore {
         if (!unstable.isEmpty()) {
             return DecisionBuilder.reject(GroupRequestValidation.error(
                             ErrorCode.UNSTABLE_OFFSET_COMMIT,
-                            "open transactions hold " + unstable.size() + " offsets of group " + group
-                                    + "; retry when they have ended")
+                            "open transactions or a topic's restore hold " + unstable.size() + " offsets of group "
+                                    + group + "; retry when they have ended")
                     .withRetryAfterMs(UNSTABLE_RETRY_MS));
         }
         return DecisionBuilder.readOnly(
@@ -414,7 +415,9 @@ public final class GroupCore {
         if (known == null
                 || known.isActive()
                 || wanted.isEmpty()
-                || !known.pending().isEmpty()) {
+                || !known.pending().isEmpty()
+                || !CommittedOffsets.unstable(known, Optional.of(wanted), context)
+                        .isEmpty()) {
             return fetchOffsets(group, wanted);
         }
         DecisionBuilder builder = new DecisionBuilder(context.groups());
@@ -498,6 +501,17 @@ public final class GroupCore {
                 .or(() -> usage().checkGroup(group, known))
                 .or(() -> CopiedOffsets.store(group, offsets, context, builder, now.wallMs()));
         return error.isPresent() ? DecisionBuilder.reject(error.get()) : builder.done();
+    }
+
+    /** By the rules of {@link RestoredOffsets}. Returns the partitions for which the group keeps another offset. */
+    public Decision<List<Integer>> restore(String group, TopicId topic, List<SavedOffset> offsets, EventTime now) {
+        Optional<FlotillaError> error = GroupRequestValidation.group(group, true)
+                .or(() -> GroupRequestValidation.offsetCount(offsets.size()))
+                .or(() -> checkType(group, ErrorCode.GROUP_ID_NOT_FOUND))
+                .or(() -> usage().checkGroup(group, context.groups().named(group)));
+        return error.isPresent()
+                ? DecisionBuilder.reject(error.get())
+                : RestoredOffsets.store(group, topic, offsets, context, now.wallMs());
     }
 
     /**

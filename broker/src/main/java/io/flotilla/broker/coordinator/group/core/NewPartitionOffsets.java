@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.group.core;
 
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import java.util.Map;
@@ -49,6 +50,9 @@ final class NewPartitionOffsets {
             EventTime now) {
         StoredOffset start = new StoredOffset(0, OptionalInt.empty(), "", now.wallMs(), 0);
         for (TopicId topic : consumedTopics(group, context)) {
+            if (context.topics().withId(topic).filter(TopicImage::isRestoring).isPresent()) {
+                continue; // offset 0 would take the place of the checkpoint's
+            }
             int count = partitionCount(context.topics(), topic);
             for (int number = firstNew.applyAsInt(topic); number < count; number++) {
                 PartitionId partition = new PartitionId(topic, number);

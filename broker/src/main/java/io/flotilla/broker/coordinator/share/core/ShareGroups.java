@@ -18,6 +18,8 @@ import io.flotilla.proto.internal.v1.FinishedShareOffsets;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.ReadFinishedOffsets;
+import io.flotilla.proto.internal.v1.SavedGroupState;
+import io.flotilla.proto.internal.v1.SavedSharePartition;
 import io.flotilla.proto.internal.v1.ShareGroupValue;
 import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.internal.v1.SharePage;
@@ -195,6 +197,9 @@ public final class ShareGroups {
     /** Starts a new state epoch, and creates the group and the share partition if the request has an initial offset. */
     public ShareDecision<LoadedShareState> load(String group, LoadShareState request) {
         PartitionId id = partitionId(request.getPartition());
+        if (isRestoring(id)) {
+            return reject(ShareErrors.unloaded("its topic is being restored"));
+        }
         StoredSharePartition stored = store.get(group, id);
         List<SharePage> pages = stored == null ? List.of() : stored.decodePages();
         ShareHead.Builder head;
@@ -261,7 +266,13 @@ public final class ShareGroups {
 
     /** For retention. A group without state has finished nothing. */
     public ShareDecision<FinishedShareOffsets> readFinished(String group, ReadFinishedOffsets request) {
-        return accept(FinishedOffsetsReader.read(store.get(group, partitionId(request.getFrom())), request));
+        PartitionId id = partitionId(request.getFrom());
+        // A restore stores the pages of unfinished records after the head.
+        return accept(FinishedOffsetsReader.read(isRestoring(id) ? null : store.get(group, id), request));
+    }
+
+    private boolean isRestoring(PartitionId id) {
+        return image.topics().withId(id.topic()).filter(TopicImage::isRestoring).isPresent();
     }
 
     /** Checks that the group and these share partitions may be created, where they do not exist. */
@@ -357,7 +368,12 @@ public final class ShareGroups {
      * locks.
      */
     public ShareDecision<Boolean> reset(String group, Map<PartitionId, Long> offsets) {
-        Optional<FlotillaError> error = checkEmpty(group).or(() -> checkNew(group, offsets.keySet()));
+        Optional<FlotillaError> error = checkEmpty(group)
+                .or(() -> checkNew(group, offsets.keySet()))
+                .or(() -> offsets.keySet().stream()
+                        .filter(this::isRestoring)
+                        .findFirst()
+                        .flatMap(id -> image.topics().withId(id.topic()).flatMap(TopicImage::readOnlyError)));
         if (error.isPresent()) {
             return reject(error.get());
         }
@@ -396,6 +412,49 @@ public final class ShareGroups {
                                 .setLeaderEpoch(Math.max(leaderEpoch, head == null ? 0 : head.getLeaderEpoch())));
             }
         });
+        return accept(true);
+    }
+
+    /**
+     * Stores a part of a checkpoint's state for a topic that is being restored, after its records. No leader loads that
+     * state, and no reset changes it, until the restore is complete.
+     */
+    public ShareDecision<Boolean> restore(String group, TopicId topicId, SavedGroupState state) {
+        SavedSharePartition saved = state.getShare();
+        var id = new PartitionId(
+                topicId,
+                state.hasShare() ? saved.getPartition() : state.getRedriven().getPartition());
+        Optional<TopicImage> topic = image.topics().withId(topicId);
+        Optional<FlotillaError> error = TopicImage.checkRestoring(topicId, topic)
+                .or(() -> checkNew(group, List.of(id)))
+                .or(() -> accounts.check(quota.offsetBytes(), group, saved.getSerializedSize()))
+                .or(() -> saved.getPagesList().stream()
+                        .filter(page -> !SharePages.isWellFormed(page))
+                        .findFirst()
+                        .map(page -> FlotillaError.notApplied(
+                                ErrorCode.INVALID_REQUEST,
+                                "page " + page.getNumber() + " lists other offsets than its own")));
+        if (error.isPresent()) {
+            return reject(error.get());
+        } else if (!state.hasShare()) {
+            if (!contains(group)) {
+                store.writeGroup(group, true);
+            }
+            return advanceRedrive(group, position(id, state.getRedriven().getOffset()));
+        }
+        StoredSharePartition stored = store.get(group, id);
+        ShareHead.Builder head = stored == null || stored.head == null
+                ? newHead(group, id, saved.getHead().getBaseOffset())
+                : stored.head.toBuilder();
+        // The restored batches have this cluster's leader epochs, none of them above the current one.
+        head.setLeaderEpoch(topic.orElseThrow().partitions().get(id.partition()).leaderEpoch())
+                .setProgress(saved.getHead().getProgress().toBuilder().clearScannedEpoch())
+                .setTopicPartitions(saved.getHead().getTopicPartitions())
+                .setFromEarliest(saved.getHead().getFromEarliest());
+        store.writeHead(group, id, head);
+        for (SharePage page : saved.getPagesList()) {
+            store.writePage(group, id, page.getNumber(), page.toBuilder().setBaseEpoch(head.getBaseEpoch()));
+        }
         return accept(true);
     }
 

@@ -25,6 +25,19 @@ public final class SharePages {
         return bytes;
     }
 
+    /** Whether the page lists only its own offsets. */
+    static boolean isWellFormed(SharePage page) {
+        long base = page.getNumber() * OFFSETS;
+        return page.getNumber() >= 0
+                && base / OFFSETS == page.getNumber()
+                && page.getParked().getIndexes().size() <= OFFSETS / Byte.SIZE
+                && page.getRunsList().stream()
+                        .allMatch(run -> run.getCount() > 0
+                                && run.getFirstOffset() >= base
+                                && run.getFirstOffset() - base <= OFFSETS - run.getCount()
+                                && (run.getKeyHashesCount() == 0 || run.getKeyHashesCount() == run.getCount()));
+    }
+
     static SharePage encode(long number, UnfinishedRecords records) {
         SharePage.Builder page = SharePage.newBuilder().setNumber(number);
         ShareRun.Builder run = null;

@@ -161,12 +161,12 @@ public final class PartitionErrors {
 
     /** Retriable: the request layer admitted the write, so the promotion is about to reach this replica. */
     public FlotillaError stillMirrored() {
-        return notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "partition " + partition + " is being promoted")
+        return notApplied(ErrorCode.LEADER_NOT_AVAILABLE, "partition " + partition + " is about to become writable")
                 .withRetryAfterMs(SHORT_BACKOFF_MS);
     }
 
     public FlotillaError notMirrored() {
-        return notApplied(ErrorCode.POLICY_VIOLATION, "partition " + partition + " is not mirrored");
+        return notApplied(ErrorCode.POLICY_VIOLATION, "partition " + partition + " is not mirrored or being restored");
     }
 
     public FlotillaError unexpectedLogEnd(long expected, long logEnd) {

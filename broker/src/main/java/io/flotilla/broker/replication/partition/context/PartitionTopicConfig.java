@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param maxMessageBytes the largest batch accepted
  * @param log segment and retention settings
  * @param compression what the leader recompresses batches to; null if they keep their producer's codec
- * @param mirrored whether only a mirror may append
+ * @param mirrored whether only a mirror or a restore may append
  * @param tiering null unless the topic is tiered
  */
 public record PartitionTopicConfig(

@@ -40,6 +40,7 @@ import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.replication.partition.request.TimeSearch;
 import io.flotilla.broker.storage.AppendedRange;
+import io.flotilla.broker.storage.FollowerAppendResult;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.RetentionPolicy;
 import io.flotilla.broker.storage.TimestampBounds;
@@ -55,6 +56,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.Invariant;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.BatchPatch;
@@ -273,7 +275,9 @@ public final class LeaderReplica implements ReplicaRole {
         try {
             context.log().checkOnline();
             begun = true;
-            range = context.log().appendAsLeader(request.batches(), state.leaderEpoch(), appendTimeMs);
+            range = context.topicConfig().mirrored()
+                    ? appendCopies(request.batches(), appendTimeMs)
+                    : context.log().appendAsLeader(request.batches(), state.leaderEpoch(), appendTimeMs);
             context.log().view().markAppended(range.bytes(), context.nowNanos());
         } catch (DiskException failure) {
             Outcome outcome = begun ? failedWriteOutcome(request, failure) : Outcome.NOT_APPLIED;
@@ -293,6 +297,17 @@ public final class LeaderReplica implements ReplicaRole {
         callback.onConsumed();
         callback.onLocalAppend();
         delayAck(request, callback, result(range.baseOffset(), range.lastOffset(), appendTimeMs, false));
+    }
+
+    /** A restored batch keeps its append time, from which the delay of its jobs counts. A mirror's has none. */
+    private AppendedRange appendCopies(ByteBuffer batches, long nowMs) {
+        for (BatchView batch : BatchRegion.of(batches)) {
+            long timeMs = batch.appendTimeMs() > 0 ? batch.appendTimeMs() : nowMs;
+            BatchPatch.assign(batch, batch.baseOffset(), state.leaderEpoch(), timeMs);
+        }
+        FollowerAppendResult result = context.log().appendAsFollower(batches, state.leaderEpoch());
+        Invariant.check(result instanceof FollowerAppendResult.Appended, "copies do not continue the log: %s", result);
+        return ((FollowerAppendResult.Appended) result).range();
     }
 
     /**

@@ -81,7 +81,7 @@ record DeleteRecordsHandler(GrpcPeerClient peers, InFlightCalls calls, ControlLo
                             ErrorCode.POLICY_VIOLATION,
                             "topic " + topic.name() + " is internal; its records cannot be deleted manually"));
         }
-        if (topic.isMirrored()) {
+        if (topic.isReadOnly()) {
             return refused(entry, topic.readOnlyError().orElseThrow());
         }
         PartitionState state = topic.partition(entry.getPartition()).orElse(null);

@@ -35,9 +35,9 @@ import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A mirror's access to the partitions that this broker leads. Every call is fenced by its leader epoch. After a
- * failure, the caller continues from a new {@link #position}. Thread-safe; results complete on partition loops and log
- * readers.
+ * A mirror's or a restore's access to the partitions that this broker leads. Every call is fenced by its leader epoch.
+ * After a failure, the caller continues from a new {@link #position}. Thread-safe; results complete on partition loops
+ * and log readers.
  */
 public final class MirrorLogs {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -58,6 +58,16 @@ public final class MirrorLogs {
                 leaderEpoch,
                 (partition, bounds) -> CompletableFuture.completedFuture(
                         new Position(partition.deletedEnd(), bounds.logEnd(), highWatermark(partition))));
+    }
+
+    /** The committed bytes that are not in remote storage. */
+    public CompletableFuture<Long> bytesToUpload(PartitionId id, int leaderEpoch) {
+        return afterAppends(id, leaderEpoch, (partition, bounds) -> {
+            LogView view = partition.log().view();
+            long from = Math.max(partition.tiered().endOffset(), view.logStart());
+            long to = highWatermark(partition);
+            return CompletableFuture.completedFuture(from < to ? view.estimateBytes(from, to) : 0);
+        });
     }
 
     /** The last records, committed or not; empty if the log has none. */
@@ -106,7 +116,7 @@ public final class MirrorLogs {
     }
 
     /**
-     * Appends the batches if the topic is mirrored and the log ends at their base offset.
+     * Appends the batches if the topic is read-only and the log ends at their base offset.
      *
      * @param batches from {@link MirrorBatchWriter}, not empty
      * @return the offset after them, once they are committed

@@ -10,10 +10,14 @@ import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.CopiedOffset;
 import io.flotilla.proto.internal.v1.CopyOffsets;
+import io.flotilla.proto.internal.v1.RestoreGroupState;
+import io.flotilla.proto.internal.v1.SavedGroupState;
 import io.flotilla.proto.v1.DeleteGroupsRequest;
 import io.flotilla.proto.v1.DeleteGroupsResponse;
 import io.flotilla.proto.v1.DescribeGroupsRequest;
@@ -26,6 +30,7 @@ import io.flotilla.proto.v1.ListedGroup;
 import io.flotilla.proto.v1.MemberDescription;
 import io.flotilla.proto.v1.ResetOffsetsRequest;
 import io.flotilla.proto.v1.ResetOffsetsResponse;
+import io.flotilla.proto.v1.RestoreGroupResponse;
 import io.flotilla.proto.v1.Subscription;
 import java.util.List;
 import java.util.Set;
@@ -109,6 +114,22 @@ public final class LocalGroupHandler {
                         reply -> shards.submitShare(group, (groups, now) -> groups.copy(group, offsets), reply))
                 : CallbackFuture.<Decision.Nothing>of(
                         reply -> shards.submit(group, (core, now) -> core.copy(group, offsets, now), reply));
+    }
+
+    public CompletableFuture<RestoreGroupResponse> restore(RestoreGroupState request) {
+        String group = request.getGroup();
+        TopicId topic = Ids.topic(request.getTopicId());
+        SavedGroupState state = request.getState();
+        if (state.getOffsetsCount() == 0) {
+            return CallbackFuture.<Boolean>of(reply ->
+                            shards.submitShare(group, (groups, now) -> groups.restore(group, topic, state), reply))
+                    .thenApply(done -> RestoreGroupResponse.getDefaultInstance());
+        }
+        return CallbackFuture.<List<Integer>>of(reply -> shards.submit(
+                        group, (core, now) -> core.restore(group, topic, state.getOffsetsList(), now), reply))
+                .thenApply(kept -> RestoreGroupResponse.newBuilder()
+                        .addAllKeptPartitions(kept)
+                        .build());
     }
 
     static GroupResult result(String group, @Nullable FlotillaError error) {

@@ -16,6 +16,7 @@ import io.flotilla.model.delta.MetadataRecord.ResponseCached;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.delta.MetadataRecord.TopicRestoreSet;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
@@ -77,6 +78,8 @@ final class WatchDelta {
                 partitions.putIfAbsent(created.id(), new TreeSet<>());
             } else if (record instanceof TopicConfigSet set) {
                 partitions.putIfAbsent(set.topic(), new TreeSet<>());
+            } else if (record instanceof TopicRestoreSet set) {
+                partitions.putIfAbsent(set.topic(), new TreeSet<>());
             } else if (record instanceof TopicRemoved removed) {
                 change.before().topics().withId(removed.id()).ifPresent(this::addRemoved);
             } else if (record instanceof BrokerSet set) {
@@ -106,6 +109,7 @@ final class WatchDelta {
             changedPartitions.add(new PartitionChanges.OfTopic(topic.name(), topic.id(), numbers));
             if (before.partitions().size() == topic.partitions().size()
                     && before.configs().equals(topic.configs())
+                    && before.restore().equals(topic.restore())
                     && before.defaults().equals(topic.defaults())) {
                 partial = new WatchMessages.Entry(
                         numbers.size(), Suppliers.memoize(() -> encodePartial(topic, numbers))::get);

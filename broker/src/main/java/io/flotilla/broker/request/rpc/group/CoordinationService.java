@@ -45,6 +45,9 @@ public final class CoordinationService extends CoordinationServiceGrpc.Coordinat
                 groups.reset(request.getReset(), request.getPrincipal())
                         .thenApply(result -> response.setReset(result).build());
             case COPY -> groups.copy(request.getCopy()).thenApply(done -> response.build());
+            case RESTORE ->
+                groups.restore(request.getRestore())
+                        .thenApply(result -> response.setRestore(result).build());
             case QUESTION_NOT_SET -> throw GroupMessages.invalid("the request specifies no operation");
         };
     }

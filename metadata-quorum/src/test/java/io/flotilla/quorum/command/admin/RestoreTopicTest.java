@@ -1,0 +1,111 @@
+package io.flotilla.quorum.command.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.delta.Replay;
+import io.flotilla.model.delta.Snapshot;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicRestore;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.model.wire.MetadataRecords;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.proto.internal.v1.TopicRestoreOperation;
+import io.flotilla.quorum.command.TestCluster;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class RestoreTopicTest {
+    private static final TopicId SOURCE = new TopicId(new UUID(1, 1));
+    private static final TopicId FIRST = new TopicId(new UUID(2, 2));
+    private static final TopicId SECOND = new TopicId(new UUID(3, 3));
+
+    private final TestCluster cluster = TestCluster.of(3);
+
+    @Test
+    void restoreNeedsItsFeatureLevel() {
+        TestCluster.atLevel(FeatureRange.TOPIC_RESTORE - 1, 1)
+                .refused(ErrorCode.UNSUPPORTED_VERSION, create("orders", FIRST, "0-a/1"));
+    }
+
+    @Test
+    void creationCanBeRepeatedOnlyFromTheSameCheckpointAndUntilItIsComplete() {
+        cluster.accepted(create("orders", FIRST, "0-a/1"));
+
+        assertThat(cluster.accepted(create("orders", SECOND, "0-a/1"))
+                        .getAdminister()
+                        .getTopicRestore()
+                        .getTopicId())
+                .isEqualTo(Ids.bytes(FIRST));
+        cluster.refused(ErrorCode.TOPIC_ALREADY_EXISTS, create("orders", SECOND, "0-a/2"));
+        cluster.accepted(complete(FIRST));
+        cluster.refused(ErrorCode.TOPIC_ALREADY_EXISTS, create("orders", SECOND, "0-a/1"));
+    }
+
+    @Test
+    void completionMakesTheTopicWritableInOneNewLeaderEpoch() {
+        cluster.accepted(create("orders", FIRST, "0-a/1"));
+        var growth = AdministrativeOperation.newBuilder();
+        growth.getCreatePartitionsBuilder()
+                .addTopicsBuilder()
+                .setTopic("orders")
+                .setCount(2);
+        cluster.run(Command.newBuilder().setAdminister(growth));
+        assertThat(cluster.topicImage(FIRST).partitions()).hasSize(1);
+        assertThat(cluster.topicImage(FIRST).readOnlyError()).isPresent();
+
+        cluster.accepted(complete(FIRST));
+        cluster.accepted(complete(FIRST));
+
+        assertThat(cluster.topicImage(FIRST).readOnlyError()).isEmpty();
+        assertThat(cluster.partition(FIRST).leaderEpoch()).isEqualTo(1);
+    }
+
+    @Test
+    void otherTopicsAndUnboundedCheckpointIdsAreRefused() {
+        cluster.refused(ErrorCode.POLICY_VIOLATION, complete(cluster.topic("plain", Map.of(), 1)));
+        cluster.refused(ErrorCode.UNKNOWN_TOPIC_ID, complete(FIRST));
+        cluster.refused(ErrorCode.POLICY_VIOLATION, create(InternalTopics.CONSUMER_OFFSETS, FIRST, "0-a/1"));
+        cluster.refused(
+                ErrorCode.INVALID_REQUEST, create("orders", FIRST, "c".repeat(TopicRestore.CHECKPOINT_LENGTH_MAX + 1)));
+    }
+
+    @Test
+    void snapshotKeepsBothStates() {
+        cluster.accepted(create("incomplete", FIRST, "0-a/1"));
+        cluster.accepted(create("complete", SECOND, "0-a/2"));
+        cluster.accepted(complete(SECOND));
+        List<MetadataRecord> records = new ArrayList<>();
+
+        Snapshot.records(
+                cluster.image(), record -> records.add(MetadataRecords.ofMessage(MetadataRecords.toMessage(record))));
+
+        assertThat(Replay.all(MetadataImage.EMPTY, records).topics())
+                .isEqualTo(cluster.image().topics());
+    }
+
+    private static Command.Builder create(String name, TopicId id, String checkpoint) {
+        var step = TopicRestoreOperation.newBuilder().setTopicId(Ids.bytes(id));
+        step.getCreateBuilder().getTopicBuilder().setName(name).setPartitions(1).setReplicationFactor(1);
+        step.getCreateBuilder().getSourceBuilder().setCheckpoint(checkpoint).setTopicId(Ids.bytes(SOURCE));
+        return command(step);
+    }
+
+    private static Command.Builder complete(TopicId id) {
+        return command(
+                TopicRestoreOperation.newBuilder().setTopicId(Ids.bytes(id)).setComplete(true));
+    }
+
+    private static Command.Builder command(TopicRestoreOperation.Builder step) {
+        return Command.newBuilder()
+                .setAdminister(AdministrativeOperation.newBuilder().setTopicRestore(step));
+    }
+}

@@ -1,0 +1,83 @@
+package io.flotilla.server.backup.topic;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigEntry;
+import io.flotilla.client.ConfigResource;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.Queues;
+import io.flotilla.proto.internal.v1.SavedGroupState;
+import io.flotilla.proto.v1.RestoreGroupRequest;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/** Gives the groups of a topic that is being restored what its deletion took from them. Can be repeated. One thread. */
+record GroupRestore(Admin admin, SavedTopic topic, ByteString topicId, Set<String> skipped, Consumer<String> notes) {
+
+    /** Tries every group, and then throws if one has failed. */
+    void run(SortedMap<String, List<SavedGroupState>> states) throws IOException {
+        SortedSet<String> groups = new TreeSet<>(states.keySet());
+        boolean ofQueue = Queues.isQueue(topic.image()) || Queues.isDeadLetterTopic(topic.image());
+        if (ofQueue) {
+            groups.add(topic.image().name());
+        }
+        List<String> failures = new ArrayList<>();
+        for (String group : groups) {
+            if (skipped.contains(group)) {
+                notes.accept("Skipped group " + group + ": it may get finished records again, or miss unread ones.");
+                continue;
+            }
+            try {
+                if (ofQueue && group.equals(topic.image().name())) {
+                    restoreConfigs(group);
+                }
+                restoreState(group, states.getOrDefault(group, List.of()));
+            } catch (FlotillaException e) {
+                failures.add("group '" + group + "': " + e.error().message());
+            }
+        }
+        if (!failures.isEmpty()) {
+            throw new IOException("cannot restore " + String.join("; ", failures)
+                    + ". Remove the cause, or leave out a group with --skip-group");
+        }
+    }
+
+    /** Deleting a queue deletes the configs of its groups. */
+    private void restoreConfigs(String group) {
+        var resource = ConfigResource.group(group);
+        List<ConfigChange> changes = topic.checkpoint().image().groupOverrides(group).entrySet().stream()
+                .map(config -> ConfigChange.set(config.getKey(), config.getValue()))
+                .toList();
+        if (!changes.isEmpty()
+                && admin.describeConfigs(resource).stream()
+                        .noneMatch(entry -> entry.source() == ConfigEntry.Source.DYNAMIC_GROUP_CONFIG)) {
+            admin.alterConfigs(Map.of(resource, changes)).get(0).orThrow();
+        }
+    }
+
+    private void restoreState(String group, List<SavedGroupState> parts) {
+        List<Integer> kept = new ArrayList<>();
+        for (SavedGroupState part : parts) {
+            kept.addAll(admin.restores()
+                    .restoreGroup(RestoreGroupRequest.newBuilder()
+                            .setTopicId(topicId)
+                            .setGroup(group)
+                            .setState(part.toByteString())
+                            .build())
+                    .getKeptPartitionsList());
+        }
+        if (!parts.isEmpty()) {
+            notes.accept("Restored the "
+                    + (parts.get(0).getOffsetsCount() > 0 ? "offsets of group " : "state of share group ") + group
+                    + (kept.isEmpty() ? "." : ", except that it keeps its own for the partitions " + kept + "."));
+        }
+    }
+}

@@ -1,0 +1,311 @@
+package io.flotilla.server.backup.topic;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.broker.remote.backup.Pins;
+import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
+import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.SavedLog;
+import io.flotilla.proto.internal.v1.StoredTransaction;
+import io.flotilla.proto.v1.BeginTopicRestoreRequest;
+import io.flotilla.proto.v1.Topic;
+import io.flotilla.server.backup.BucketBackup;
+import io.flotilla.server.backup.BucketBackup.Entry;
+import io.flotilla.server.backup.BucketBackup.Loaded;
+import io.flotilla.server.input.ErrorMessages;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Restores one topic from a checkpoint. The cluster holds all progress, so an interrupted run can be repeated, from any
+ * host. One thread; the caller closes the bucket's store and the admin client.
+ *
+ * @param notes receives the lines for the operator, from any thread
+ */
+public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consumer<String> notes) {
+
+    /**
+     * @param topic its name in the checkpoint
+     * @param as its name in the cluster
+     * @param checkpoint as for {@link BucketBackup#select}; empty for the newest that has the topic
+     * @param configs replace those in the checkpoint
+     * @param skippedGroups get no state
+     */
+    public record Request(
+            String topic,
+            String as,
+            Optional<String> checkpoint,
+            Map<String, String> configs,
+            Set<String> skippedGroups) {
+        boolean keepsName() {
+            return topic.equals(as);
+        }
+
+        String pinOwner() {
+            return "restore-topic-" + as;
+        }
+    }
+
+    /** Returns once the topic is complete and writable. */
+    public void run(Request request) throws IOException, InterruptedException {
+        for (String name : List.of(request.topic(), request.as())) {
+            Optional<String> invalid = TopicName.validate(name)
+                    .or(() -> InternalTopic.named(name)
+                            .map(internal -> "topic '" + name
+                                    + "' is internal, so only a restore of the whole cluster restores it"));
+            if (invalid.isPresent()) {
+                throw new IOException(invalid.get());
+            }
+        }
+        Topic existing = admin.restores().describe(request.as()).orElse(null);
+        if (existing == null) {
+            restore(
+                    request,
+                    new CheckpointChoice(bucket, request.topic(), Optional.empty()).choose(request.checkpoint()),
+                    false);
+        } else if (existing.getRestoring()) {
+            restore(request, interrupted(request, existing), true);
+        } else {
+            unpin(request);
+            requireRestored(request, existing);
+        }
+    }
+
+    /** The checkpoint of the restore that has created the topic. */
+    private Loaded interrupted(Request request, Topic existing) throws IOException {
+        String id = existing.getRestoredFrom().getCheckpoint();
+        String cancel = "topic '" + request.as() + "' is being restored from checkpoint " + id;
+        Entry entry = bucket.list().stream()
+                .filter(listed -> listed.id().equals(id))
+                .findFirst()
+                .orElseThrow(() ->
+                        new IOException(cancel + ", which this bucket does not have; delete the topic to cancel that"));
+        Loaded saved = bucket.load(entry);
+        String selector = request.checkpoint().orElse("latest");
+        if (!isSource(saved, request, existing)
+                || !(selector.equals("latest") || bucket.select(selector).equals(entry))) {
+            throw new IOException(cancel
+                    + ", with another --topic or --checkpoint; repeat that command, or delete the topic to cancel it");
+        }
+        return saved;
+    }
+
+    private static boolean isSource(Loaded saved, Request request, Topic restored) {
+        return saved.entry().id().equals(restored.getRestoredFrom().getCheckpoint())
+                && saved.image()
+                        .topics()
+                        .named(request.topic())
+                        .filter(topic -> Ids.bytes(topic.id())
+                                .equals(restored.getRestoredFrom().getTopicId()))
+                        .isPresent();
+    }
+
+    /** Throws unless the topic is what this request would create. */
+    private void requireRestored(Request request, Topic existing) throws IOException {
+        String remedy = "Restore under another name with --as, or delete it first";
+        if (!existing.hasRestoredFrom()) {
+            throw new IOException(
+                    "topic '" + request.as() + "' already exists. " + remedy + ". If a producer has created"
+                            + " it again, stop the producer before that, or set auto.create.topics.enable=false");
+        }
+        String done = "'" + request.as() + "' was already restored from checkpoint "
+                + existing.getRestoredFrom().getCheckpoint();
+        var choice = new CheckpointChoice(bucket, request.topic(), Optional.of(Ids.topic(existing.getId())));
+        try {
+            if (isSource(choice.choose(request.checkpoint()), request, existing)) {
+                notes.accept("Topic " + done + "; nothing was changed.");
+                return;
+            }
+        } catch (IOException e) {
+            throw new IOException("topic " + done + ". " + remedy, e);
+        }
+        throw new IOException("topic " + done + ". " + remedy);
+    }
+
+    private void restore(Request request, Loaded saved, boolean resumed) throws IOException, InterruptedException {
+        TopicImage image = saved.image().topics().named(request.topic()).orElseThrow();
+        long ageSeconds = Math.max(0, clock.wallMs() - saved.entry().key().timeMs()) / 1_000;
+        notes.accept((resumed ? "Continuing" : "Beginning") + " the restore of topic " + request.topic()
+                + (request.keepsName() ? "" : " as " + request.as()) + " from checkpoint " + saved.entry()
+                + ", which is "
+                + Duration.ofSeconds(ageSeconds).toString().substring(2).toLowerCase(Locale.ROOT) + " old.");
+        FeatureRange.check(
+                        "restoring a topic needs",
+                        FeatureRange.TOPIC_RESTORE,
+                        admin.describeFeatures().level())
+                .ifPresent(error -> {
+                    throw error.exception();
+                });
+        new Pins(bucket.store(), saved.entry().keys())
+                .pin(saved.entry().key(), request.pinOwner())
+                .join();
+        try {
+            var topic = new SavedTopic(bucket, saved, image, request.keepsName());
+            requireSaved(
+                    topic,
+                    resumed
+                            || request.checkpoint()
+                                    .equals(Optional.of(saved.entry().id())));
+            copy(request, topic, resumed);
+        } catch (IOException | RuntimeException e) {
+            if (isAbandoned(request, e)) {
+                unpin(request);
+                throw e;
+            }
+            throw new IOException(
+                    ErrorMessages.describe(e) + ". Topic '" + request.as()
+                            + "' may be incomplete and read-only, and the"
+                            + " checkpoint stays pinned: repeat this command, or delete the topic and unpin "
+                            + request.pinOwner(),
+                    e);
+        }
+        unpin(request);
+    }
+
+    /** Whether the cluster is known to have no restore to continue. */
+    private boolean isAbandoned(Request request, Exception failure) {
+        try {
+            return admin.restores()
+                    .describe(request.as())
+                    .filter(Topic::getRestoring)
+                    .isEmpty();
+        } catch (FlotillaException unknown) {
+            failure.addSuppressed(unknown);
+            return false;
+        }
+    }
+
+    private void requireSaved(SavedTopic topic, boolean mayBeStale) throws IOException {
+        Entry entry = topic.checkpoint().entry();
+        if (topic.logs(topic.image().name()).stream().anyMatch(SavedLog::getExcluded)) {
+            throw new IOException(
+                    "checkpoint " + entry + " lacks the records of topic '"
+                            + topic.image().name()
+                            + "', which had backup.enable=false; give --checkpoint an earlier one, if it has them");
+        }
+        List<String> stale = topic.stale();
+        if (!stale.isEmpty() && !mayBeStale) {
+            throw new IOException("checkpoint " + entry + " has only stale logs of " + stale + "; give --checkpoint "
+                    + entry.id() + " to restore them anyway, or an earlier id from flotilla backup list");
+        }
+        stale.forEach(log -> notes.accept("Stale: " + log));
+    }
+
+    private void copy(Request request, SavedTopic topic, boolean resumed) throws IOException, InterruptedException {
+        Map<Long, StoredTransaction> decided = topic.decidedTransactions();
+        List<SavedPartition> partitions = topic.partitions(decided);
+        var groups = new SavedGroups(topic, decided);
+        ByteString id = begin(request, topic, partitions, resumed);
+        if (request.keepsName() && Queues.isQueue(topic.image())) {
+            restoreDeadLetters(request, topic.checkpoint());
+        }
+        var records = new RecordCopy(admin.restores(), id, partitions, clock, notes);
+        records.run();
+        List<Long> starts = records.run(); // an unclean election may have truncated a partition that was done early
+        if (request.keepsName()) {
+            new GroupRestore(admin, topic, id, request.skippedGroups(), notes)
+                    .run(groups.parts(
+                            partitions.stream().map(SavedPartition::end).toList()));
+        } else {
+            notes.accept(
+                    "Under a new name, no group gets offsets or share state, so finished jobs would run again.");
+        }
+        admin.restores().complete(id);
+        for (SavedPartition partition : partitions) {
+            String name = request.as() + "-" + partition.number();
+            partition
+                    .gap()
+                    .ifPresent(offsets ->
+                            notes.accept("Warning: the checkpoint lacks the offsets " + offsets + " of " + name + "."));
+            if (starts.get(partition.number()) > partition.start()) {
+                notes.accept("Warning: retention has deleted the offsets " + partition.start() + " to "
+                        + (starts.get(partition.number()) - 1) + " of " + name + ".");
+            }
+        }
+        notes.accept("Restored topic " + request.as() + ", with " + partitions.size() + " partitions. It is writable.");
+    }
+
+    /** Returns the id of the topic in the cluster. */
+    private ByteString begin(Request request, SavedTopic topic, List<SavedPartition> partitions, boolean resumed)
+            throws IOException {
+        int replicas = topic.image().partitions().get(0).replicationFactor();
+        var begin = BeginTopicRestoreRequest.newBuilder();
+        begin.getSourceBuilder()
+                .setCheckpoint(topic.checkpoint().entry().id())
+                .setTopicId(Ids.bytes(topic.image().id()));
+        begin.getTopicBuilder()
+                .setName(request.as())
+                .setPartitions(partitions.size())
+                .setReplicationFactor(replicas)
+                .putAllConfigs(topic.image().configs())
+                .putAllConfigs(request.configs());
+        if (!resumed) {
+            Map<String, String> effective = admin.restores()
+                    .begin(begin.clone().setValidateOnly(true).build())
+                    .getEffectiveConfigsMap();
+            new ConfigChecks(partitions, effective, request.configs())
+                    .run(clock.wallMs())
+                    .forEach(notes);
+        }
+        ByteString id = admin.restores().begin(begin.build()).getTopicId();
+        if (resumed && !request.configs().isEmpty()) {
+            List<ConfigChange> changes = request.configs().entrySet().stream()
+                    .map(config -> ConfigChange.set(config.getKey(), config.getValue()))
+                    .toList();
+            admin.alterConfigs(Map.of(ConfigResource.topic(request.as()), changes))
+                    .get(0)
+                    .orThrow();
+        }
+        int placed = admin.restores()
+                .describe(request.as())
+                .map(created -> created.getPartitions(0).getReplicasCount())
+                .orElse(replicas);
+        notes.accept("Topic " + request.as() + " is read-only until it is complete."
+                + (placed < replicas
+                        ? " Its replication factor is " + placed + " instead of " + replicas + ", for lack of brokers."
+                        : ""));
+        return id;
+    }
+
+    /** Deleting a queue deletes its dead-letter topic too, without which its jobs cannot fail. */
+    private void restoreDeadLetters(Request queue, Loaded saved) throws IOException, InterruptedException {
+        String name = Queues.deadLetters(queue.topic());
+        var request = new Request(name, name, queue.checkpoint(), Map.of(), queue.skippedGroups());
+        if (saved.image().topics().named(name).filter(Queues::isDeadLetterTopic).isPresent()) {
+            Optional<Topic> existing = admin.restores().describe(name);
+            if (existing.isEmpty()) {
+                restore(request, saved, false);
+            } else if (existing.get().getRestoring()) {
+                run(request);
+            } else {
+                unpin(request);
+            }
+        }
+    }
+
+    /** Also removes the pin of an attempt that was cancelled, or killed before it created the topic. */
+    private void unpin(Request request) {
+        bucket.list().stream().map(Entry::keys).distinct().forEach(generation -> {
+            var pins = new Pins(bucket.store(), generation);
+            for (Pins.Pin pin : pins.list().join()) {
+                if (pin.owner().equals(request.pinOwner())) {
+                    pins.unpin(pin.checkpoint(), pin.owner()).join();
+                }
+            }
+        });
+    }
+}
