@@ -216,9 +216,7 @@ final class SavedPartition {
                 .get(key, position, length, in -> in.readNBytes(length))
                 .join());
         BatchDefect defect = BatchCheck.storedRegion(bytes);
-        if (defect != null
-                || bytes.remaining() < length
-                || endOf(bytes) != nextOffset) {
+        if (defect != null || bytes.remaining() < length || endOf(bytes) != nextOffset) {
             throw new ObjectStoreException(
                     ObjectStoreException.Kind.CORRUPT,
                     "object " + source.store().uri(key) + " is corrupt at or after byte " + position + ": "

@@ -192,10 +192,9 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
     private void requireSaved(SavedTopic topic, boolean mayBeStale) throws IOException {
         Entry entry = topic.checkpoint().entry();
         if (topic.logs(topic.image().name()).stream().anyMatch(SavedLog::getExcluded)) {
-            throw new IOException(
-                    "checkpoint " + entry + " lacks the records of topic '"
-                            + topic.image().name()
-                            + "', which had backup.enable=false; give --checkpoint an earlier one, if it has them");
+            throw new IOException("checkpoint " + entry + " lacks the records of topic '"
+                    + topic.image().name()
+                    + "', which had backup.enable=false; give --checkpoint an earlier one, if it has them");
         }
         List<String> stale = topic.stale();
         if (!stale.isEmpty() && !mayBeStale) {
@@ -221,8 +220,7 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                     .run(groups.parts(
                             partitions.stream().map(SavedPartition::end).toList()));
         } else {
-            notes.accept(
-                    "Under a new name, no group gets offsets or share state, so finished jobs would run again.");
+            notes.accept("Under a new name, no group gets offsets or share state, so finished jobs would run again.");
         }
         admin.restores().complete(id);
         for (SavedPartition partition : partitions) {

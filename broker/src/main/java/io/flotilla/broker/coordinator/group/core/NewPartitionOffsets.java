@@ -1,8 +1,8 @@
 package io.flotilla.broker.coordinator.group.core;
 
-import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.TopicImage;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
