@@ -1,6 +1,7 @@
 package io.flotilla.sim.cli.heap;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
 import io.flotilla.broker.coordinator.manifest.core.Deletion;
 import io.flotilla.broker.coordinator.manifest.core.ManifestCore;
@@ -19,6 +20,7 @@ import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.image.TopicTiering;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.EpochStart;
+import io.flotilla.proto.internal.v1.ManifestKey;
 import io.flotilla.proto.internal.v1.ManifestPage;
 import io.flotilla.proto.internal.v1.ManifestRequest;
 import io.flotilla.proto.internal.v1.RemoteObject;
@@ -30,7 +32,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.stream.LongStream;
 import org.pcollections.TreePMap;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -38,8 +39,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * Commits a year of simulated objects to the coordinator's state machines, under the limit that this JVM's heap gives
- * them, and then runs retention and checkpoints for some days. Pages are computed instead of stored. One thread.
+ * Gives the coordinator's state machines a year of simulated objects, under the limit that this JVM's heap gives them,
+ * and then runs uploads, retention and checkpoints for some days. All partitions have the same history, so only the
+ * first one commits that year, and the others replay its records. No page is stored. One thread.
  */
 @Command(
         name = "manifest-heap",
@@ -77,6 +79,7 @@ public final class ManifestHeapCommand implements Runnable {
     /** The compacted log of each shard. */
     private final Map<ManifestCore, Map<ByteString, byte[]>> logs = new LinkedHashMap<>();
 
+    private final List<RemoteObject> history = new ArrayList<>();
     private long perPartition;
     private long checkpoint;
     private long pageWrites;
@@ -97,10 +100,11 @@ public final class ManifestHeapCommand implements Runnable {
         for (int i = 0; i < ManifestCoordinator.SHARDS; i++) {
             shards.add(new ManifestCore(shardBytesMax));
             shards.get(i).onMetadata(image);
-            logs.put(shards.get(i), new LinkedHashMap<>());
         }
-        for (int partition = 0; partition < partitions; partition++) {
-            fill(partition);
+        fill(0);
+        Map<ByteString, byte[]> year = new LinkedHashMap<>(logOf(shardOf(0)));
+        for (int partition = 1; partition < partitions; partition++) {
+            copy(year, partition);
         }
         runRetention();
         report();
@@ -114,6 +118,24 @@ public final class ManifestHeapCommand implements Runnable {
                 runBackgroundWork(shardOf(partition));
             }
         }
+    }
+
+    private void copy(Map<ByteString, byte[]> records, int partition) {
+        ManifestCore shard = shardOf(partition);
+        records.forEach((bytes, value) -> {
+            try {
+                ManifestKey.Builder key = ManifestKey.parseFrom(bytes).toBuilder();
+                key.getIdBuilder().setPartition(partition);
+                shard.replay(new CoordinatorRecord(key.build().toByteArray(), value));
+                logOf(shard).put(key.build().toByteString(), value);
+            } catch (InvalidProtocolBufferException e) {
+                throw new IllegalStateException(e);
+            }
+        });
+    }
+
+    private Map<ByteString, byte[]> logOf(ManifestCore shard) {
+        return logs.computeIfAbsent(shard, unused -> new LinkedHashMap<>());
     }
 
     /** For at least two days. All partitions move in step, and end with the most objects that wait for a page. */
@@ -143,6 +165,13 @@ public final class ManifestHeapCommand implements Runnable {
     }
 
     private RemoteObject object(long index) {
+        while (history.size() <= index) {
+            history.add(newObject(history.size()));
+        }
+        return history.get((int) index);
+    }
+
+    private RemoteObject newObject(long index) {
         var epoch = EpochStart.newBuilder()
                 .setEpoch((int) (index * epochs / perPartition))
                 .setStartOffset(index * OBJECT_OFFSETS);
@@ -157,11 +186,8 @@ public final class ManifestHeapCommand implements Runnable {
     }
 
     private List<RemoteObject> objectsOf(ManifestEntry entry) {
-        return LongStream.range(
-                        entry.range().getBaseOffset() / OBJECT_OFFSETS,
-                        entry.range().getNextOffset() / OBJECT_OFFSETS)
-                .mapToObj(this::object)
-                .toList();
+        int base = (int) (entry.range().getBaseOffset() / OBJECT_OFFSETS);
+        return history.subList(base, base + entry.objects());
     }
 
     private void runBackgroundWork(ManifestCore shard) {
@@ -176,7 +202,7 @@ public final class ManifestHeapCommand implements Runnable {
             tasks.forEach(task -> perform(shard, task));
         } while (!tasks.isEmpty());
         shard.deletable(Integer.MAX_VALUE).stream().map(Deletion::skipped).forEach(shard::forget);
-        Map<ByteString, byte[]> log = logs.getOrDefault(shard, Map.of());
+        Map<ByteString, byte[]> log = logOf(shard);
         for (CoordinatorRecord record : shard.takeRecords()) {
             ByteString key = ByteString.copyFrom(record.key());
             log.remove(key);
