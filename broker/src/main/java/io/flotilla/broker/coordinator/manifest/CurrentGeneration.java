@@ -132,12 +132,7 @@ public final class CurrentGeneration implements Supplier<Optional<ObjectKeys>> {
     }
 
     CompletionStage<?> forget(String adopted) {
-        var operation = RemoteStorageOperation.newBuilder().setForget(adopted).build();
-        return ports.store()
-                .listAll(new ObjectKeys(ports.image().get().clusterId(), adopted).agreement())
-                .thenCompose(keys -> CompletableFuture.allOf(keys.stream()
-                        .map(entry -> ports.store().delete(entry.key()))
-                        .toArray(CompletableFuture[]::new)))
-                .thenCompose(deleted -> ports.controller().apply(operation));
+        return ports.controller()
+                .apply(RemoteStorageOperation.newBuilder().setForget(adopted).build());
     }
 }

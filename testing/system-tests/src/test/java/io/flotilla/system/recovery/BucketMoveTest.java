@@ -113,16 +113,14 @@ class BucketMoveTest {
 
     /** As a tool copies a bucket that is in use: in key order, and without deleting. */
     private void copy() throws IOException {
-        for (String folder : List.of("agreement", "backup", "checkpoints", "generation", "heartbeat", "logs")) {
-            for (Path object : RemoteFixture.objects(old, folder)) {
-                Path target = moved.resolve(old.relativize(object));
-                Files.createDirectories(target.getParent());
-                try {
-                    Path partial = Files.copy(object, moved.resolve("partial"));
-                    Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
-                } catch (NoSuchFileException deleted) {
-                    // The cluster no longer needs it.
-                }
+        for (Path object : RemoteFixture.objects(old, "")) {
+            Path target = moved.resolve(old.relativize(object));
+            Files.createDirectories(target.getParent());
+            try {
+                Path partial = Files.copy(object, moved.resolve("partial"));
+                Files.move(partial, target, StandardCopyOption.ATOMIC_MOVE);
+            } catch (NoSuchFileException deleted) {
+                // The cluster no longer needs it.
             }
         }
     }
@@ -132,7 +130,7 @@ class BucketMoveTest {
     }
 
     private static Stream<Path> data(Path bucket) {
-        return Stream.of("backup", "checkpoints", "logs")
+        return Stream.of("backup", "checkpoints", "logs", "pages")
                 .flatMap(folder -> RemoteFixture.objects(bucket, folder).stream());
     }
 
