@@ -76,6 +76,9 @@ final class AdoptCommand implements Callable<Integer> {
         }
         say(preview.lines.isEmpty() ? "No record is due to expire." : "Retention will delete records of these topics:");
         preview.lines.forEach(line -> say("  " + line));
+        if (savedDefaults.isEmpty()) {
+            say("The checkpoint had no settings, so check that the brokers' retention is the original's.");
+        }
         say("The offsets of groups that were empty for offsets.retention.minutes expire too.");
         if (!preview.doubtful.isEmpty() && !force) {
             throw new CommandFailure("nothing was changed: the original cluster may have kept the records of "

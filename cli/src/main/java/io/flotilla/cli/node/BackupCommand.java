@@ -152,7 +152,7 @@ public final class BackupCommand {
                 description = "if the file lacks saved settings: add them (default), fail, or do without")
         private RestoreOptions.@Nullable Settings settings;
 
-        @Option(names = "--read-only", description = "write nothing to the bucket; needs the checkpoint's id")
+        @Option(names = "--read-only", description = "for credentials that can only read; needs the checkpoint's id")
         private boolean readOnly;
 
         @Option(names = "--skip-corrupt", description = "restore what is intact, and list what is lost")

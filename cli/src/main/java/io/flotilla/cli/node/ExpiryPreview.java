@@ -17,6 +17,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Finds the records that retention deletes once a restored cluster's expiry hold ends. One thread. */
 final class ExpiryPreview {
@@ -46,6 +47,15 @@ final class ExpiryPreview {
         Map<String, ConfigEntry> configs = new TreeMap<>();
         admin.describeConfigs(ConfigResource.topic(topic.name())).forEach(entry -> configs.put(entry.key(), entry));
         Function<TopicConfigKey, ConfigEntry> config = key -> Objects.requireNonNull(configs.get(key.key()));
+        List<String> stricter = ExpiryHold.KEYS.stream()
+                .map(config)
+                .filter(this::deletesMore)
+                .map(entry -> entry.key() + "=" + savedDefaults.get(entry.key()) + ", not " + entry.value())
+                .toList();
+        if (!stricter.isEmpty()) {
+            lines.add(topic.name() + ": the original cluster had " + String.join("; ", stricter));
+            doubtful.add(topic.name());
+        }
         if (!config.apply(TopicConfigKey.CLEANUP_POLICY).value().contains("delete")) {
             return;
         }
@@ -60,25 +70,25 @@ final class ExpiryPreview {
         if (bytesMax >= 0) {
             lines.add(topic.name() + ": each partition keeps only its last retention.bytes=" + bytesMax);
         }
-        List<String> changes = ExpiryHold.KEYS.stream()
-                .map(config)
-                .filter(this::isChanged)
-                .map(entry -> entry.key() + "=" + savedDefaults.get(entry.key()))
-                .toList();
-        if (!changes.isEmpty() && (expired > 0 || bytesMax >= 0)) {
-            lines.add(topic.name() + ": the original cluster had " + String.join(" and ", changes));
-            doubtful.add(topic.name());
-        } else if (expired > 0 && savedDefaults.isEmpty() && age.source() == ConfigEntry.Source.DEFAULT_CONFIG) {
+        if (expired > 0 && savedDefaults.isEmpty() && age.source() == ConfigEntry.Source.DEFAULT_CONFIG) {
             lines.add(topic.name()
                     + ": that is the built-in default, and the checkpoint does not say what the original had");
             doubtful.add(topic.name());
         }
     }
 
-    private boolean isChanged(ConfigEntry entry) {
-        return (entry.source() == ConfigEntry.Source.DEFAULT_CONFIG
-                        || entry.source() == ConfigEntry.Source.STATIC_BROKER_CONFIG)
-                && !entry.value().equals(savedDefaults.getOrDefault(entry.key(), entry.value()));
+    /** Whether the value is a static default that keeps fewer records than the original's. */
+    private boolean deletesMore(ConfigEntry entry) {
+        String saved = savedDefaults.get(entry.key());
+        if (saved == null
+                || (entry.source() != ConfigEntry.Source.DEFAULT_CONFIG
+                        && entry.source() != ConfigEntry.Source.STATIC_BROKER_CONFIG)) {
+            return false;
+        }
+        return entry.key().equals(TopicConfigKey.CLEANUP_POLICY.key())
+                ? Stream.of("delete", "compact")
+                        .anyMatch(policy -> entry.value().contains(policy) && !saved.contains(policy))
+                : Long.compareUnsigned(Long.parseLong(entry.value()), Long.parseLong(saved)) < 0; // -1 is no limit
     }
 
     private long expiredRecords(TopicDescription topic, long retentionMs) {

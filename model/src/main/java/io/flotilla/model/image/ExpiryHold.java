@@ -47,10 +47,20 @@ public record ExpiryHold(Map<String, String> savedDefaults) {
                         image.brokerConfigs().with(BrokerConfigsImage.MARKS, MARK, Optional.of(text.toString())));
     }
 
-    /** The topic without its size limit while the image has a hold. Brokers' clocks hold all other expiry. */
+    /**
+     * The topic as its partitions see it: during a hold, with neither retention nor compaction. Local retention and the
+     * deletion of a queue's finished jobs lose nothing, so they continue.
+     */
     public static TopicImage applyTo(TopicImage topic, MetadataImage image) {
-        return isIn(image) && Queues.retainingGroups(topic.configs()).isEmpty()
-                ? topic.withConfig(TopicConfigKey.RETENTION_BYTES.key(), Optional.of("-1"))
-                : topic;
+        if (!isIn(image) || image.isInternalTopic(topic.name())) {
+            return topic;
+        }
+        Optional<String> never = Optional.of(Long.toString(Long.MAX_VALUE));
+        TopicImage held = topic.withConfig(TopicConfigKey.RETENTION_MS.key(), Optional.of("-1"))
+                .withConfig(TopicConfigKey.MIN_COMPACTION_LAG_MS.key(), never)
+                .withConfig(TopicConfigKey.MAX_COMPACTION_LAG_MS.key(), never);
+        return Queues.retainingGroups(topic.configs()).isEmpty()
+                ? held.withConfig(TopicConfigKey.RETENTION_BYTES.key(), Optional.of("-1"))
+                : held;
     }
 }

@@ -16,6 +16,11 @@ public interface Clock {
         return wallMs();
     }
 
+    /** As {@link #expiryMs}, but 0 while a restored cluster keeps its offsets, jobs and checkpoints from expiring. */
+    default long heldExpiryMs() {
+        return expiryMs();
+    }
+
     /** False while {@link #wallMs} is a guess that may be far ahead. */
     default boolean isWallTimeVerified() {
         return true;

@@ -187,20 +187,23 @@ public record BucketBackup(ObjectStore store, String clusterId) {
         List<String> lines = new ArrayList<>();
         if (saved.entry().key().isPartial()) {
             new SavedLogs(store, saved.entry().keys())
-                    .forEach(saved.checkpoint(), log -> {
-                        if (log.hasStaleSinceMs() && !log.getExcluded()) {
-                            String topic = saved.image()
-                                    .topics()
-                                    .withId(SavedLogs.id(log).topic())
-                                    .orElseThrow()
-                                    .name();
-                            long timeMs = log.getStaleSinceMs();
-                            lines.add("Stale:      " + topic + "-" + log.getPartition()
-                                    + (timeMs == 0
-                                            ? " without a saved log"
-                                            : " as of " + Instant.ofEpochMilli(timeMs)));
-                        }
-                    })
+                    .forEach(
+                            saved.checkpoint(),
+                            log -> {
+                                if (log.hasStaleSinceMs() && !log.getExcluded()) {
+                                    String topic = saved.image()
+                                            .topics()
+                                            .withId(SavedLogs.id(log).topic())
+                                            .orElseThrow()
+                                            .name();
+                                    long timeMs = log.getStaleSinceMs();
+                                    lines.add("Stale:      " + topic + "-" + log.getPartition()
+                                            + (timeMs == 0
+                                                    ? " without a saved log"
+                                                    : " as of " + Instant.ofEpochMilli(timeMs)));
+                                }
+                            },
+                            damaged -> lines.add("Stale:      perhaps others, since " + damaged.getMessage()))
                     .join();
             lines.sort(Comparator.naturalOrder());
             lines.add("Transactions are not atomic in stale partitions, and groups may be ahead of them;"

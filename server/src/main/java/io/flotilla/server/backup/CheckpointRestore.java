@@ -81,6 +81,10 @@ public final class CheckpointRestore {
             }
             List<String> remarks = new ArrayList<>(plan.remarks());
             SortedMap<String, String> missing = settings.missingIn(config, !options.insecure(), remarks::add);
+            if (!options.brokers().isEmpty()) {
+                missing.replaceAll((key, value) ->
+                        RestoredBrokers.capped(key, value, options.brokers().size()));
+            }
             if (options.settings() == RestoreOptions.Settings.CHECK && !missing.isEmpty()) {
                 throw lacksSettings(missing, "");
             }

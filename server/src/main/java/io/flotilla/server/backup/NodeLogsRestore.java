@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -128,7 +129,7 @@ final class NodeLogsRestore implements LogRestore.Listener {
         var checkpoints = new Checkpoints(bucket.store(), source.keys());
         for (CheckpointKey key : Lists.reverse(checkpoints.listWithPinned().join())) {
             if (key.number() < saved.checkpoint().getNumber() && !wanted.isEmpty()) {
-                for (SavedLog log : readable(checkpoints.read(key).join(), wanted)) {
+                for (SavedLog log : readable(readIfIntact(checkpoints, key), wanted)) {
                     own.add(log);
                     lost.add(
                             name(image, SavedLogs.id(log)) + ": any records since " + Instant.ofEpochMilli(key.timeMs())
@@ -145,6 +146,18 @@ final class NodeLogsRestore implements LogRestore.Listener {
             lost.add(name(image, id) + ": all records that are not tiered, because their index is corrupt");
         }
         return own;
+    }
+
+    private static Checkpoint readIfIntact(Checkpoints checkpoints, CheckpointKey key) {
+        try {
+            return checkpoints.read(key).join();
+        } catch (CompletionException e) {
+            if (e.getCause() instanceof ObjectStoreException store
+                    && store.kind() != ObjectStoreException.Kind.UNAVAILABLE) {
+                return Checkpoint.getDefaultInstance();
+            }
+            throw e;
+        }
     }
 
     private List<SavedLog> readable(Checkpoint checkpoint, Set<PartitionId> wanted) {

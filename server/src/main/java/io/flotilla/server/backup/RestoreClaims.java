@@ -28,7 +28,8 @@ record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers, 
     private static final Duration JOIN_LAG_MAX = Duration.ofMinutes(10);
 
     /**
-     * @param brokers a line for those of {@link RestoreOptions#brokers}, or empty
+     * @param brokers a line for {@link RestoreOptions#brokers}. Version 0.4.0 writes none, and other metadata, so its
+     *     nodes and these never share a restore
      * @param joined whether an earlier command began this restore
      * @param remarks what the operator must know about the choice
      */
@@ -38,7 +39,7 @@ record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers, 
         }
     }
 
-    /** Stored as lines: the checkpoint's id, the selector, each controller, and any list of brokers. */
+    /** Stored as lines: the checkpoint's id, the selector, each controller, and the brokers. */
     private record Claim(int generation, String checkpoint, String selector, List<String> controllers) {
         String brokers() {
             return controllers.stream()
@@ -52,7 +53,7 @@ record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers, 
     Plan propose() throws IOException {
         String selector = options.selector();
         OptionalInt generation = options.generation();
-        String brokers = options.brokers().isEmpty() ? "" : BROKERS + options.brokers();
+        String brokers = BROKERS + options.brokers();
         List<String> folders = bucket.folders();
         int started = folders.stream()
                 .filter(name -> !name.endsWith(SUFFIX))
@@ -83,7 +84,8 @@ record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers, 
         earlier.stream()
                 .findFirst()
                 .ifPresent(claim -> remarks.add("Not continuing the unfinished restore of checkpoint "
-                        + (claim.checkpoint() + " " + claim.brokers()).strip() + " in generation " + joinable
+                        + (claim.checkpoint() + " " + claim.brokers().replace(BROKERS + "[]", "")).strip()
+                        + " in generation " + joinable
                         + ". A node that it has filled must be emptied, and restored again."));
         int used = Math.max(
                 open.stream().mapToInt(Claim::generation).max().orElse(started),
@@ -139,7 +141,7 @@ record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers, 
             } catch (CompletionException e) {
                 if (e.getCause() instanceof ObjectStoreException refused && refused.isDenied()) {
                     throw new IOException(refused.getMessage()
-                            + ". For a rehearsal that writes nothing, pass --read-only" + " and the checkpoint's id, "
+                            + ". To rehearse with these credentials, pass --read-only" + " and the checkpoint's id, "
                             + plan.checkpoint().id());
                 }
                 throw e;

@@ -218,6 +218,6 @@ final class GroupStateMachine implements CoordinatorStateMachine {
     }
 
     private EventTime now() {
-        return new EventTime(nanos(), clock.wallMs(), clock.expiryMs());
+        return new EventTime(nanos(), clock.wallMs(), clock.heldExpiryMs());
     }
 }

@@ -48,7 +48,7 @@ final class ShareContext {
 
     EventTime now() {
         return new EventTime(
-                ports.clock().nanos(), ports.clock().wallMs(), ports.clock().expiryMs());
+                ports.clock().nanos(), ports.clock().wallMs(), ports.clock().heldExpiryMs());
     }
 
     /** Null while the replica has yet to lead in this epoch, or is paused or offline. */

@@ -85,11 +85,13 @@ public final class BrokerClock implements Clock {
 
     @Override
     public long expiryMs() {
-        if (restoreHold) {
-            return 0;
-        }
         long localMs = system.wallMs();
         return agree(localMs - monotonicMs(), lockFreeOffsetMs) ? localMs : check().expiryMs();
+    }
+
+    @Override
+    public long heldExpiryMs() {
+        return restoreHold ? 0 : expiryMs();
     }
 
     /** Whether the estimate agrees with the last trusted time, or with a majority of the known clocks. */

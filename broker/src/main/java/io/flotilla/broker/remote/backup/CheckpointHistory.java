@@ -203,7 +203,7 @@ final class CheckpointHistory {
 
     /** A checkpoint whose time is in the future expires with its successor, so that it cannot block the others. */
     private List<CheckpointKey> unexpired() {
-        long nowMs = ports.clock().expiryMs();
+        long nowMs = ports.clock().heldExpiryMs();
         int first = 0;
         for (int i = 0; i < retained.size(); i++) {
             long ageMs = nowMs - retained.get(i).timeMs();
@@ -220,7 +220,7 @@ final class CheckpointHistory {
         int first = retained.size() - unexpired().size();
         for (int i = retained.size() - 1; i >= 0; i--) {
             if (!retained.get(i).isPartial()) {
-                long ageMs = ports.clock().expiryMs() - retained.get(i).timeMs();
+                long ageMs = ports.clock().heldExpiryMs() - retained.get(i).timeMs();
                 if (ageMs / COMPLETE_RETENTIONS <= retentionMs(ports)) {
                     first = Math.min(first, i);
                 }

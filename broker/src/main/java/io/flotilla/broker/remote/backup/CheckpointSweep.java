@@ -3,14 +3,19 @@ package io.flotilla.broker.remote.backup;
 import com.google.common.collect.Lists;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
+import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.StatusErrors;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -84,7 +89,22 @@ record CheckpointSweep(
                                 keys.isEmpty()
                                         ? List.of()
                                         : List.of(adopted.keys().generation()))
-                        .thenCompose(done -> delete(adopted.keys(), keys, 1)));
+                        .thenCompose(done -> deleteUnlessPinned(adopted, keys)));
+    }
+
+    /** No expiry is published before these deletions, so a checkpoint can still be pinned between them. */
+    private CompletableFuture<?> deleteUnlessPinned(Checkpoints adopted, List<String> keys) {
+        var pins = new Pins(adopted.store(), adopted.keys());
+        CompletableFuture<Boolean> chain = CompletableFuture.completedFuture(true);
+        for (String key : keys) {
+            chain = chain.thenCompose(proceed -> proceed
+                    ? pins.list()
+                            .thenCompose(listed -> listed.stream().anyMatch(this::outlivesAdoption)
+                                    ? CompletableFuture.completedFuture(false)
+                                    : delete(adopted.keys(), List.of(key), 1).thenApply(done -> true))
+                    : CompletableFuture.completedFuture(false));
+        }
+        return chain;
     }
 
     /** The keys of all these checkpoints, or of none. */
@@ -117,23 +137,46 @@ record CheckpointSweep(
                 > MetadataImage.recoveriesBefore(ports.image().get().revision());
     }
 
-    private CompletableFuture<Set<String>> namedBy(List<CheckpointKey> keys) {
+    /** Whether one of these checkpoints may name the object. A damaged one may name any up to its round. */
+    private CompletableFuture<Predicate<String>> namedBy(List<CheckpointKey> keys) {
         var logs = new SavedLogs(checkpoints.store(), checkpoints.keys());
         Set<String> named = new HashSet<>();
+        var keptBelow = new AtomicLong();
         CompletableFuture<?> chain = CompletableFuture.completedFuture(true);
         for (CheckpointKey key : keys) {
-            chain = chain.thenCompose(done -> checkpoints.read(key))
+            chain = chain.thenCompose(done -> checkpoints
+                    .read(key)
                     .thenCompose(logs::objectNames)
-                    .thenAccept(named::addAll);
+                    .thenAccept(named::addAll)
+                    .exceptionally(failure -> {
+                        if (!(StatusErrors.unwrap(failure) instanceof ObjectStoreException e)
+                                || e.kind() == ObjectStoreException.Kind.UNAVAILABLE) {
+                            throw new CompletionException(StatusErrors.unwrap(failure));
+                        }
+                        LOG.warn(
+                                "Keeping all objects up to checkpoint {}, which is {} but damaged: {}",
+                                key.number(),
+                                isPinned(key) ? "pinned" : "retained",
+                                e.getMessage());
+                        keptBelow.accumulateAndGet(key.number() + 1, Math::max);
+                        return null;
+                    }));
         }
-        return chain.thenApply(done -> named);
+        return chain.thenApply(done -> {
+            String firstSwept = prefixOf(keptBelow.get());
+            return name -> named.contains(name) || name.compareTo(firstSwept) < 0;
+        });
+    }
+
+    private static String prefixOf(long round) {
+        return String.format(Locale.ROOT, "%020d", round);
     }
 
     /** Names start with their round, so the listing stops after the oldest retained checkpoint's. */
-    private CompletableFuture<?> deleteUnnamed(Set<String> named, String after) {
+    private CompletableFuture<?> deleteUnnamed(Predicate<String> named, String after) {
         String folder = checkpoints.keys().backup();
         long lastRound = retained.isEmpty() ? confirmed : retained.get(0).number();
-        String end = folder + String.format(Locale.ROOT, "%020d", lastRound + 1);
+        String end = folder + prefixOf(lastRound + 1);
         if (after.compareTo(end) >= 0) {
             return CompletableFuture.completedFuture(true);
         }
@@ -145,7 +188,7 @@ record CheckpointSweep(
                                 page.stream()
                                         .map(ObjectStore.Entry::key)
                                         .filter(key -> key.compareTo(end) < 0)
-                                        .filter(key -> !named.contains(key.substring(folder.length())))
+                                        .filter(key -> !named.test(key.substring(folder.length())))
                                         .toList(),
                                 DELETES_IN_FLIGHT)
                         .thenCompose(done -> deleteUnnamed(

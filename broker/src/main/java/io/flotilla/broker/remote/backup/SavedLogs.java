@@ -100,7 +100,8 @@ public record SavedLogs(ObjectStore store, ObjectKeys keys) {
     }
 
     /**
-     * Visits the logs that it can read whole. It never visits an earlier state of a log instead.
+     * Visits the logs whose index it can read, never in an earlier state. An unreadable page stays in its log, where it
+     * is a corrupt range.
      *
      * @param onDamaged gets each missing or corrupt part of the indexes; not concurrently with the visitor
      */
@@ -114,11 +115,7 @@ public record SavedLogs(ObjectStore store, ObjectKeys keys) {
                     for (SavedLog log : paged) {
                         chain = chain.thenCompose(visited -> readPages(Pages.of(log), listener))
                                 .thenApply(pages -> Pages.inline(log, pages))
-                                .thenAccept(whole -> {
-                                    if (Pages.of(whole).isEmpty()) {
-                                        visitor.accept(whole);
-                                    }
-                                });
+                                .thenAccept(visitor);
                     }
                     return chain;
                 });

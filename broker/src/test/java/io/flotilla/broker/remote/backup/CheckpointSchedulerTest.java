@@ -392,6 +392,22 @@ class CheckpointSchedulerTest implements Clock {
     }
 
     @Test
+    void damagedPinnedCheckpointKeepsOnlyTheObjectsUpToItsRound() {
+        image = image.withFeatureLevel(FeatureRange.CHECKPOINT_PINS);
+        start(MINUTE);
+        new Pins(store, KEYS).pin(listed().get(0), "audit").join();
+        store.objects.put(listed().get(0).in(KEYS), new byte[3]);
+        for (String topic : List.of("second", "third", "fourth")) {
+            create(topic);
+            loop.pass(5 * MINUTE);
+        }
+
+        assertThat(objects(KEYS.backup()))
+                .as("the metadata of the pinned and of the retained ones")
+                .hasSize(2);
+    }
+
+    @Test
     void pinOfAnAdoptedGenerationKeepsItUnlessItIsOfThisRestore() {
         var original = new ObjectKeys("c1", "0-adopted");
         var key = new CheckpointKey(1, 0, 0, 1);

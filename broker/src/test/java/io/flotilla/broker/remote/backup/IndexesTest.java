@@ -4,9 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.remote.store.ObjectStoreException;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.internal.v1.CheckpointIndex;
 import io.flotilla.proto.internal.v1.ObjectRange;
 import io.flotilla.proto.internal.v1.SavedLog;
+import io.flotilla.sim.disk.SimulatedDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -150,13 +154,38 @@ class IndexesTest {
     }
 
     @Test
-    void logWithAMissingPageIsNotVisited() {
+    void missingPageLosesOnlyTheRecordsThatItLists() {
         var leader = withRanges(100);
+        leader.checkpoint();
+        leader.append(0, 3_000);
         leader.checkpoint();
         String page = Pages.of(leader.indexed().get(0)).get(0).getName();
         leader.store.objects.remove(SavedDirectory.KEYS.backup() + page);
 
-        assertThat(salvaged(leader)).containsExactly(1);
+        List<SavedLog> logs = new ArrayList<>();
+        leader.source.forEach(leader.last, logs::add, damage -> {}).join();
+        List<LogRestore.Loss> losses = new ArrayList<>();
+        var disk = new SimulatedDisk("restored");
+        LogDirectory directory = SavedDirectory.open(disk);
+        var salvage = new LogRestore.Listener() {
+            @Override
+            public boolean acceptsLoss() {
+                return true;
+            }
+
+            @Override
+            public void onLoss(LogRestore.Loss loss) {
+                losses.add(loss);
+            }
+        };
+        new LogRestore(leader.source, disk, directory, salvage)
+                .run(topic -> TopicImage.empty("t", topic), logs, Runnable::run)
+                .join();
+
+        assertThat(losses).singleElement().asString().contains("offsets 1 to 99,", page);
+        PartitionLog restored = directory.openLogs().get(SavedDirectory.id(0));
+        assertThat(restored.logEnd()).isEqualTo(leader.log(0).logEnd());
+        assertThat(restored.view().sizeBytes()).isBetween(3_000L, 4_000L);
     }
 
     @Test

@@ -86,7 +86,7 @@ final class SavedDirectory {
         changeLeader();
     }
 
-    private static LogDirectory open(Disk disk) {
+    static LogDirectory open(Disk disk) {
         var config = new LogConfig(2_000, 200, ProducerLimits.DEFAULT);
         return LogDirectory.open(
                 disk,

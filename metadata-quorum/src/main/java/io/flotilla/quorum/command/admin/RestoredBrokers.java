@@ -54,7 +54,18 @@ public final class RestoredBrokers {
                             .filter(mark -> mark.endsWith("." + id))
                             .forEach(mark -> records.add(deleted(BrokerConfigsImage.MARKS, mark)));
                 });
+        saved.brokerConfigs()
+                .of(BrokerConfigsImage.ALL)
+                .forEach((key, value) -> records.add(new MetadataRecord.BrokerConfigSet(
+                        BrokerConfigsImage.ALL, key, Optional.of(capped(key, value, brokers.size())))));
         return Replay.all(saved, records);
+    }
+
+    /** The value of a broker config, but no replication factor with which topics could not be created. */
+    public static String capped(String key, String value, int brokers) {
+        return key.endsWith("replication.factor") && Integer.parseInt(value) > brokers
+                ? Integer.toString(brokers)
+                : value;
     }
 
     private static MetadataRecord deleted(int layer, String key) {

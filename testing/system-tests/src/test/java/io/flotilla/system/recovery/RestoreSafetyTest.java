@@ -56,7 +56,7 @@ class RestoreSafetyTest extends RestoreFixture {
     @Test
     void nothingExpiresBeforeAdoptionWhichRefusesToDeleteWhatTheOriginalKept() throws IOException {
         loseClusterWithOldRecords();
-        Site copy = site(1, Map.of("log.retention.bytes", "0"));
+        Site copy = site(1, Map.of("log.retention.bytes", "0", "backup.retention.ms", "1"));
         succeeds(copy.tool().onCheckpoint("restore", 1, "latest", "--settings", "skip"));
         copy.cluster().start();
         for (int i = 0; i < 4; i++) { // many retention checks
@@ -64,6 +64,7 @@ class RestoreSafetyTest extends RestoreFixture {
         }
 
         assertThat(held(copy)).isEqualTo(1);
+        assertThat(objects("1-", "checkpoints")).hasSizeGreaterThanOrEqualTo(4);
         assertThat(fails(adopt(copy))).contains("bills: up to 1 records", "retention.ms=-1", "--force");
         assertThat(succeeds(adopt(copy, "--dry-run", "--force")))
                 .contains("bills")
@@ -142,7 +143,7 @@ class RestoreSafetyTest extends RestoreFixture {
 
     @Test
     void threeBrokersAreRestoredAsTwo() throws IOException {
-        Site lost = site(3, Map.of());
+        Site lost = site(3, Map.of("default.replication.factor", "3"));
         lost.cluster().start().createTopic(new NewTopic("bills", 1, 3));
         lost.cluster().createTopic(new NewTopic("single", 3, 1));
         Producer producer = open(new Producer(lost.cluster().config(Map.of())));
@@ -159,7 +160,8 @@ class RestoreSafetyTest extends RestoreFixture {
                 .contains("node 2 is one");
         for (int id = 1; id <= 2; id++) {
             assertThat(succeeds(copy.tool().onCheckpoint("restore", id, "latest", "--brokers", "1,2")))
-                    .containsPattern("falls to 2 for .*bills");
+                    .containsPattern("falls to 2 for .*bills")
+                    .contains("default.replication.factor=2");
         }
         copy.cluster().start().awaitFullIsr();
 
