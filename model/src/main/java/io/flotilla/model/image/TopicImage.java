@@ -46,7 +46,11 @@ public record TopicImage(
 
     /** The topic's settings with defaults filled in. */
     public TopicSettings settings() {
-        return TopicSettings.of(effectiveConfigs());
+        // A queue's finished jobs count against the limit until its restore has given back their state.
+        return TopicSettings.of(
+                isRestoring()
+                        ? effectiveConfigs().minus(TopicConfigKey.PARTITION_MAX_BYTES.key())
+                        : effectiveConfigs());
     }
 
     /**

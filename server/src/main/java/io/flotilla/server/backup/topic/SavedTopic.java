@@ -4,8 +4,10 @@ import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.backup.SavedManifests;
+import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.RecordReader;
@@ -23,6 +25,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -40,22 +43,35 @@ final class SavedTopic {
         this.saved = saved;
         this.topic = topic;
         this.source = new SavedLogs(bucket.store(), saved.entry().keys());
-        source.forEach(saved.checkpoint(), log -> {
-                    String name = saved.image()
-                            .topics()
-                            .withId(SavedLogs.id(log).topic())
-                            .orElseThrow()
-                            .name();
-                    if (name.equals(topic.name())
-                            || name.equals(InternalTopics.TRANSACTION_STATE)
-                            || (name.equals(InternalTopics.CONSUMER_OFFSETS) && withGroups)
-                            || (name.equals(InternalTopics.REMOTE)
-                                    && topic.tiering().isEnabled())) {
-                        logs.computeIfAbsent(name, first -> new ArrayList<>()).add(log);
-                    }
-                })
+        Map<TopicId, TopicImage> needed = new TreeMap<>();
+        for (TopicImage each : saved.image().topics().byName().values()) {
+            String name = each.name();
+            if (name.equals(topic.name())
+                    || name.equals(InternalTopics.TRANSACTION_STATE)
+                    || (name.equals(InternalTopics.CONSUMER_OFFSETS) && withGroups)
+                    || (name.equals(InternalTopics.REMOTE) && topic.tiering().isEnabled())) {
+                needed.put(each.id(), each);
+            }
+        }
+        List<ObjectStoreException> damage = new ArrayList<>();
+        source.forEach(
+                        saved.checkpoint(),
+                        log -> Optional.ofNullable(needed.get(SavedLogs.id(log).topic()))
+                                .ifPresent(owner -> logs.computeIfAbsent(owner.name(), first -> new ArrayList<>())
+                                        .add(log)),
+                        damage::add)
                 .join();
+        // The index of other topics may be damaged.
+        if (!damage.isEmpty() && !needed.values().stream().allMatch(this::isWhole)) {
+            throw damage.get(0);
+        }
         logs.values().forEach(partitions -> partitions.sort(Comparator.comparingInt(SavedLog::getPartition)));
+    }
+
+    private boolean isWhole(TopicImage needed) {
+        List<SavedLog> found = logs(needed.name());
+        return found.size() == needed.partitions().size()
+                && found.stream().flatMap(log -> log.getBatchesList().stream()).noneMatch(SavedBatches::hasPage);
     }
 
     Loaded checkpoint() {
