@@ -179,6 +179,39 @@ groups:
         annotations:
           summary: "Nothing expires, because the cluster was restored and has not been adopted"
           runbook: docs/operate/backup.md#adopt
+      - alert: FlotillaRemoteStoreDisagreement
+        expr: min by (job) (flotilla_remote_store_agreed) == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Nothing is uploaded: a broker has another store, an outdated copy, or no access"
+          runbook: docs/operate/tiered-storage.md#move-to-another-bucket
+      - alert: FlotillaTieredObjectLost
+        expr: max by (job) (flotilla_remote_damaged_objects or flotilla_remote_manifest_pages_lost) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Tiered records are unreadable, because an object is missing or corrupt"
+          runbook: docs/operate/tiered-storage.md#lost-and-corrupt-objects
+      - alert: FlotillaTieredObjectReplaced
+        expr: sum by (job) (increase(flotilla_remote_replaced_objects_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A tiered object was missing or corrupt, and was uploaded again; check the store"
+          runbook: docs/operate/tiered-storage.md#lost-and-corrupt-objects
+      - alert: FlotillaBackupObjectDamaged
+        expr: sum by (job) (increase(flotilla_backup_damaged_objects_total[1h])) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A backup object was missing or corrupt, so earlier checkpoints may not restore whole"
+          runbook: docs/operate/backup.md#corrupt-objects
+      - alert: FlotillaBackupObjectUnrepaired
+        expr: max by (job) (flotilla_backup_unrepaired_objects) > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "New checkpoints name a damaged object; recover or delete its stale partition"
+          runbook: docs/operate/backup.md#corrupt-objects
       - alert: FlotillaMirrorStopped
         expr: sum by (job, mirror) (flotilla_mirror_stopped_partitions) > 0
         labels: {severity: critical}

@@ -197,6 +197,64 @@ tests:
               summary: Mirror old cannot copy 2 topics or groups
               runbook: docs/operate/mirrors.md#lag
       - {eval_time: 15m, alertname: FlotillaMirrorIncomplete, exp_alerts: []}
+  - name: a store that loses objects, in a restored cluster
+    interval: 1m
+    input_series:
+      - {series: 'flotilla_remote_store_agreed{instance="a"}', values: 1 0x20}
+      - {series: 'flotilla_remote_damaged_objects{instance="a",topic="t"}', values: 0 1x20}
+      - {series: 'flotilla_remote_replaced_objects_total{instance="a"}', values: 0 1x20}
+      - {series: 'flotilla_backup_damaged_objects_total{instance="a"}', values: 0 1x20}
+      - {series: 'flotilla_backup_unrepaired_objects{instance="a"}', values: 0 1x20}
+      - {series: 'flotilla_restore_expiry_held{instance="a"}', values: 0 1x20}
+    alert_rule_test:
+      - {eval_time: 0m, alertname: FlotillaRemoteStoreDisagreement, exp_alerts: []}
+      - eval_time: 20m
+        alertname: FlotillaRemoteStoreDisagreement
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: "Nothing is uploaded: a broker has another store, an outdated copy, or no access"
+              runbook: docs/operate/tiered-storage.md#move-to-another-bucket
+      - {eval_time: 0m, alertname: FlotillaTieredObjectLost, exp_alerts: []}
+      - eval_time: 20m
+        alertname: FlotillaTieredObjectLost
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: "Tiered records are unreadable, because an object is missing or corrupt"
+              runbook: docs/operate/tiered-storage.md#lost-and-corrupt-objects
+      - {eval_time: 0m, alertname: FlotillaTieredObjectReplaced, exp_alerts: []}
+      - eval_time: 20m
+        alertname: FlotillaTieredObjectReplaced
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "A tiered object was missing or corrupt, and was uploaded again; check the store"
+              runbook: docs/operate/tiered-storage.md#lost-and-corrupt-objects
+      - {eval_time: 0m, alertname: FlotillaBackupObjectDamaged, exp_alerts: []}
+      - eval_time: 20m
+        alertname: FlotillaBackupObjectDamaged
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "A backup object was missing or corrupt, so earlier checkpoints may not restore whole"
+              runbook: docs/operate/backup.md#corrupt-objects
+      - {eval_time: 0m, alertname: FlotillaBackupObjectUnrepaired, exp_alerts: []}
+      - eval_time: 20m
+        alertname: FlotillaBackupObjectUnrepaired
+        exp_alerts:
+          - exp_labels: {severity: critical}
+            exp_annotations:
+              summary: "New checkpoints name a damaged object; recover or delete its stale partition"
+              runbook: docs/operate/backup.md#corrupt-objects
+      - {eval_time: 0m, alertname: FlotillaRestoreNotAdopted, exp_alerts: []}
+      - eval_time: 20m
+        alertname: FlotillaRestoreNotAdopted
+        exp_alerts:
+          - exp_labels: {severity: warning}
+            exp_annotations:
+              summary: "Nothing expires, because the cluster was restored and has not been adopted"
+              runbook: docs/operate/backup.md#adopt
   - name: a bucket that is down for 20 minutes
     interval: 1m
     input_series:
