@@ -24,7 +24,7 @@ public record Pins(ObjectStore store, ObjectKeys keys) {
     /** Every sweep reads the indexes of each pinned checkpoint. */
     public static final int PINS_MAX = 100;
 
-    private static final String OWNER = "[A-Za-z0-9][A-Za-z0-9._-]{0,299}";
+    private static final String OWNER = "[A-Za-z0-9][A-Za-z0-9._-]{0,199}";
     private static final Pattern KEY = Pattern.compile(".*/0(\\d{19})-(" + OWNER + ")");
     private static final Pattern RESTORE = Pattern.compile("restore-(\\d{1,9})");
 
@@ -87,7 +87,7 @@ public record Pins(ObjectStore store, ObjectKeys keys) {
 
     private String key(long checkpoint, String owner) {
         if (!owner.matches(OWNER)) {
-            throw refusal("the name of a pin has at most 300 letters, digits and . _ -, and starts with a letter or"
+            throw refusal("the name of a pin has at most 200 letters, digits and . _ -, and starts with a letter or"
                     + " digit");
         }
         return folder() + String.format(Locale.ROOT, "%020d-%s", checkpoint, owner);

@@ -55,8 +55,10 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
             return topic.equals(as);
         }
 
+        /** A pin's name is part of a file name, so it is shorter than the longest topic name. */
         String pinOwner() {
-            return "restore-topic-" + as;
+            return "restore-topic-"
+                    + (as.length() <= 160 ? as : as.substring(0, 160) + "-" + Integer.toHexString(as.hashCode()));
         }
     }
 

@@ -129,6 +129,9 @@ class ClusterOperationsTest {
     @Order(5)
     void checkpointRestoresTheClusterWithoutAnyDiskOrConfigurationFile() throws Exception {
         Path bucket = folder.resolve("bucket");
+        String adopt = cluster.command("backup.md#restore-a-checkpoint", "backup adopt");
+        RemoteFixture.expireHeartbeats(bucket);
+        cluster.run(adopt); // the last step of the offline restore
         try (var check = InventoryCheck.begin(cluster.bootstrap(), folder)) {
             RemoteFixture.awaitCheckpoint(bucket);
             cluster.run("scripts/stop-cluster.sh --kill");
@@ -148,8 +151,7 @@ class ClusterOperationsTest {
             check.printed("config broker 3 listeners", "(?!.*RAFT).*");
             check.printed("config broker 3 controller.quorum.voters", "1@.*");
 
-            assertThat(cluster.run(cluster.command("backup.md#restore-a-checkpoint", "backup adopt")))
-                    .contains("No record is due to expire");
+            assertThat(cluster.run(adopt)).contains("No record is due to expire");
             Await.until(
                     "the original's checkpoints are deleted",
                     Bootstrap.TIMEOUT,

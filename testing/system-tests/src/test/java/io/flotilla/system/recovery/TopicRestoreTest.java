@@ -153,6 +153,23 @@ class TopicRestoreTest {
     }
 
     @Test
+    void longestNameAndASizeLimitBelowTheRecordsStopNoRestore() throws Exception {
+        String name = "x".repeat(249);
+        create("limited", 1, Map.of());
+        try (var producer = site.producer(Map.of())) {
+            for (int i = 0; i < 30; i++) {
+                producer.send(new ProducerRecord<>("limited", "y".repeat(100_000)))
+                        .get();
+            }
+        }
+        site.awaitCheckpoint();
+
+        succeeds(site.restore("limited", "--as", name, "--topic-config", "partition.max.bytes=1048576"));
+
+        assertThat(site.read(name).get(0)).isEqualTo("partition 0 from 0 to 30");
+    }
+
+    @Test
     void compactedTopicKeepsItsGapsAndTombstones() throws Exception {
         create(
                 "profiles",
