@@ -28,6 +28,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -80,10 +81,31 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                     new CheckpointChoice(bucket, request.topic(), Optional.empty()).choose(request.checkpoint()),
                     false);
         } else if (existing.getRestoring()) {
-            restore(request, interrupted(request, existing), true);
+            Loaded saved = interrupted(request, existing);
+            requireConfigs(request, existing);
+            restore(request, saved, true);
         } else {
             unpin(request);
             requireRestored(request, existing);
+            requireConfigs(request, existing);
+            notes.accept("Topic '" + request.as() + "' was already restored from checkpoint "
+                    + existing.getRestoredFrom().getCheckpoint() + "; nothing was changed.");
+        }
+    }
+
+    /** Only the creation of the topic applies them. */
+    private void requireConfigs(Request request, Topic existing) throws IOException {
+        if (request.configs().isEmpty()) {
+            return;
+        }
+        Map<String, String> unapplied = new TreeMap<>(request.configs());
+        admin.describeConfigs(ConfigResource.topic(request.as()))
+                .forEach(entry -> unapplied.remove(entry.key(), entry.value()));
+        if (!unapplied.isEmpty()) {
+            throw new IOException("topic '" + request.as() + "' "
+                    + (existing.getRestoring() ? "is being" : "was already")
+                    + " restored without " + unapplied + ". Set that with flotilla configs --alter; if retention has"
+                    + " deleted records meanwhile, delete the topic and restore it again");
         }
     }
 
@@ -122,14 +144,14 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
         if (!existing.hasRestoredFrom()) {
             throw new IOException(
                     "topic '" + request.as() + "' already exists. " + remedy + ". If a producer has created"
-                            + " it again, stop the producer before that, or set auto.create.topics.enable=false");
+                            + " it again, stop the producer before that; deleting the topic loses"
+                            + " what it has written since");
         }
         String done = "'" + request.as() + "' was already restored from checkpoint "
                 + existing.getRestoredFrom().getCheckpoint();
         var choice = new CheckpointChoice(bucket, request.topic(), Optional.of(Ids.topic(existing.getId())));
         try {
             if (isSource(choice.choose(request.checkpoint()), request, existing)) {
-                notes.accept("Topic " + done + "; nothing was changed.");
                 return;
             }
         } catch (IOException e) {

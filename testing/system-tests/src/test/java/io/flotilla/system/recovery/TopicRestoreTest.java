@@ -166,6 +166,8 @@ class TopicRestoreTest {
 
         succeeds(site.restore("limited", "--as", name, "--topic-config", "partition.max.bytes=1048576"));
 
+        assertThat(fails(site.restore("limited", "--as", name, "--topic-config", "retention.ms=-1")))
+                .contains("without {retention.ms=-1}");
         assertThat(site.read(name).get(0)).isEqualTo("partition 0 from 0 to 30");
     }
 
