@@ -45,7 +45,10 @@ public final class SimulatedBucket implements ObjectStore {
                         random.nextInt(1_000, 5_000),
                         1 << 20,
                         random.nextInt(4) == 0 ? 0 : random.nextInt(1_000, 4_000),
-                        random.nextInt(1_000, 12_000), world.random("scrub").nextBoolean() ? RemoteSettings.Scrub.OFF : new RemoteSettings.Scrub(256 << 10, 10_000))
+                        random.nextInt(1_000, 12_000),
+                        world.random("scrub").nextBoolean()
+                                ? RemoteSettings.Scrub.OFF
+                                : new RemoteSettings.Scrub(256 << 10, 10_000))
                 .withPages(new RemoteSettings.Pages(random.nextInt(1, 4), random.nextInt(3, 12)));
     }
 
