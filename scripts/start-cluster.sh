@@ -30,7 +30,7 @@
 #   --restore CHECKPOINT fill empty nodes from remote storage (docs/operate/backup.md): latest, an id or a time. The cluster id
 #                        and, without counts, the brokers are the checkpoint's, and up to three nodes are controllers
 #   --fewer-brokers      with --restore and counts: start only those nodes, and move all replicas to them
-#   --read-only          with --restore: for a rehearsal whose credentials can only read the bucket
+#   --read-only          with --restore: neither the restore nor the cluster writes to the bucket
 #   --skip-corrupt       with --restore: restore what is intact, and list what is lost
 #   --insecure           with --restore: let a secure cluster start without --secure
 #   --hosts HOST,...     HOST or USER@HOST, resolvable by all hosts and clients; nodes are placed round-robin

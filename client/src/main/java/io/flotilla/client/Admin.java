@@ -24,9 +24,10 @@ import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResult;
-import io.flotilla.proto.v1.DescribeExpiryHoldRequest;
 import io.flotilla.proto.v1.DescribeFeaturesRequest;
 import io.flotilla.proto.v1.DescribeQuorumRequest;
+import io.flotilla.proto.v1.DescribeRemoteStorageRequest;
+import io.flotilla.proto.v1.DescribeRemoteStorageResponse;
 import io.flotilla.proto.v1.ElectLeadersRequest;
 import io.flotilla.proto.v1.ElectLeadersResponse;
 import io.flotilla.proto.v1.ExplainPartitionRequest;
@@ -351,25 +352,26 @@ public final class Admin implements AutoCloseable {
                 .getGenerationsList());
     }
 
-    /**
-     * Present while nothing expires, as from the restore of a checkpoint until its adoption.
-     *
-     * @return the original cluster's defaults of cleanup.policy, retention.bytes and retention.ms, if they were saved
-     */
-    public Optional<Map<String, String>> describeExpiryHold() {
+    /** A broker of version 0.4.0 reports no generation and no hold. */
+    public RemoteStorageDescription describeRemoteStorage() {
+        var response = DescribeRemoteStorageResponse.getDefaultInstance();
         try {
-            var response = calls.call(
-                    AdminServiceGrpc.getDescribeExpiryHoldMethod(), DescribeExpiryHoldRequest.getDefaultInstance());
-            return response.getHeld() ? Optional.of(Map.copyOf(response.getSavedDefaultsMap())) : Optional.empty();
+            response = calls.call(
+                    AdminServiceGrpc.getDescribeRemoteStorageMethod(),
+                    DescribeRemoteStorageRequest.getDefaultInstance());
         } catch (FlotillaException e) {
-            if (e.error().message().contains("UNIMPLEMENTED")) {
-                return Optional.empty(); // version 0.4.0 has no hold
+            if (!e.error().message().contains("UNIMPLEMENTED")) {
+                throw e;
             }
-            throw e;
         }
+        return new RemoteStorageDescription(
+                response.getGeneration(),
+                List.copyOf(response.getInheritedGenerationsList()),
+                response.getExpiryHeld(),
+                Map.copyOf(response.getSavedDefaultsMap()));
     }
 
-    /** Ends the hold without adopting the original's objects. */
+    /** Ends a restore's expiry hold without adopting the original's objects. */
     public void resumeExpiry() {
         calls.call(AdminServiceGrpc.getResumeExpiryMethod(), ResumeExpiryRequest.getDefaultInstance());
     }

@@ -3,13 +3,13 @@ package io.flotilla.cli.node;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.client.Admin;
+import io.flotilla.client.RemoteStorageDescription;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,7 +31,7 @@ final class AdoptCommand implements Callable<Integer> {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private ClusterOptions cluster;
 
-    @Option(names = "--dry-run", description = "only say what would expire")
+    @Option(names = "--dry-run", description = "only say what would be deleted")
     private boolean dryRun;
 
     @Option(names = "--expiry-only", description = "let records expire, but leave the original's objects alone")
@@ -43,21 +43,31 @@ final class AdoptCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException, CommandFailure {
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
-            Optional<Map<String, String>> hold = admin.describeExpiryHold();
-            if (hold.isPresent()) {
-                preview(admin, hold.get());
+            RemoteStorageDescription storage = admin.describeRemoteStorage();
+            if (storage.expiryHeld()) {
+                preview(admin, storage.savedDefaults());
             } else if (dryRun || expiryOnly) {
                 say("Expiry is not on hold.");
             }
             if (dryRun) {
+                if (!expiryOnly && !storage.inherited().isEmpty()) {
+                    say("Adopting would delete the checkpoints of the generations " + storage.inherited()
+                            + ". Whether their clusters have stopped is checked only then.");
+                }
                 return 0;
             } else if (!expiryOnly) {
                 List<String> adopted = admin.adoptRemoteStorage();
                 say(adopted.isEmpty() ? "There is no earlier generation." : "Adopted the generations " + adopted + ".");
-            } else if (hold.isPresent()) {
+                if (!adopted.isEmpty()) {
+                    say("The next sweeps delete their checkpoints, but none while flotilla backup list shows a pin of"
+                            + " yours on one.");
+                }
+            } else if (storage.expiryHeld()) {
                 admin.resumeExpiry();
             }
-            hold.ifPresent(ended -> say("Expiry has resumed."));
+            if (storage.expiryHeld()) {
+                say("Expiry has resumed.");
+            }
             return 0;
         }
     }

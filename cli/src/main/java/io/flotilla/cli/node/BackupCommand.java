@@ -13,6 +13,7 @@ import io.flotilla.server.backup.CheckpointVerifier;
 import io.flotilla.server.backup.ClusterBackup;
 import io.flotilla.server.backup.Manifest;
 import io.flotilla.server.backup.NodeBackup;
+import io.flotilla.server.backup.NodeDirectories;
 import io.flotilla.server.backup.NodeFile;
 import io.flotilla.server.backup.NodeRestore;
 import io.flotilla.server.backup.RestoreOptions;
@@ -160,7 +161,7 @@ public final class BackupCommand {
                 description = "if the file lacks saved settings: add them (default), fail, or do without")
         private RestoreOptions.@Nullable Settings settings;
 
-        @Option(names = "--read-only", description = "for credentials that can only read; needs the checkpoint's id")
+        @Option(names = "--read-only", description = "neither this nor the cluster writes to the bucket; needs an id")
         private boolean readOnly;
 
         @Option(names = "--skip-corrupt", description = "restore what is intact, and list what is lost")
@@ -259,7 +260,8 @@ public final class BackupCommand {
     }
 
     private static BucketBackup bucket(ObjectStoreClient store, NodeConfig config) throws IOException {
-        return BucketBackup.open(store, Optional.of(config.clusterId()).filter(id -> !id.equals(ANY_CLUSTER)));
+        return BucketBackup.open(store, Optional.of(config.clusterId()).filter(id -> !id.equals(ANY_CLUSTER)))
+                .ofGeneration(new NodeDirectories(config).generation());
     }
 
     private void verifyCheckpoint(BucketOptions options) throws IOException, ConfigException, CommandFailure {

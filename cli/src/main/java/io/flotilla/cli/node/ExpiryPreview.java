@@ -8,6 +8,7 @@ import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.image.ExpiryHold;
 import io.flotilla.model.image.InternalTopic;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicConfigKey;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,8 +65,9 @@ final class ExpiryPreview {
         long bytesMax =
                 Long.parseLong(config.apply(TopicConfigKey.RETENTION_BYTES).value());
         if (expired > 0) {
-            lines.add(topic.name() + ": up to " + expired + " records are older than " + RETENTION_MS + "="
-                    + age.value());
+            String what = Queues.retainingGroups(topic.configs()).isEmpty() ? " records" : " finished jobs";
+            lines.add(
+                    topic.name() + ": up to " + expired + what + " are older than " + RETENTION_MS + "=" + age.value());
         }
         if (bytesMax >= 0) {
             lines.add(topic.name() + ": each partition keeps only its last retention.bytes=" + bytesMax);

@@ -66,7 +66,9 @@ final class RestoreTopicCommand implements Callable<Integer> {
             String clusterId = config.clusterId().equals(BackupCommand.ANY_CLUSTER)
                     ? admin.describeCluster().clusterId()
                     : config.clusterId();
-            new TopicRestorer(BucketBackup.open(store, Optional.of(clusterId)), admin, new SystemClock(), this::say)
+            BucketBackup backup = BucketBackup.open(store, Optional.of(clusterId))
+                    .ofGeneration(admin.describeRemoteStorage().generation());
+            new TopicRestorer(backup, admin, new SystemClock(), this::say)
                     .run(new TopicRestorer.Request(
                             topic,
                             as == null ? topic : as,

@@ -33,6 +33,9 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     /** The mark that a restore from a checkpoint sets; see {@link #restoredGeneration}. Feature level 15. */
     public static final String RESTORED_MARK = "restored";
 
+    /** The mark of a cluster that was restored with --read-only. Until its adoption, it begins no generation. */
+    public static final String READ_ONLY_MARK = "restored.read.only";
+
     /** In {@link #STATIC_CONTROLLER}, the heap of a controller that does not register as a broker. It is no config. */
     public static final String CONTROLLER_HEAP = "controller.heap.bytes";
 

@@ -26,8 +26,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** The checkpoints of all generations of one cluster id. Methods block; the caller closes the store. */
-public record BucketBackup(ObjectStore store, String clusterId) {
+/**
+ * The checkpoints of all generations of one cluster id. Methods block; the caller closes the store.
+ *
+ * @param generation that of the cluster for which a command runs; empty if it is unknown
+ */
+public record BucketBackup(ObjectStore store, String clusterId, String generation) {
     private static final Duration GAP_REPORTED_FROM = Duration.ofMinutes(10);
 
     /** A listed checkpoint. */
@@ -48,6 +52,15 @@ public record BucketBackup(ObjectStore store, String clusterId) {
 
     /** A checkpoint with its metadata. */
     public record Loaded(Entry entry, Checkpoint checkpoint, MetadataImage image) {}
+
+    public BucketBackup(ObjectStore store, String clusterId) {
+        this(store, clusterId, "");
+    }
+
+    /** If the store has this generation, only an id selects a checkpoint of another, such as a rehearsal's. */
+    public BucketBackup ofGeneration(String name) {
+        return folders().contains(name) ? new BucketBackup(store, clusterId, name) : this;
+    }
 
     /** @param clusterId may be empty if the store holds only one cluster */
     public static BucketBackup open(ObjectStore store, Optional<String> clusterId) throws IOException {
@@ -99,6 +112,14 @@ public record BucketBackup(ObjectStore store, String clusterId) {
                 .toList();
     }
 
+    /** Those of {@link #generation}, or all if that is unknown. */
+    public List<Entry> listOwn() {
+        return list().stream()
+                .filter(entry ->
+                        generation.isEmpty() || entry.keys().generation().equals(generation))
+                .toList();
+    }
+
     /** The names of the pins, by the id of their checkpoint. */
     public Map<String, List<String>> pins() {
         Map<String, List<String>> names = new TreeMap<>();
@@ -145,7 +166,7 @@ public record BucketBackup(ObjectStore store, String clusterId) {
         }
         Instant limit = selector.equals("latest") ? Instant.MAX : time(selector);
         Map<ObjectKeys, String> lines = new LinkedHashMap<>();
-        for (Entry entry : list()) {
+        for (Entry entry : listOwn()) {
             if (!entry.keys().equals(chosen.keys())
                     && !entry.time().isAfter(limit)
                     && (entry.time().isAfter(chosen.time())
@@ -240,15 +261,15 @@ public record BucketBackup(ObjectStore store, String clusterId) {
         Instant limit = isId || selector.equals("latest") ? Instant.MAX : time(selector);
         Map<ObjectKeys, Entry> matches = new LinkedHashMap<>();
         Map<ObjectKeys, Entry> newest = new LinkedHashMap<>();
-        for (Entry entry : list()) {
+        for (Entry entry : isId ? list() : listOwn()) {
             newest.put(entry.keys(), entry);
             if (isId ? entry.id().equals(selector) : !entry.time().isAfter(limit)) {
                 matches.put(entry.keys(), entry);
             }
         }
         if (matches.isEmpty()) {
-            throw new IOException(store.uri(clusterId) + " has no checkpoint for '" + ErrorMessages.excerpt(selector)
-                    + "'; see flotilla backup list");
+            throw new IOException(store.uri(clusterId + (isId ? "" : "/" + generation)) + " has no checkpoint for '"
+                    + ErrorMessages.excerpt(selector) + "'; see flotilla backup list");
         } else if (isId || newest.size() == 1) {
             return matches.values().iterator().next();
         }
@@ -267,7 +288,9 @@ public record BucketBackup(ObjectStore store, String clusterId) {
         Entry match = candidates.size() == 1 ? matches.get(candidates.get(0).keys()) : null;
         if (match == null) {
             throw new IOException("'" + selector + "' is ambiguous, because a recovered, restored or new cluster"
-                    + " has used the id " + clusterId + " too; give the id of a checkpoint, such as one of "
+                    + " has used the id " + clusterId
+                    + " too; give the id of a checkpoint. It starts with the generation,"
+                    + " which a cluster logs as 'Using remote storage at'. The last of each: "
                     + matches.values());
         }
         return match;

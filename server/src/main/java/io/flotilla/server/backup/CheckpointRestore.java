@@ -7,6 +7,7 @@ import io.flotilla.broker.storage.directory.StoppedDirectory;
 import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.IncarnationId;
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
@@ -154,11 +155,12 @@ public final class CheckpointRestore {
             new Pins(bucket.store(), plan.checkpoint().keys())
                     .pin(plan.checkpoint().key(), owner)
                     .join();
-            notes.accept("Pinned it until adopt. After a rehearsal, run: flotilla backup unpin --checkpoint " + id
-                    + " --name " + owner);
+            notes.accept("Pinned it. After a rehearsal, run: flotilla backup unpin --config " + file.path()
+                    + " --checkpoint " + id + " --name " + owner);
         } else if (!bucket.pins().containsKey(id)) {
             notes.accept("The checkpoint is not pinned, so the original cluster deletes its objects when it expires."
-                    + " With credentials that may write, run: flotilla backup pin --checkpoint " + id);
+                    + " With credentials that may write, run: flotilla backup pin --checkpoint " + id
+                    + " --config FILE");
         }
     }
 
@@ -243,6 +245,10 @@ public final class CheckpointRestore {
             UUID quorum = quorumId(plan);
             // From the first broker's settings, because all voters must write the same metadata.
             MetadataImage held = RestoredSettings.of(saved, -1).hold().addTo(assigned);
+            if (options.readOnly()) {
+                held = held.withBrokerConfigs(held.brokerConfigs()
+                        .with(BrokerConfigsImage.MARKS, BrokerConfigsImage.READ_ONLY_MARK, Optional.of("true")));
+            }
             LostMajorityRecovery.formatVoter(
                     directories.metadata.orElseThrow(),
                     new NodeIdentity(config.clusterId(), config.nodeId(), quorum),

@@ -1,6 +1,8 @@
 package io.flotilla.server.backup;
 
 import io.flotilla.broker.remote.store.RemotePorts;
+import io.flotilla.broker.storage.directory.StoreVersionFile;
+import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.quorum.raft.storage.DurableFiles;
 import io.flotilla.server.config.NodeConfig;
@@ -73,6 +75,16 @@ public final class NodeDirectories {
                         + "; keep it elsewhere");
             }
         }
+    }
+
+    /** The generation in the object store of the node's cluster; empty if its directories do not tell. */
+    public String generation() {
+        return logs.stream()
+                .filter(Files::isReadable)
+                .map(directory -> StoreVersionFile.generationOn(FileDisk.readOnly(directory)))
+                .filter(name -> !name.isEmpty())
+                .findFirst()
+                .orElse("");
     }
 
     static boolean isMarked(Path directory) {

@@ -53,7 +53,7 @@ record RestoreClaims(BucketBackup bucket, int nodeId, List<String> controllers, 
     Plan propose() throws IOException {
         String selector = options.selector();
         OptionalInt generation = options.generation();
-        String brokers = BROKERS + options.brokers();
+        String brokers = BROKERS + options.brokers() + (options.readOnly() ? " read-only" : "");
         List<String> folders = bucket.folders();
         int started = folders.stream()
                 .filter(name -> !name.endsWith(SUFFIX))

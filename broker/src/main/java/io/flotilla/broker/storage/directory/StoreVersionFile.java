@@ -29,6 +29,11 @@ public final class StoreVersionFile {
         this.stored = current;
     }
 
+    /** The generation to which the directory's broker has last uploaded; empty if there is none. Reads the disk. */
+    public static String generationOn(Disk disk) {
+        return new StoreVersionFile(disk).current.generation;
+    }
+
     public long versionIn(String generation) {
         Version version = current;
         return version.generation.equals(generation) ? version.number : 0;

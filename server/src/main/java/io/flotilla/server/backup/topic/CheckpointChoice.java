@@ -51,8 +51,9 @@ final class CheckpointChoice {
         }
         List<Entry> last = lastOfEachTopic(selector.isPresent() ? newestLike(selected) : selected);
         if (last.isEmpty()) {
-            throw new IOException("no checkpoint has a complete topic '" + ErrorMessages.excerpt(name)
-                    + "'; checkpoint " + selected.entry() + " has " + names(selected));
+            throw new IOException(
+                    "no checkpoint has a complete topic '" + ErrorMessages.excerpt(name) + "'; checkpoint "
+                            + selected.entry() + " has " + names(selected) + ". For an earlier generation, give an id");
         } else if (selector.isPresent()) {
             throw new IOException("checkpoint " + selected.entry() + " does not have topic '" + name
                     + "'; give --checkpoint the id of one that does. The last " + (last.size() == 1 ? "is " : "are ")
@@ -90,7 +91,10 @@ final class CheckpointChoice {
         List<Entry> history = new ArrayList<>(bucket.list().stream()
                 .filter(entry -> entry.keys().equals(newest.entry().keys())
                         ? entry.key().number() < newest.entry().key().number()
-                        : newest.image().remote().isRetired(entry.keys().generation()))
+                        : bucket.generation().isEmpty()
+                                && newest.image()
+                                        .remote()
+                                        .isRetired(entry.keys().generation()))
                 .toList());
         history.add(newest.entry());
         SortedMap<Integer, Version> versions = new TreeMap<>(Map.of(history.size() - 1, find(newest)));

@@ -167,6 +167,9 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                 + (request.keepsName() ? "" : " as " + request.as()) + " from checkpoint " + saved.entry()
                 + ", which is "
                 + Duration.ofSeconds(ageSeconds).toString().substring(2).toLowerCase(Locale.ROOT) + " old.");
+        if (!saved.entry().keys().generation().equals(bucket.generation())) {
+            notes.accept("That checkpoint is of another cluster, or from before a restore or recovery of this one.");
+        }
         FeatureRange.check(
                         "restoring a topic needs",
                         FeatureRange.TOPIC_RESTORE,

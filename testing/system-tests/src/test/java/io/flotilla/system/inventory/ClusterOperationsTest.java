@@ -151,7 +151,7 @@ class ClusterOperationsTest {
             check.printed("config broker 3 listeners", "(?!.*RAFT).*");
             check.printed("config broker 3 controller.quorum.voters", "1@.*");
 
-            assertThat(cluster.run(adopt)).contains("No record is due to expire");
+            assertThat(cluster.run(adopt)).contains("Expiry has resumed").doesNotContain(" records are older");
             Await.until(
                     "the original's checkpoints are deleted",
                     Bootstrap.TIMEOUT,

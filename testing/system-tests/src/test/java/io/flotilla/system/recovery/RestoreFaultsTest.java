@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Tag;
@@ -75,9 +76,12 @@ class RestoreFaultsTest extends RestoreFixture {
         assertThat(fails(copy.tool().onCheckpoint("restore", 1, "latest"))).contains("403", "--read-only");
         assertThat(succeeds(copy.tool().onCheckpoint("restore", 1, checkpoint, "--read-only")))
                 .contains("is not pinned", "backup pin --checkpoint " + checkpoint);
+        List<String> writes = new CopyOnWriteArrayList<>();
+        s3.failure = request -> request.matches("(PUT|DELETE) .*") && writes.add(request) ? 403 : 0;
         assertThat(read(copy.cluster().start(), "events", 0, events.size())).isEqualTo(events);
         assertThat(send(open(new Producer(copy.cluster().config(Map.of()))), "events", "new"))
                 .isEqualTo(events.size());
+        assertThat(writes).isEmpty();
     }
 
     @Test

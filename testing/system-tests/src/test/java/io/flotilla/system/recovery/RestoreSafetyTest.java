@@ -121,6 +121,38 @@ class RestoreSafetyTest extends RestoreFixture {
     }
 
     @Test
+    void latestIsEachClustersOwnBesideARehearsal() throws IOException {
+        Site live = site(1, Map.of());
+        live.cluster().start().createTopic(new NewTopic("bills", 1, 1));
+        Site copy = site(1, Map.of());
+        succeeds(copy.tool().onCheckpoint("restore", 1, awaitCheckpoint("0-")));
+        copy.cluster().start();
+        Map<String, Site> sites = Map.of("0-", live, "1-", copy);
+        sites.forEach((generation, site) ->
+                send(open(new Producer(site.cluster().config(Map.of()))), "bills", generation));
+        sites.keySet().forEach(this::awaitCheckpoint);
+
+        sites.forEach((generation, site) -> {
+            succeeds(site.tool()
+                    .onCheckpoint(
+                            "restore-topic",
+                            1,
+                            "latest",
+                            "--bootstrap-server",
+                            site.cluster().address(1),
+                            "--topic",
+                            "bills",
+                            "--as",
+                            "again"));
+            assertThat(read(site.cluster(), "again", 0, 1)).containsExactly(generation);
+            Await.until(
+                    "the node's directory names its generation",
+                    TIMEOUT,
+                    () -> site.tool().onCheckpoint("list", 1, "latest").output().contains("Checkpoint: " + generation));
+        });
+    }
+
+    @Test
     void secureClusterStartsOpenOnlyOnRequest() throws IOException {
         Site secure = site(
                 1,

@@ -119,7 +119,7 @@ class AuthorizationRulesTest {
             cluster.ALTER: AdminService/ElectLeaders, AdminService/AlterPartitionReassignments
             cluster.ALTER: AdminService/AlterReplicaLogDirs, AdminService/UpdateFeatures
             cluster.ALTER: AdminService/Rebalance, AdminService/UnregisterBroker, AdminService/AdoptRemoteStorage
-            cluster.ALTER: AdminService/DescribeExpiryHold, AdminService/ResumeExpiry
+            cluster.ALTER: AdminService/DescribeRemoteStorage, AdminService/ResumeExpiry
             cluster.ALTER: QuorumAdminService/AddController, QuorumAdminService/RemoveController
             cluster.ALTER: QuorumAdminService/TransferLeadership
             cluster.DESCRIBE: MirrorService/DescribeMirrors

@@ -57,7 +57,7 @@ final class GrpcSamples {
             entry("Rebalance", "drain_broker_ids: 99"),
             entry("UnregisterBroker", "broker_id: 99"),
             entry("AdoptRemoteStorage", ""),
-            entry("DescribeExpiryHold", ""),
+            entry("DescribeRemoteStorage", ""),
             entry("ResumeExpiry", ""),
             entry(
                     "BeginTopicRestore",

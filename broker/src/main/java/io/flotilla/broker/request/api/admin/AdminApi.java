@@ -56,12 +56,12 @@ import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResponse;
 import io.flotilla.proto.v1.DescribeConfigsResult;
-import io.flotilla.proto.v1.DescribeExpiryHoldRequest;
-import io.flotilla.proto.v1.DescribeExpiryHoldResponse;
 import io.flotilla.proto.v1.DescribeFeaturesRequest;
 import io.flotilla.proto.v1.DescribeFeaturesResponse;
 import io.flotilla.proto.v1.DescribeLogDirsRequest;
 import io.flotilla.proto.v1.DescribeLogDirsResponse;
+import io.flotilla.proto.v1.DescribeRemoteStorageRequest;
+import io.flotilla.proto.v1.DescribeRemoteStorageResponse;
 import io.flotilla.proto.v1.ElectLeadersRequest;
 import io.flotilla.proto.v1.ElectLeadersResponse;
 import io.flotilla.proto.v1.ExplainPartitionRequest;
@@ -342,9 +342,9 @@ public final class AdminApi {
                         .thenCompose(checked -> operations.adoptRemoteStorage(caller)));
     }
 
-    public CompletableFuture<DescribeExpiryHoldResponse> describeExpiryHold(
-            DescribeExpiryHoldRequest request, CallContext caller) {
-        return authorizer.ifAllowed(caller, ALTER, Resource.CLUSTER, () -> operations.describeExpiryHold(caller));
+    public CompletableFuture<DescribeRemoteStorageResponse> describeRemoteStorage(
+            DescribeRemoteStorageRequest request, CallContext caller) {
+        return authorizer.ifAllowed(caller, ALTER, Resource.CLUSTER, () -> operations.describeRemoteStorage(caller));
     }
 
     public CompletableFuture<ResumeExpiryResponse> resumeExpiry(ResumeExpiryRequest request, CallContext caller) {

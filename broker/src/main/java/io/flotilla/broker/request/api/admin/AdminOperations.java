@@ -41,11 +41,11 @@ import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.flotilla.proto.v1.DeleteTopicsResponse;
 import io.flotilla.proto.v1.DescribeConfigsRequest;
 import io.flotilla.proto.v1.DescribeConfigsResponse;
-import io.flotilla.proto.v1.DescribeExpiryHoldResponse;
 import io.flotilla.proto.v1.DescribeFeaturesRequest;
 import io.flotilla.proto.v1.DescribeFeaturesResponse;
 import io.flotilla.proto.v1.DescribeLogDirsRequest;
 import io.flotilla.proto.v1.DescribeLogDirsResponse;
+import io.flotilla.proto.v1.DescribeRemoteStorageResponse;
 import io.flotilla.proto.v1.ElectLeadersRequest;
 import io.flotilla.proto.v1.ElectLeadersResponse;
 import io.flotilla.proto.v1.ExplainPartitionRequest;
@@ -230,10 +230,13 @@ final class AdminOperations {
                         : CompletableFuture.completedFuture(ResumeExpiryResponse.getDefaultInstance()));
     }
 
-    CompletableFuture<DescribeExpiryHoldResponse> describeExpiryHold(CallContext caller) {
+    CompletableFuture<DescribeRemoteStorageResponse> describeRemoteStorage(CallContext caller) {
         return revisions.read(1, caller, image -> {
-            var response = DescribeExpiryHoldResponse.newBuilder();
-            ExpiryHold.of(image).ifPresent(hold -> response.setHeld(true).putAllSavedDefaults(hold.savedDefaults()));
+            var response = DescribeRemoteStorageResponse.newBuilder()
+                    .setGeneration(image.remote().current())
+                    .addAllInheritedGenerations(image.remote().inherited());
+            ExpiryHold.of(image)
+                    .ifPresent(hold -> response.setExpiryHeld(true).putAllSavedDefaults(hold.savedDefaults()));
             return response.build();
         });
     }

@@ -31,7 +31,7 @@ public final class AdminService {
                 .unary(AdminServiceGrpc.getUnregisterBrokerMethod(), api::unregisterBroker)
                 .unary(AdminServiceGrpc.getAdoptRemoteStorageMethod(), api::adoptRemoteStorage)
                 .unary(AdminServiceGrpc.getResumeExpiryMethod(), api::resumeExpiry)
-                .cancellable(AdminServiceGrpc.getDescribeExpiryHoldMethod(), api::describeExpiryHold)
+                .cancellable(AdminServiceGrpc.getDescribeRemoteStorageMethod(), api::describeRemoteStorage)
                 .unary(AdminServiceGrpc.getUpdateFeaturesMethod(), api::updateFeatures)
                 .unary(AdminServiceGrpc.getVerifyReplicasMethod(), api::verifyReplicas)
                 .unary(AdminServiceGrpc.getDeleteRecordsMethod(), api::deleteRecords)
