@@ -26,6 +26,7 @@ import io.flotilla.proto.v1.ElectionType;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -196,6 +197,16 @@ class IdempotenceTest {
             case REMOTE_STORAGE -> {
                 var operation = AdministrativeOperation.newBuilder();
                 operation.getRemoteStorageBuilder().setBegin("0-0123456789abcdef");
+                yield operation;
+            }
+            case TOPIC_RESTORE -> {
+                var operation = AdministrativeOperation.newBuilder();
+                var create = operation
+                        .getTopicRestoreBuilder()
+                        .setTopicId(Ids.bytes(new TopicId(new UUID(77, 78))))
+                        .getCreateBuilder();
+                create.getTopicBuilder().setName("restored").setPartitions(1).setReplicationFactor(1);
+                create.getSourceBuilder().setCheckpoint("0-a/1").setTopicId(Ids.bytes(topic));
                 yield operation;
             }
             case OPERATION_NOT_SET -> throw new AssertionError("not an operation");
