@@ -146,7 +146,10 @@ class ClusterOperationsTest {
             String time = find("Checkpoint: \\S+ of (\\S+)", listed);
             check.printedLossSince(Instant.parse(time));
             assertThat(cluster.run(restore + " --base-port " + cluster.basePort))
-                    .contains(time, "log.retention.ms=-1");
+                    .contains(time, "log.retention.ms=-1", "  console ");
+            for (int id : ScriptedCluster.NODES) { // a new local cluster gets the console
+                check.printed("config broker " + id + " http.api.enable", "true .*");
+            }
             // Node 3 is an initial voter again.
             check.printed("config broker 3 listeners", "(?!.*RAFT).*");
             check.printed("config broker 3 controller.quorum.voters", "1@.*");
