@@ -5,7 +5,9 @@ import io.flotilla.broker.storage.FlushTask;
 import io.flotilla.broker.storage.FollowerAppendResult;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.broker.storage.file.ChecksummedFile;
 import io.flotilla.broker.storage.file.LogFileNames;
+import io.flotilla.broker.storage.file.LogFolder;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.error.Invariant;
@@ -107,7 +109,7 @@ public final class LogRestore {
         return readSnapshots(logs.stream().filter(SavedLog::hasProducers).toList())
                 .thenComposeAsync(
                         snapshots -> {
-                            open(topics, logs);
+                            open(topics, logs, snapshots);
                             restart(snapshots);
                             return SavedLogs.inParallel(
                                     spans(),
@@ -153,7 +155,8 @@ public final class LogRestore {
         listener.onLoss(new Loss(SavedLogs.id(log), what + ", in " + uri));
     }
 
-    private void open(Function<TopicId, TopicImage> topics, Collection<SavedLog> logs) {
+    private void open(
+            Function<TopicId, TopicImage> topics, Collection<SavedLog> logs, Map<ObjectRange, ByteBuffer> snapshots) {
         disk.list("").stream().filter(name -> name.endsWith(DOWNLOAD)).forEach(disk::delete);
         directory.delete(directory.lost());
         Map<PartitionId, String> names = new LinkedHashMap<>();
@@ -163,6 +166,10 @@ public final class LogRestore {
         directory.create(names);
         for (SavedLog saved : logs) {
             PartitionId id = SavedLogs.id(saved);
+            ByteBuffer snapshot = snapshots.get(saved.getProducers());
+            if (snapshot != null) {
+                rewriteSnapshot(LogFolder.name(id, topics.apply(id.topic()).name()), snapshot);
+            }
             var target = new Target(saved, directory.recoverLog(id), new ArrayDeque<>());
             if (target.log().corruption() != null) {
                 throw new IllegalStateException("the partly restored log of " + id + " is corrupt; repeat the restore");
@@ -179,6 +186,19 @@ public final class LogRestore {
             targets.add(target);
         }
         directory.completeRecovery();
+    }
+
+    /** An interrupted attempt may have deleted it for later ones, which recovery does not trust after a crash. */
+    private void rewriteSnapshot(String folder, ByteBuffer snapshot) {
+        if (disk.exists(folder)) {
+            disk.list(folder).stream()
+                    .flatMapToLong(name -> LogFileNames.parseOffset(name, LogFileNames.SEGMENT).stream())
+                    .min()
+                    .ifPresent(first -> ChecksummedFile.replace(
+                            disk,
+                            folder + "/" + LogFileNames.name(first, LogFileNames.PRODUCERS),
+                            snapshot.duplicate()));
+        }
     }
 
     private static boolean isBegun(Target target) {

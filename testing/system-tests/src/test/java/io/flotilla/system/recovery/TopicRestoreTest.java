@@ -162,11 +162,13 @@ class TopicRestoreTest {
                         .get();
             }
         }
-        site.awaitCheckpoint();
+        String id = site.awaitCheckpoint();
 
-        succeeds(site.restore("limited", "--as", name, "--topic-config", "partition.max.bytes=1048576"));
+        succeeds(site.restore(
+                "limited", "--checkpoint", id, "--as", name, "--topic-config", "partition.max.bytes=1048576"));
 
-        assertThat(fails(site.restore("limited", "--as", name, "--topic-config", "retention.ms=-1")))
+        assertThat(fails(
+                        site.restore("limited", "--checkpoint", id, "--as", name, "--topic-config", "retention.ms=-1")))
                 .contains("without {retention.ms=-1}");
         assertThat(site.read(name).get(0)).isEqualTo("partition 0 from 0 to 30");
     }
@@ -383,7 +385,7 @@ class TopicRestoreTest {
                 .contains("does not have topic 'carts'", "The last is 0-");
         assertThat(fails(site.restore("__consumer_offsets"))).contains("is internal");
         create("carts", 1, Map.of());
-        assertThat(fails(site.restore("carts"))).contains("already exists", "--as", "auto.create.topics.enable");
+        assertThat(fails(site.restore("carts"))).contains("already exists", "--as", "stop the producer");
         site.deleteAfterCheckpoint("carts");
         assertThat(fails(site.restore("carts"))).contains("2 topics were named 'carts'");
 
