@@ -130,7 +130,8 @@ class NodeConfigTest {
                 ServerKey.NUM_NETWORK_THREADS,
                 ServerKey.NUM_IO_THREADS,
                 ServerKey.BACKGROUND_THREADS,
-                ServerKey.GROUP_COORDINATOR_THREADS);
+                ServerKey.GROUP_COORDINATOR_THREADS,
+                ServerKey.REMOTE_LOG_MANAGER_COPY_MAX_BYTES_PER_SECOND);
         for (ServerKey key : ServerKey.values()) {
             if (formerlyIgnored.contains(key)) { // only a warning
                 assertThat(problems(Map.of(key.key(), "x\0y", "message.max.bytes", "0")))
