@@ -2,11 +2,13 @@ package io.flotilla.server;
 
 import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.remote.backup.CheckpointHandler;
 import io.flotilla.broker.remote.backup.CheckpointPorts;
 import io.flotilla.broker.remote.backup.CheckpointScheduler;
 import io.flotilla.broker.remote.backup.LogSaver;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.CheckpointServiceGrpc;
 import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
@@ -53,6 +55,11 @@ final class CheckpointEngine implements MetricGroup {
                 CheckpointServiceGrpc.getCheckpointStepMethod(),
                 CheckpointStepRequest::getClusterId,
                 (coordinator, request) -> handle(request));
+        // Only a broker with a store has the service, and it refuses a round of an unknown generation.
+        var probe = CheckpointStepRequest.newBuilder().setGeneration("none").build();
+        remote.lacksStore = broker -> router.send(new InFlightCalls.Target(broker, List.of()), probe, Router.TIMEOUT_MS)
+                .handle((response, failure) -> failure != null
+                        && StatusErrors.ofFailure(failure).message().startsWith("UNIMPLEMENTED"));
         var ports = new CheckpointPorts(
                 base.config.nodeId(),
                 remote.ports,

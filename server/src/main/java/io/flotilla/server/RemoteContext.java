@@ -10,6 +10,7 @@ import io.flotilla.server.metrics.MetricGroup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /** What the parts of a {@link RemoteEngine} share, and how they start and stop with it. */
@@ -23,6 +24,9 @@ final class RemoteContext {
     final List<MetricGroup> metrics = new ArrayList<>();
     final List<Runnable> onStart = new ArrayList<>();
     final List<Runnable> onStop = new ArrayList<>();
+
+    /** Asks a broker whether it has no object store. The backup's wiring sets it, before the broker starts. */
+    volatile IntFunction<CompletableFuture<Boolean>> lacksStore = broker -> CompletableFuture.completedFuture(false);
 
     RemoteContext(
             BrokerContext base,

@@ -101,7 +101,7 @@ final class RemoteEngine {
                         + " or delete records; set it on every broker");
     }
 
-    private static StoreAgreement agreement(BrokerContext base, RemotePorts ports, LogManager logs) {
+    private StoreAgreement agreement(BrokerContext base, RemotePorts ports, LogManager logs) {
         var versions = new StoreAgreement.Versions() {
             @Override
             public long get(String generation) {
@@ -122,7 +122,8 @@ final class RemoteEngine {
                 base.applied::image,
                 versions,
                 base.clock,
-                base.ports.uuids()));
+                base.ports.uuids(),
+                broker -> context.lacksStore.apply(broker)));
     }
 
     private static CurrentGeneration generation(

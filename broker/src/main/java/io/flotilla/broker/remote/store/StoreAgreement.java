@@ -17,6 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,12 +42,16 @@ public final class StoreAgreement {
     /** An idle broker looks again after this time, because a mount or an endpoint can change under it. */
     static final long RECHECK_NANOS = TimeUnit.MINUTES.toNanos(1);
 
+    /** After an ordinary restart, all keys appear sooner. */
+    private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private static final Logger LOG = LoggerFactory.getLogger(StoreAgreement.class);
     private static final CompletableFuture<?> DONE = CompletableFuture.completedFuture(true);
     private static final String NOT_CHECKED = "it has not yet found the other brokers in the store";
 
     private final Ports ports;
     private final ObjectStore store;
+    private final BrokersWithoutStore withoutStore;
     private final AtomicBoolean uploaded = new AtomicBoolean();
     private volatile @Nullable Agreed agreed;
 
@@ -68,7 +73,10 @@ public final class StoreAgreement {
         void advance(String generation, long version);
     }
 
-    /** @param remote has the store without this protection */
+    /**
+     * @param remote has the store without this protection
+     * @param lacksStore asks a broker whether it has no store at all
+     */
     public record Ports(
             int brokerId,
             IncarnationId incarnation,
@@ -76,7 +84,8 @@ public final class StoreAgreement {
             Supplier<MetadataImage> image,
             Versions versions,
             Clock clock,
-            Supplier<UUID> uuids) {}
+            Supplier<UUID> uuids,
+            IntFunction<CompletableFuture<Boolean>> lacksStore) {}
 
     /** @param members their epochs by id */
     private record Agreed(String generation, Map<Integer, Long> members) {}
@@ -84,6 +93,7 @@ public final class StoreAgreement {
     public StoreAgreement(Ports ports) {
         this.ports = ports;
         this.store = ports.remote().store();
+        this.withoutStore = new BrokersWithoutStore(ports.lacksStore());
         this.permittedNanos = ports.clock().nanos();
     }
 
@@ -207,6 +217,9 @@ public final class StoreAgreement {
         long hash = hash(members);
         List<Integer> absent = othersWithout(members, listed, key -> key.members() == hash);
         List<Integer> unconfirmed = othersWithout(members, listed, key -> key.members() == hash && key.confirmed());
+        if (ports.clock().nanos() - permittedNanos >= PROBE_NANOS) {
+            absent.forEach(id -> withoutStore.probe(id, members.getOrDefault(id, -1L)));
+        }
         if (unconfirmed.isEmpty() && members.containsKey(ports.brokerId())) {
             agreed = new Agreed(keys.generation(), members);
         }
@@ -222,6 +235,7 @@ public final class StoreAgreement {
             Map<Integer, Long> members, List<AgreementKey> listed, Predicate<AgreementKey> wanted) {
         var others = new TreeMap<>(members);
         others.remove(ports.brokerId());
+        others.entrySet().removeIf(other -> withoutStore.contains(other.getKey(), other.getValue()));
         listed.stream().filter(wanted).forEach(key -> others.remove(key.brokerId()));
         return List.copyOf(others.keySet());
     }

@@ -227,7 +227,14 @@ class StoreAgreementTest {
         running.put(
                 id,
                 new StoreAgreement(new StoreAgreement.Ports(
-                        id, Cluster.run(epoch), remote, () -> image, versions, loop, UUID::randomUUID)));
+                        id,
+                        Cluster.run(epoch),
+                        remote,
+                        () -> image,
+                        versions,
+                        loop,
+                        UUID::randomUUID,
+                        broker -> CompletableFuture.completedFuture(false))));
     }
 
     private void stop(int id) {
