@@ -34,7 +34,7 @@ import java.util.UUID;
  */
 final class CheckpointComplete implements Predicate {
     private final RemoteChecker checker;
-    /** Each partition's high watermark, by the latest time that any broker's clock had shown. */
+    /** Each partition's high watermark, by the latest time that any broker could have read. */
     private final Map<PartitionId, NavigableMap<Long, Long>> committed = new TreeMap<>();
 
     private final Map<Long, Map<PartitionId, SavedLog>> savedLogs = new TreeMap<>();

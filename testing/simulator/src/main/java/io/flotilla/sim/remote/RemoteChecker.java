@@ -82,7 +82,7 @@ public final class RemoteChecker implements Predicate, RunObserver {
     private final Set<PartitionId> lossy = new TreeSet<>();
     private final Deque<Long> pinned = new ArrayDeque<>();
     private boolean pinning = true;
-    private long latestWallMs;
+    private long largestSkewMs = Long.MIN_VALUE;
 
     public RemoteChecker(ClusterView cluster, SimulatedBucket bucket, World world, List<Node> nodes) {
         this.cluster = cluster;
@@ -327,12 +327,12 @@ public final class RemoteChecker implements Predicate, RunObserver {
         return cluster.losses().mustKeep(partition) && !lossy.contains(partition);
     }
 
-    /** The latest time that any broker's clock has shown. */
+    /** No broker reads a later time. Its estimate can follow a peer's wrong clock after that was corrected. */
     long latestWallMs() {
         for (Node node : nodes) {
-            latestWallMs = Math.max(latestWallMs, OsProcess.WALL_MS + world.nowNanos() / World.MS + node.skewMs());
+            largestSkewMs = Math.max(largestSkewMs, node.skewMs());
         }
-        return latestWallMs;
+        return OsProcess.WALL_MS + world.nowNanos() / World.MS + largestSkewMs;
     }
 
     /** Whether the history has the batch or its original, or has missed its offsets. */
