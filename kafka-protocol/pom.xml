@@ -13,7 +13,7 @@
 
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-broker</artifactId></dependency>
-    <!-- Its codecs and, for mirrors, its network client. These internal classes move between minor versions. -->
+    <!-- Its codecs. These internal classes move between minor versions. -->
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId></dependency>
     <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
   </dependencies>

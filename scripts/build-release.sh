@@ -35,7 +35,7 @@ compile() {
   cd "$FLOTILLA_ROOT"
   git cat-file -e "$release^{commit}" 2>/dev/null ||
     die "release ${release:0:7} is not in the git history here; use a full clone, or run: git fetch --unshallow"
-  mapfile -t modules < <(git ls-tree --name-only "$release" model client metadata-quorum broker gateway kafka-protocol server cli)
+  mapfile -t modules < <(git ls-tree --name-only "$release" model client metadata-quorum broker gateway kafka-protocol mirror server cli)
   ensure_tools
   say "compiling release ${release:0:7}"
   rm -rf "$old"

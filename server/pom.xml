@@ -17,6 +17,7 @@
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-client</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-gateway</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-kafka-protocol</artifactId></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-mirror</artifactId></dependency>
     <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId></dependency>
     <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-instrumentation-jvm</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>

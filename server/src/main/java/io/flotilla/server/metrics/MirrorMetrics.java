@@ -1,6 +1,6 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.kafka.mirror.fetch.MirrorStats;
+import io.flotilla.mirror.fetch.MirrorStats;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;

@@ -1,8 +1,8 @@
 package io.flotilla.server.security;
 
-import io.flotilla.kafka.mirror.source.Credentials;
-import io.flotilla.kafka.mirror.source.SourceErrors;
-import io.flotilla.kafka.mirror.source.Sources;
+import io.flotilla.mirror.source.Credentials;
+import io.flotilla.mirror.source.SourceErrors;
+import io.flotilla.mirror.source.Sources;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.server.input.ErrorMessages;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Throwables;
 import io.flotilla.broker.request.network.MemoryPool;
-import io.flotilla.kafka.mirror.source.Credentials;
-import io.flotilla.kafka.mirror.source.NetworkSources;
-import io.flotilla.kafka.mirror.source.Sources;
+import io.flotilla.mirror.source.Credentials;
+import io.flotilla.mirror.source.NetworkSources;
+import io.flotilla.mirror.source.Sources;
 import io.flotilla.model.error.FlotillaException;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -101,6 +101,7 @@ class ArchitectureTest {
                         "client",
                         "gateway",
                         "kafka-protocol",
+                        "mirror",
                         "server",
                         "test-kit",
                         "cli",
@@ -122,8 +123,8 @@ class ArchitectureTest {
     }
 
     @Test
-    void onlyTheKafkaModuleAndLoadGeneratorsImportKafkaClasses() {
-        ImportRules.KAFKA_IN_ONE_MODULE.check(classes);
+    void onlyTheKafkaModulesAndLoadGeneratorsImportKafkaClasses() {
+        ImportRules.KAFKA_IN_ITS_MODULES.check(classes);
     }
 
     @Test

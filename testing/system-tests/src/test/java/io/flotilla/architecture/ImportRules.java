@@ -39,6 +39,7 @@ final class ImportRules {
                     "io.flotilla.client..",
                     "io.flotilla.gateway..",
                     "io.flotilla.kafka..",
+                    "io.flotilla.mirror..",
                     "io.flotilla.server..",
                     "io.flotilla.testkit..",
                     "io.flotilla.cli..",
@@ -65,6 +66,8 @@ final class ImportRules {
             .definedBy("io.flotilla.gateway..")
             .layer("kafka")
             .definedBy("io.flotilla.kafka..")
+            .layer("mirror")
+            .definedBy("io.flotilla.mirror..")
             .layer("server")
             .definedBy("io.flotilla.server..")
             .layer("testkit")
@@ -87,8 +90,10 @@ final class ImportRules {
             .mayOnlyAccessLayers("proto", "model", "broker", "client")
             .whereLayer("kafka")
             .mayOnlyAccessLayers("proto", "model", "broker")
+            .whereLayer("mirror")
+            .mayOnlyAccessLayers("proto", "model", "broker", "kafka")
             .whereLayer("server")
-            .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "gateway", "kafka")
+            .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "gateway", "kafka", "mirror")
             .whereLayer("testkit")
             .mayOnlyAccessLayers("model", "client", "server")
             .whereLayer("cli")
@@ -105,9 +110,10 @@ final class ImportRules {
             .resideInAPackage("org.apache.ratis..")
             .because("all use of Ratis and its workarounds belongs in one package");
 
-    static final ArchRule KAFKA_IN_ONE_MODULE = noClasses()
+    static final ArchRule KAFKA_IN_ITS_MODULES = noClasses()
             .that()
-            .resideOutsideOfPackages("io.flotilla.kafka..", "io.flotilla.bench..", "io.flotilla.chaos.workload")
+            .resideOutsideOfPackages(
+                    "io.flotilla.kafka..", "io.flotilla.mirror..", "io.flotilla.bench..", "io.flotilla.chaos.workload")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.apache.kafka..")
@@ -132,7 +138,11 @@ final class ImportRules {
 
     static final ArchRule ADAPTERS_USE_THE_REQUEST_LAYER = noClasses()
             .that()
-            .resideInAnyPackage("io.flotilla.broker.request.rpc..", "io.flotilla.gateway..", "io.flotilla.kafka..")
+            .resideInAnyPackage(
+                    "io.flotilla.broker.request.rpc..",
+                    "io.flotilla.gateway..",
+                    "io.flotilla.kafka..",
+                    "io.flotilla.mirror..")
             .and()
             .resideOutsideOfPackage("io.flotilla.broker.request.rpc.replication..")
             .should()

@@ -102,7 +102,7 @@ class RuleViolationsTest {
     @Test
     void kafkaClassInTheBrokerIsRejected() throws IOException {
         assertRejected(
-                ImportRules.KAFKA_IN_ONE_MODULE,
+                ImportRules.KAFKA_IN_ITS_MODULES,
                 "package io.flotilla.broker.request.api; class Api { org.apache.kafka.common.Uuid id; }");
     }
 

@@ -1,6 +1,6 @@
 package io.flotilla.sim.node;
 
-import io.flotilla.kafka.mirror.source.Sources;
+import io.flotilla.mirror.source.Sources;
 import io.flotilla.sim.bucket.SimulatedBucket;
 import io.flotilla.sim.check.ChangeCollector;
 import io.flotilla.sim.check.PendingViolations;

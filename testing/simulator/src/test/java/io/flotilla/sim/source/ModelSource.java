@@ -1,8 +1,8 @@
 package io.flotilla.sim.source;
 
 import io.flotilla.broker.request.network.MemoryPool;
-import io.flotilla.kafka.mirror.source.SourceErrors;
-import io.flotilla.kafka.mirror.source.Sources;
+import io.flotilla.mirror.source.SourceErrors;
+import io.flotilla.mirror.source.Sources;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;

@@ -168,6 +168,7 @@ class TestKitTest {
                 "client",
                 "gateway",
                 "kafka-protocol",
+                "mirror",
                 "server",
                 "test-kit")) {
             String name = "flotilla-" + module + "-" + version;

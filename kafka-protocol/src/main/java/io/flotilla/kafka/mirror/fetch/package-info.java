@@ -1,5 +1,0 @@
-/** Copies the records of the mirrored partitions that this broker leads. Knows nothing of groups or promotion. */
-@NullMarked
-package io.flotilla.kafka.mirror.fetch;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,104 @@
+package io.flotilla.mirror.admin;
+
+import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.MirrorRules;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.image.TopicImage;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.jspecify.annotations.Nullable;
+
+/** Decides which of the source's configs are set here. Has no side effects but findings. */
+public final class ConfigMapping {
+    /** These decide which records a topic holds, so they are set even if the source uses its default. */
+    private static final Set<TopicConfigKey> ALWAYS_SET = Set.of(
+            TopicConfigKey.CLEANUP_POLICY,
+            TopicConfigKey.RETENTION_MS,
+            TopicConfigKey.RETENTION_BYTES,
+            TopicConfigKey.DELETE_RETENTION_MS,
+            TopicConfigKey.MIN_COMPACTION_LAG_MS,
+            TopicConfigKey.MAX_MESSAGE_BYTES,
+            TopicConfigKey.MESSAGE_TIMESTAMP_TYPE);
+
+    /** Replace a missing or invalid value, where this cluster's default could delete records. */
+    private static final Map<String, String> KEEP_RECORDS = Map.of(
+            TopicConfigKey.CLEANUP_POLICY.key(),
+            "",
+            TopicConfigKey.RETENTION_MS.key(),
+            "-1",
+            TopicConfigKey.RETENTION_BYTES.key(),
+            "-1");
+
+    private ConfigMapping() {}
+
+    /** The overrides of a mirrored topic, given the effective configs of its source. */
+    public static Map<String, String> topic(String name, Config source, MetadataImage image, Findings findings) {
+        Map<String, String> configs = new TreeMap<>(KEEP_RECORDS);
+        String resource = "topic " + name;
+        for (ConfigEntry entry : source.entries()) {
+            TopicConfigKey key = TopicConfigKey.named(entry.name()).orElse(null);
+            if (entry.value() == null || entry.isSensitive()) {
+                continue;
+            }
+            if (key != null && MirrorRules.isCopied(key)) {
+                if (ALWAYS_SET.contains(key) || !entry.isDefault()) {
+                    String value = key.validValues().type().normalize(entry.value());
+                    TopicConfigKey.validate(image.featureLevel(), key.key(), value, configs)
+                            .ifPresentOrElse(
+                                    problem -> findings.note(
+                                            resource, problem, "it is not copied; change it in the source"),
+                                    () -> configs.put(key.key(), value));
+                }
+            } else if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG
+                    && !entry.value().equals(localValue(name, key, image))) {
+                findings.note(
+                        resource,
+                        entry.name() + "=" + entry.value() + " is not copied",
+                        key != null && key.hasEffect()
+                                ? "this cluster's own value applies; compare the two"
+                                : "it has no effect here; check that nothing relies on it");
+            }
+        }
+        return configs;
+    }
+
+    private static @Nullable String localValue(String topic, @Nullable TopicConfigKey key, MetadataImage image) {
+        return key == null
+                ? null
+                : key.valueIn(image.topics()
+                        .named(topic)
+                        .map(TopicImage::effectiveConfigs)
+                        .orElse(image.topics().defaults()));
+    }
+
+    /** The overrides of a share group. The source must not direct dead letters to a topic outside the mirror. */
+    static Map<String, String> shareGroup(String group, Config source, Set<String> mirrored, Findings findings) {
+        Map<String, String> configs = new TreeMap<>();
+        for (ConfigEntry entry : source.entries()) {
+            String value = entry.value();
+            if (value == null || entry.source() != ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG) {
+                continue;
+            }
+            if (entry.name().equals(GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.key())
+                    && !value.isEmpty()
+                    && !mirrored.contains(value)) {
+                findings.note(
+                        "group " + group,
+                        "its dead-letter topic " + value + " is not mirrored, so failed records would be dropped",
+                        "add that topic to the mirror");
+            } else {
+                GroupConfigKey.validate(entry.name(), Optional.of(value))
+                        .ifPresentOrElse(
+                                problem -> findings.note(
+                                        "group " + group, problem, "it is not copied; change it in the source"),
+                                () -> configs.put(entry.name(), value));
+            }
+        }
+        return configs;
+    }
+}

@@ -1,0 +1,58 @@
+package io.flotilla.mirror.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import java.util.List;
+import java.util.Set;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ConfigMappingTest {
+    private final Findings findings = new Findings();
+
+    @ParameterizedTest
+    @CsvSource({
+        "retention.ms, 604800000, DEFAULT_CONFIG, 604800000, 0",
+        "cleanup.policy, compact, STATIC_BROKER_CONFIG, compact, 0",
+        "segment.bytes, 1073741824, DEFAULT_CONFIG, , 0",
+        "segment.bytes, 100, DYNAMIC_TOPIC_CONFIG, , 1",
+        "retention.ms, -7, DYNAMIC_TOPIC_CONFIG, -1, 1",
+        "cleanup.policy, archive, DYNAMIC_TOPIC_CONFIG, '', 1",
+        "min.insync.replicas, 3, DYNAMIC_TOPIC_CONFIG, , 1",
+        "min.insync.replicas, 2, DYNAMIC_TOPIC_CONFIG, , 0",
+        "vendor.key, 1, DYNAMIC_TOPIC_CONFIG, , 1",
+        "vendor.key, 1, DEFAULT_CONFIG, , 0"
+    })
+    void topicConfigIsCopiedOrReported(String key, String value, ConfigSource source, String expected, int reported) {
+        var image = MetadataImage.EMPTY.withFeatureLevel(FeatureRange.MIRRORS);
+
+        assertThat(ConfigMapping.topic("orders", config(key, value, source), image, findings)
+                        .get(key))
+                .isEqualTo(expected);
+        assertThat(findings.list())
+                .hasSize(reported)
+                .allMatch(finding -> finding.getProblem().contains(key));
+    }
+
+    @Test
+    void deadLetterTopicMustBeMirrored() {
+        Config config = config("errors.deadletterqueue.topic.name", "dead", ConfigSource.DYNAMIC_GROUP_CONFIG);
+
+        assertThat(ConfigMapping.shareGroup("jobs", config, Set.of("dead"), findings))
+                .containsValue("dead");
+        assertThat(ConfigMapping.shareGroup("jobs", config, Set.of("jobs"), findings))
+                .isEmpty();
+        assertThat(findings.list()).hasSize(1);
+    }
+
+    private static Config config(String key, String value, ConfigSource source) {
+        return new Config(List.of(
+                new ConfigEntry(key, value, source, false, false, List.of(), ConfigEntry.ConfigType.STRING, "")));
+    }
+}
