@@ -7,7 +7,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
@@ -29,9 +28,6 @@ final class Canaries {
             var plain = create(admin, Map.of("retention.ms", "1"));
             var compacted = create(
                     admin, Map.of("cleanup.policy", "compact", "segment.ms", "1", "min.cleanable.dirty.ratio", "0"));
-            var tiered = create(
-                    admin, Map.of("remote.storage.enable", "true", "retention.ms", "-1", "local.retention.ms", "1"));
-            send(producer, tiered, 30);
             send(producer, compacted, 30);
             // The pass that removes the first record may not have reached the other topics. By the second, it has.
             for (int pass = 1; pass <= 2; pass++) {
@@ -46,15 +42,23 @@ final class Canaries {
                         () -> KafkaFacts.readToEnd(consumer, compacted).values().stream()
                                 .allMatch(log -> log.get(0).offset() >= removed));
             }
-            awaitTiered(admin, tiered, 1);
-            LivedInCluster.set(admin, ConfigResource.Type.TOPIC, tiered.get(0).topic(), "retention.ms", "1");
-            awaitOffsets(admin, tiered, OffsetSpec.earliest(), 1);
-            admin.deleteTopics(Stream.of(plain, compacted, tiered)
-                            .map(topic -> topic.get(0).topic())
-                            .toList())
+            admin.deleteTopics(List.of(plain.get(0).topic(), compacted.get(0).topic()))
                     .all()
                     .get();
+            if (cluster.has(Bootstrap.Features.FLOTILLA)) {
+                awaitRemoteRetention(admin, producer);
+            }
         }
+    }
+
+    private static void awaitRemoteRetention(Admin admin, KafkaProducer<String, String> producer) throws Exception {
+        var tiered =
+                create(admin, Map.of("remote.storage.enable", "true", "retention.ms", "-1", "local.retention.ms", "1"));
+        send(producer, tiered, 30);
+        awaitTiered(admin, tiered, 1);
+        LivedInCluster.set(admin, ConfigResource.Type.TOPIC, tiered.get(0).topic(), "retention.ms", "1");
+        awaitOffsets(admin, tiered, OffsetSpec.earliest(), 1);
+        admin.deleteTopics(List.of(tiered.get(0).topic())).all().get();
     }
 
     /** Waits until the records below the offset are only in the bucket. */

@@ -16,7 +16,9 @@ public record Inventory(SortedMap<String, String> facts) {
     public static Inventory take(Bootstrap cluster) throws Exception {
         SortedMap<String, String> facts = new TreeMap<>();
         KafkaFacts.read(cluster, facts);
-        FlotillaFacts.read(cluster, facts);
+        if (cluster.has(Bootstrap.Features.FLOTILLA)) {
+            FlotillaFacts.read(cluster, facts);
+        }
         return new Inventory(Collections.unmodifiableSortedMap(facts));
     }
 

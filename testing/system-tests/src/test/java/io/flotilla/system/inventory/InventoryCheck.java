@@ -51,7 +51,9 @@ public final class InventoryCheck implements AutoCloseable {
         try {
             check.start(new JavaApplication(cluster, check.journal));
             check.start(new KcatApplication(cluster, check.journal, folder));
-            check.start(new StubApplication(cluster, check.journal));
+            if (cluster.has(Bootstrap.Features.FLOTILLA)) {
+                check.start(new StubApplication(cluster, check.journal));
+            }
             check.awaitProgress();
             return check;
         } catch (Exception | AssertionError e) {
@@ -100,6 +102,16 @@ public final class InventoryCheck implements AutoCloseable {
     /** A command printed that the writes since this time are lost. Call it once, before the cluster serves again. */
     public void printedLossSince(Instant backup) {
         journal.lostSince(backup);
+    }
+
+    /** A command printed that the facts whose names match this regular expression are not carried over. */
+    public void printedNotCopied(String factPattern) {
+        journal.notCopied(factPattern);
+    }
+
+    /** A command printed that a send that was unacknowledged at this time may be stored twice. */
+    public void printedRepeatedSends(Instant cutOff) {
+        journal.repeatedAt(cutOff);
     }
 
     /** The notes of the new version name this config key. */

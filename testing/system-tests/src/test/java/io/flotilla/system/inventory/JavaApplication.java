@@ -24,7 +24,7 @@ final class JavaApplication implements Application {
     JavaApplication(Bootstrap cluster, Journal journal) {
         this.journal = journal;
         producer = cluster.producer(Map.of());
-        consumer = cluster.consumer(Map.of("group.id", NAME));
+        consumer = cluster.consumer(Map.of("group.id", NAME, "session.timeout.ms", Bootstrap.SESSION_TIMEOUT_MS));
         consumer.subscribe(List.of(LivedInCluster.PLAIN));
     }
 

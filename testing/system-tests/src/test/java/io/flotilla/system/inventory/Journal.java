@@ -11,11 +11,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** What clients were told and commands printed, which must explain every change of the inventory. Thread-safe. */
 final class Journal {
     private static final String DEFAULT = " from DEFAULT_CONFIG";
+
+    private static final Pattern STORED_TWICE = Pattern.compile("\\S+ \\w+=(\\d+) \\[] and (.*)");
 
     private record Write(String valuePattern, Instant at) {}
 
@@ -23,6 +27,7 @@ final class Journal {
     private final Map<String, Write> writes = new HashMap<>();
     private final Map<String, String> printed = new HashMap<>();
     private final Set<String> changedDefaults = new HashSet<>();
+    private final List<Pattern> notCopied = new ArrayList<>();
 
     /** These are keyed by a record's fact. Each record has one reader. */
     private final Set<String> awaited = new TreeSet<>();
@@ -32,6 +37,7 @@ final class Journal {
 
     private Instant lostFrom = Instant.MAX;
     private Instant lostUntil = Instant.MAX;
+    private Instant cutOff = Instant.MAX;
 
     Journal(InstantSource clock) {
         this.clock = clock;
@@ -59,6 +65,15 @@ final class Journal {
 
     synchronized void printed(String fact, String valuePattern) {
         printed.put(fact, valuePattern);
+    }
+
+    synchronized void notCopied(String factPattern) {
+        notCopied.add(Pattern.compile(factPattern));
+    }
+
+    /** A record that was sent before this time, and acknowledged after it, may be stored twice. */
+    synchronized void repeatedAt(Instant time) {
+        cutOff = time;
     }
 
     synchronized void defaultMayChange(String configKey) {
@@ -98,12 +113,15 @@ final class Journal {
             return unless(is.matches(printed.get(fact)), "the command printed " + printed.get(fact));
         }
         Write write = writes.get(fact);
+        boolean copied =
+                notCopied.stream().noneMatch(pattern -> pattern.matcher(fact).matches());
         if (write != null) {
+            boolean leftBehind = isLost(write.at()) || (!copied && write.at().isBefore(cutOff));
             return unless(
-                    is.matches(write.valuePattern()) || (isLost(write.at()) && is.equals(was)),
+                    is.matches(write.valuePattern()) || (leftBehind && is.equals(was)) || isRepeat(write, is),
                     "a client was told " + write.valuePattern() + " at " + write.at());
         }
-        return unless(is.equals(was) || isNewDefault(fact, was, is), "was " + was);
+        return unless(is.equals(was) || !copied || isNewDefault(fact, was, is), "was " + was);
     }
 
     /** A new version may add config keys, and change the defaults that its notes name. */
@@ -111,6 +129,14 @@ final class Journal {
         String key = fact.substring(fact.lastIndexOf(' ') + 1);
         return is.endsWith(DEFAULT)
                 && (was.equals(Inventory.ABSENT) || (was.endsWith(DEFAULT) && changedDefaults.contains(key)));
+    }
+
+    private boolean isRepeat(Write write, String is) {
+        Matcher twice = STORED_TWICE.matcher(is);
+        return twice.matches()
+                && write.at().isAfter(cutOff)
+                && Long.parseLong(twice.group(1)) <= cutOff.toEpochMilli()
+                && twice.group(2).matches(write.valuePattern());
     }
 
     private boolean isLost(Instant at) {

@@ -46,13 +46,16 @@ final class KafkaFacts {
             reader.brokers();
             reader.records(reader.topics());
             reader.groups();
-            reader.transactions();
+            if (cluster.has(Bootstrap.Features.KAFKA_4)) {
+                reader.transactions();
+            }
             reader.security();
         }
     }
 
     private void brokers() throws Exception {
-        var description = admin.describeCluster(new DescribeClusterOptions().includeFencedBrokers(true));
+        var description = admin.describeCluster(
+                new DescribeClusterOptions().includeFencedBrokers(cluster.has(Bootstrap.Features.KAFKA_4)));
         facts.put("cluster id", description.clusterId().get());
         for (Node broker : description.nodes().get()) {
             facts.put("broker " + broker.id(), broker.host() + ":" + broker.port() + " rack=" + broker.rack());
@@ -163,7 +166,9 @@ final class KafkaFacts {
                         .forEach((partition, offset) -> facts.put(
                                 "offset " + id + " " + partition, (offset.offset() + " " + offset.metadata()).strip()));
             }
-            configs("group " + id, new ConfigResource(ConfigResource.Type.GROUP, id));
+            if (cluster.has(Bootstrap.Features.KAFKA_4)) {
+                configs("group " + id, new ConfigResource(ConfigResource.Type.GROUP, id));
+            }
         }
     }
 

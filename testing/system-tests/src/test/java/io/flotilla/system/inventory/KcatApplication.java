@@ -45,13 +45,16 @@ final class KcatApplication implements Application {
         this.journal = journal;
         this.folder = folder;
         producer = kcat(PRODUCE);
-        consumer = kcat("-u -X auto.offset.reset=earliest -X auto.commit.interval.ms=500 -G " + NAME + " " + TOPIC);
+        consumer = kcat("-u -X auto.offset.reset=earliest -X auto.commit.interval.ms=500 -X session.timeout.ms="
+                + Bootstrap.SESSION_TIMEOUT_MS + " -G " + NAME + " " + TOPIC);
     }
 
     /** Without -E, kcat exits when all brokers are down. */
     private ClientProcess kcat(String options) throws IOException {
+        StringBuilder properties = new StringBuilder();
+        cluster.kcatProperties().forEach((key, value) -> properties.append(" -X '" + key + "=" + value + "'"));
         return new ClientProcess(
-                "kcat -E -X reconnect.backoff.max.ms=1000 -b " + cluster.servers() + " " + options,
+                "kcat -E -X reconnect.backoff.max.ms=1000 -b " + cluster.servers() + properties + " " + options,
                 Files.createTempFile(folder, "kcat", ".out"));
     }
 

@@ -42,6 +42,7 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fills a running cluster with what a month of use leaves behind. Until the test closes it, it keeps a transaction open
@@ -61,16 +62,26 @@ public final class LivedInCluster implements AutoCloseable {
 
     private final Bootstrap cluster;
     private final KafkaProducer<String, String> transactional;
-    private final Kv kv;
+    private final @Nullable Kv kv;
 
     public LivedInCluster(Bootstrap cluster) {
         this.cluster = cluster;
         transactional = cluster.producer(Map.of("transactional.id", "checkout", "transaction.timeout.ms", 7_200_000));
-        kv = new Kv(cluster.config(Map.of()));
+        kv = cluster.has(Bootstrap.Features.FLOTILLA) ? new Kv(cluster.config(Map.of())) : null;
     }
 
     /** What every node needs in its server.properties. The bucket is an existing directory. */
     public static Map<String, String> serverProperties(Path bucket) {
+        Map<String, String> properties = new HashMap<>(kafkaProperties());
+        properties.put("remote.storage.uri", bucket.toUri().toString());
+        properties.put("remote.log.manager.task.interval.ms", "500");
+        properties.put("remote.storage.sweep.interval.ms", "5000");
+        properties.put("backup.interval.ms", "5000");
+        return properties;
+    }
+
+    /** The same for Kafka's features alone. With ZooKeeper, replace the authorizer. */
+    public static Map<String, String> kafkaProperties() {
         return Map.ofEntries(
                 Map.entry("log.retention.ms", "-1"),
                 Map.entry("num.partitions", "2"),
@@ -81,10 +92,6 @@ public final class LivedInCluster implements AutoCloseable {
                 Map.entry("transaction.state.log.num.partitions", "3"),
                 Map.entry("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
                 Map.entry("super.users", "User:ANONYMOUS"),
-                Map.entry("remote.storage.uri", bucket.toUri().toString()),
-                Map.entry("remote.log.manager.task.interval.ms", "500"),
-                Map.entry("remote.storage.sweep.interval.ms", "5000"),
-                Map.entry("backup.interval.ms", "5000"),
                 Map.entry("log.retention.check.interval.ms", "500"),
                 Map.entry("log.cleaner.backoff.ms", "500"));
     }
@@ -97,8 +104,10 @@ public final class LivedInCluster implements AutoCloseable {
             topics(admin);
             groups(admin);
             transactions();
-            FlotillaHistory.write(cluster, kv);
-            Canaries.awaitTiered(admin, partitions(TIERED), DAYS - 1);
+            if (kv != null) {
+                FlotillaHistory.write(cluster, kv);
+                Canaries.awaitTiered(admin, partitions(TIERED), DAYS - 1);
+            }
         }
     }
 
@@ -134,7 +143,7 @@ public final class LivedInCluster implements AutoCloseable {
                 .get();
     }
 
-    private static void configs(Admin admin) throws Exception {
+    private void configs(Admin admin) throws Exception {
         set(admin, ConfigResource.Type.BROKER, "", "message.max.bytes", "2000000");
         set(admin, ConfigResource.Type.BROKER, "", "log.cleaner.min.cleanable.ratio", "0.01");
         for (Node broker : admin.describeCluster().nodes().get()) {
@@ -145,7 +154,9 @@ public final class LivedInCluster implements AutoCloseable {
                     "max.connections.per.ip",
                     "" + (1_000 + broker.id()));
         }
-        set(admin, ConfigResource.Type.GROUP, "billing", "consumer.session.timeout.ms", "50000");
+        if (cluster.has(Bootstrap.Features.KAFKA_4)) {
+            set(admin, ConfigResource.Type.GROUP, "billing", "consumer.session.timeout.ms", "50000");
+        }
     }
 
     private static void security(Admin admin) throws Exception {
@@ -188,15 +199,17 @@ public final class LivedInCluster implements AutoCloseable {
         create(
                 admin,
                 TIERED,
-                Map.of(
-                        "remote.storage.enable",
-                        "true",
-                        "retention.ms",
-                        "31536000000",
-                        "local.retention.ms",
-                        "5000",
-                        "segment.ms",
-                        "5000"));
+                cluster.has(Bootstrap.Features.FLOTILLA)
+                        ? Map.of(
+                                "remote.storage.enable",
+                                "true",
+                                "retention.ms",
+                                "31536000000",
+                                "local.retention.ms",
+                                "5000",
+                                "segment.ms",
+                                "5000")
+                        : Map.of("retention.ms", "31536000000", "segment.ms", "5000"));
         List<Future<RecordMetadata>> sent = new ArrayList<>();
         try (var producer = cluster.producer(Map.of("compression.type", "lz4", "linger.ms", 1_000))) {
             for (int day = 0; day < DAYS; day++) {
@@ -275,6 +288,8 @@ public final class LivedInCluster implements AutoCloseable {
     @Override
     public void close() {
         transactional.close(Duration.ZERO);
-        kv.close();
+        if (kv != null) {
+            kv.close();
+        }
     }
 }

@@ -19,7 +19,7 @@ public final class TcpProxy implements AutoCloseable {
     private static final int CONNECT_MS = 2_000;
 
     private final int port;
-    private final int target;
+    private volatile int target;
     private final List<Socket> open = new ArrayList<>();
     private @Nullable ServerSocket listener;
     private volatile Filter filter = Filter.NONE;
@@ -39,6 +39,13 @@ public final class TcpProxy implements AutoCloseable {
 
     public void filter(Filter next) {
         filter = next;
+    }
+
+    /** Sends new connections to another port, as a changed DNS name does, and resets the open ones. */
+    public synchronized void repoint(int nextTarget) {
+        target = nextTarget;
+        reset();
+        accept();
     }
 
     /** Accepts connections again after {@link #refuse}. */
@@ -104,6 +111,10 @@ public final class TcpProxy implements AutoCloseable {
             return false;
         }
         synchronized (this) {
+            if (listener == null) { // accepted just before refuse(), so a reset() may have missed it
+                resetBoth(client, server);
+                return false;
+            }
             open.add(client);
             open.add(server);
         }
