@@ -4,6 +4,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.proto.internal.v1.MarkMissedTombstones;
 import io.flotilla.proto.internal.v1.MirrorOperation;
 import io.flotilla.proto.internal.v1.PromoteMirrorTopics;
 import io.flotilla.proto.internal.v1.SourceTopic;
@@ -63,10 +64,18 @@ public record MirrorOperations(String name, String sourceClusterId) {
         return command(MirrorOperation.newBuilder().setStop(stop));
     }
 
-    public Command.Builder promote(TopicId topic, long endOffsetSum, boolean all) {
+    public Command.Builder promote(TopicId topic, long endOffsetSum, boolean all, Long... endOffsets) {
         PromoteMirrorTopics.Builder promote = PromoteMirrorTopics.newBuilder().setAll(all);
-        promote.addTopicsBuilder().setTopicId(Ids.bytes(topic)).setEndOffsetSum(endOffsetSum);
+        promote.addTopicsBuilder()
+                .setTopicId(Ids.bytes(topic))
+                .setEndOffsetSum(endOffsetSum)
+                .addAllEndOffsets(List.of(endOffsets));
         return command(MirrorOperation.newBuilder().setPromote(promote));
+    }
+
+    public Command.Builder missedTombstones(TopicId topic) {
+        return command(MirrorOperation.newBuilder()
+                .setMissedTombstones(MarkMissedTombstones.newBuilder().addTopicIds(Ids.bytes(topic))));
     }
 
     public Command.Builder delete(boolean force) {

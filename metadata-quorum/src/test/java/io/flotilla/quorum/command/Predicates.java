@@ -49,7 +49,8 @@ final class Predicates {
     private void mirrorShape(MetadataImage image, TopicImage topic) {
         topic.mirror()
                 .ifPresent(state -> assertThat(image.mirrors().get(state.mirror()))
-                        .matches(mirror -> state.promoted() || !mirror.promoted()));
+                        .matches(mirror -> state.promoted() || !mirror.promoted())
+                        .matches(mirror -> !mirror.deletedTopics().contains(topic.name())));
         TopicImage earlier = before.topics().withId(topic.id()).orElse(topic);
         if (earlier.isMirrored() != topic.isMirrored()) {
             assertThat(topic.isMirrored()).isFalse();

@@ -19,6 +19,7 @@ import io.flotilla.proto.internal.v1.DeleteTopicsCommand;
 import io.flotilla.proto.internal.v1.PartitionProposal;
 import io.flotilla.proto.internal.v1.TopicToRemove;
 import io.flotilla.proto.v1.ElectionType;
+import io.flotilla.proto.v1.MirrorSettings;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -88,6 +89,7 @@ class RandomCommandsTest {
     @ValueSource(longs = 7)
     void mirrorsKeepTheInvariantsAndSurviveSnapshots(long seed) throws IOException {
         Random random = new Random(seed);
+        List<String> deleted = new ArrayList<>();
         List<TopicMirror> seen = new ArrayList<>();
         for (int i = 0; i < 600; i++) {
             step(random);
@@ -97,9 +99,12 @@ class RandomCommandsTest {
             assertThat(loaded.topics()).isEqualTo(cluster.image().topics());
             assertThat(ImageDigest.of(loaded)).isEqualTo(ImageDigest.of(cluster.image()));
             loaded.topics().byName().values().forEach(topic -> topic.mirror().ifPresent(seen::add));
+            loaded.mirrors().values().forEach(mirror -> deleted.addAll(mirror.deletedTopics()));
         }
+        assertThat(deleted).isNotEmpty();
         assertThat(seen)
-                .anyMatch(TopicMirror::promoted)
+                .anyMatch(state -> state.promotedEndOffsets().contains(5L))
+                .anyMatch(TopicMirror::mayLackTombstones)
                 .anyMatch(state -> !state.stopped().isEmpty());
     }
 
@@ -143,7 +148,7 @@ class RandomCommandsTest {
 
     private void mirror(Random random) {
         MirrorOperations mirror = new MirrorOperations("m" + random.nextInt(2), "source");
-        switch (random.nextInt(12)) {
+        switch (random.nextInt(15)) {
             case 0, 1 -> cluster.run(mirror.create());
             case 2 -> cluster.run(mirror.pause(random.nextInt(4) == 0));
             case 3 -> cluster.run(mirror.delete(random.nextInt(8) == 0));
@@ -153,9 +158,11 @@ class RandomCommandsTest {
                                 topic.id(), topic.partitions().get(0).leaderEpoch(), "diverged", random.nextInt(3))));
             case 6, 7 ->
                 anyTopic(random)
-                        .ifPresent(topic ->
-                                cluster.run(mirror.promote(topic.id(), random.nextInt(3) - 1, random.nextBoolean())));
+                        .ifPresent(topic -> cluster.run(
+                                mirror.promote(topic.id(), random.nextInt(3) - 1, random.nextBoolean(), 5L)));
             case 8 -> deleteTopic(random);
+            case 9 -> anyTopic(random).ifPresent(topic -> cluster.run(mirror.missedTombstones(topic.id())));
+            case 10 -> cluster.run(mirror.alter(MirrorSettings.newBuilder().setTopics("t.*")));
             default ->
                 cluster.run(mirror.sync(MirrorOperations.source(
                         cluster, "t" + random.nextInt(12), 1 + random.nextInt(3), random.nextInt(2))));

@@ -6,6 +6,7 @@ import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.internal.v1.MirrorLog;
 import io.flotilla.proto.v1.MirrorTopic;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -88,6 +89,14 @@ public final class MirrorFetchers implements MetadataListener {
     public CompletableFuture<List<MirrorTopic>> progress(String mirror) {
         return CompletableFuture.supplyAsync(
                 () -> fetchers.containsKey(mirror) ? fetchers.get(mirror).progress() : List.of(), ports.loop());
+    }
+
+    /** The mirror's logs that this broker leads, also of promoted topics. Omits those that it cannot read in 2 s. */
+    public CompletableFuture<List<MirrorLog>> logs(String mirror) {
+        return stopped
+                ? CompletableFuture.completedFuture(List.of())
+                : CompletableFuture.completedFuture(new DescribeLogs(ports))
+                        .thenComposeAsync(request -> request.start(mirror, nodeId), ports.loop());
     }
 
     /** Completes once the connections are closing, and nothing more is appended. */

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
+import org.pcollections.TreePSet;
 
 /** One decided change to the metadata. An image changes only by applying records in order. */
 public sealed interface MetadataRecord {
@@ -58,8 +59,15 @@ public sealed interface MetadataRecord {
     /** A topic's restore began, or is complete. */
     record TopicRestoreSet(TopicId topic, TopicRestore state) implements MetadataRecord {}
 
-    /** A mirror was created or changed, or deleted if it is empty. */
-    record MirrorSet(String name, Optional<Mirror> mirror) implements MetadataRecord {}
+    /** A mirror was created or changed, or deleted if it is empty. A change keeps its deleted topics. */
+    record MirrorSet(String name, Optional<Mirror> mirror) implements MetadataRecord {
+        public MirrorSet {
+            mirror = mirror.map(set -> set.withDeletedTopics(TreePSet.empty()));
+        }
+    }
+
+    /** Adds a name to {@link Mirror#deletedTopics}. */
+    record PromotedTopicDeleted(String mirror, String topic) implements MetadataRecord {}
 
     /** A topic's mirror state changed, or was removed if it is empty. */
     record TopicMirrorSet(TopicId topic, Optional<TopicMirror> state) implements MetadataRecord {}

@@ -10,6 +10,7 @@ import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
 import io.flotilla.model.delta.MetadataRecord.MirrorSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
+import io.flotilla.model.delta.MetadataRecord.PromotedTopicDeleted;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
 import io.flotilla.model.delta.MetadataRecord.RemoteGenerationsSet;
 import io.flotilla.model.delta.MetadataRecord.ResponseCached;
@@ -22,11 +23,13 @@ import io.flotilla.model.delta.MetadataRecord.TopicRestoreSet;
 import io.flotilla.model.delta.MetadataRecord.TopicTieringSet;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Applies records to images. */
 public final class Replay {
@@ -82,7 +85,9 @@ public final class Replay {
         } else if (record instanceof GroupConfigsSet set) {
             return image.withGroupConfigs(set.group(), set.overrides());
         } else if (record instanceof MirrorSet set) {
-            return image.withMirror(set.name(), set.mirror());
+            return withMirror(image, set);
+        } else if (record instanceof PromotedTopicDeleted deleted) {
+            return withDeletedTopic(image, deleted);
         } else if (record instanceof TopicMirrorSet set) {
             return image.withTopics(
                     image.topics().with(topic(image, set.topic()).withMirror(set.state())));
@@ -110,6 +115,23 @@ public final class Replay {
             return image.withCluster(named.clusterId(), named.historyId());
         }
         throw new IllegalArgumentException("unknown record " + record);
+    }
+
+    private static MetadataImage withMirror(MetadataImage image, MirrorSet set) {
+        Mirror old = image.mirrors().get(set.name());
+        return image.withMirror(
+                set.name(),
+                set.mirror().map(mirror -> old == null ? mirror : mirror.withDeletedTopics(old.deletedTopics())));
+    }
+
+    private static MetadataImage withDeletedTopic(MetadataImage image, PromotedTopicDeleted deleted) {
+        Mirror mirror = image.mirrors().get(deleted.mirror());
+        if (mirror == null) {
+            throw new IllegalArgumentException("a record refers to the unknown mirror " + deleted.mirror());
+        }
+        return image.withMirror(
+                mirror.name(),
+                Optional.of(mirror.withDeletedTopics(mirror.deletedTopics().plus(deleted.topic()))));
     }
 
     private static TopicImage topic(MetadataImage image, TopicId id) {

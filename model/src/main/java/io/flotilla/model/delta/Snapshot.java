@@ -9,6 +9,7 @@ import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
 import io.flotilla.model.delta.MetadataRecord.MirrorSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
+import io.flotilla.model.delta.MetadataRecord.PromotedTopicDeleted;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
 import io.flotilla.model.delta.MetadataRecord.RemoteGenerationsSet;
 import io.flotilla.model.delta.MetadataRecord.ResponseCached;
@@ -69,7 +70,10 @@ public final class Snapshot {
 
     private static void afterTopics(MetadataImage image, Consumer<MetadataRecord> sink) {
         image.groupConfigs().forEach((group, overrides) -> sink.accept(new GroupConfigsSet(group, overrides)));
-        image.mirrors().forEach((name, mirror) -> sink.accept(new MirrorSet(name, Optional.of(mirror))));
+        image.mirrors().forEach((name, mirror) -> {
+            sink.accept(new MirrorSet(name, Optional.of(mirror)));
+            mirror.deletedTopics().forEach(topic -> sink.accept(new PromotedTopicDeleted(name, topic)));
+        });
         if (!image.remote().equals(RemoteGenerations.NONE)) {
             sink.accept(new RemoteGenerationsSet(image.remote()));
         }

@@ -146,6 +146,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: brokers show each other that they use the same object store. */
     public static final int STORE_AGREEMENT = 16;
 
+    /** From this level on: a mirror stores where topics were promoted, which were deleted, and missed tombstones. */
+    public static final int MIRROR_HISTORY = 16;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

@@ -1,12 +1,26 @@
 package io.flotilla.model.image;
 
+import org.pcollections.PSortedSet;
+import org.pcollections.TreePSet;
+
 /**
  * Copies topics from another cluster. Each of its topics has a {@link TopicMirror}.
  *
  * @param sourceClusterId pinned at creation, so that another cluster at the same address is not copied
- * @param promoted all its topics were promoted, and it copies nothing more
+ * @param promoted all its topics were promoted, and it copies nothing more until its selection is altered
+ * @param deletedTopics the promoted topics that were deleted here, which it never copies again; see
+ *     {@link MirrorRules#DELETED_TOPICS_MAX}
  */
-public record Mirror(String name, String sourceClusterId, Settings settings, boolean promoted) {
+public record Mirror(
+        String name, String sourceClusterId, Settings settings, boolean promoted, PSortedSet<String> deletedTopics) {
+    public Mirror(String name, String sourceClusterId, Settings settings, boolean promoted) {
+        this(name, sourceClusterId, settings, promoted, TreePSet.empty());
+    }
+
+    public Mirror withDeletedTopics(PSortedSet<String> names) {
+        return new Mirror(name, sourceClusterId, settings, promoted, names);
+    }
+
     /** See MirrorSettings in mirror.proto. */
     public record Settings(
             String sourceBootstrapServers,

@@ -26,6 +26,9 @@ public final class MirrorRules {
     /** The most topics that one operation promotes. */
     public static final int PROMOTED_TOPICS_MAX = 10_000;
 
+    /** A mirror that remembers this many deleted topics creates no more. Those that it has can still be deleted. */
+    public static final int DELETED_TOPICS_MAX = 10_000;
+
     /** A longer reason for stopping a partition is truncated. */
     public static final int REASON_LENGTH_MAX = 500;
 

@@ -1,6 +1,7 @@
 package io.flotilla.model.image;
 
 import io.flotilla.model.id.TopicId;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import org.pcollections.PSortedMap;
@@ -13,21 +14,69 @@ import org.pcollections.TreePMap;
  * @param stopped why each stopped partition was stopped
  * @param promotedEndOffsetSum present once the topic is promoted: the sum of the source's end offsets then, or -1 if it
  *     was forced
+ * @param promotedEndOffsets for each partition at the promotion, an offset below which everything was copied, or -1;
+ *     empty unless it was promoted at {@link FeatureRange#MIRROR_HISTORY}
+ * @param lastMirroredEpochs for the same partitions, the last leader epoch that can hold copied records
+ * @param mayLackTombstones the source may have removed tombstones before they were copied; never reset
  */
 public record TopicMirror(
         String mirror,
         Optional<TopicId> sourceId,
         PSortedMap<Integer, String> stopped,
-        OptionalLong promotedEndOffsetSum) {
+        OptionalLong promotedEndOffsetSum,
+        List<Long> promotedEndOffsets,
+        List<Integer> lastMirroredEpochs,
+        boolean mayLackTombstones) {
+    public TopicMirror {
+        promotedEndOffsets = List.copyOf(promotedEndOffsets);
+        lastMirroredEpochs = List.copyOf(lastMirroredEpochs);
+    }
+
+    public TopicMirror(
+            String mirror,
+            Optional<TopicId> sourceId,
+            PSortedMap<Integer, String> stopped,
+            OptionalLong promotedEndOffsetSum) {
+        this(mirror, sourceId, stopped, promotedEndOffsetSum, List.of(), List.of(), false);
+    }
+
     public boolean promoted() {
         return promotedEndOffsetSum.isPresent();
     }
 
+    public TopicMirror withSourceId(Optional<TopicId> id) {
+        return new TopicMirror(
+                mirror, id, stopped, promotedEndOffsetSum, promotedEndOffsets, lastMirroredEpochs, mayLackTombstones);
+    }
+
     public TopicMirror withStopped(PSortedMap<Integer, String> newStopped) {
-        return new TopicMirror(mirror, sourceId, newStopped, promotedEndOffsetSum);
+        return new TopicMirror(
+                mirror,
+                sourceId,
+                newStopped,
+                promotedEndOffsetSum,
+                promotedEndOffsets,
+                lastMirroredEpochs,
+                mayLackTombstones);
+    }
+
+    public TopicMirror lackingTombstones() {
+        return new TopicMirror(
+                mirror, sourceId, stopped, promotedEndOffsetSum, promotedEndOffsets, lastMirroredEpochs, true);
     }
 
     public TopicMirror promotedAt(long endOffsetSum) {
-        return new TopicMirror(mirror, sourceId, TreePMap.empty(), OptionalLong.of(endOffsetSum));
+        return promotedAt(endOffsetSum, List.of(), List.of());
+    }
+
+    public TopicMirror promotedAt(long endOffsetSum, List<Long> endOffsets, List<Integer> leaderEpochs) {
+        return new TopicMirror(
+                mirror,
+                sourceId,
+                TreePMap.empty(),
+                OptionalLong.of(endOffsetSum),
+                endOffsets,
+                leaderEpochs,
+                mayLackTombstones);
     }
 }

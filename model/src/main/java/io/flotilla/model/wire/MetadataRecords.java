@@ -11,6 +11,7 @@ import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
 import io.flotilla.model.delta.MetadataRecord.MirrorSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
+import io.flotilla.model.delta.MetadataRecord.PromotedTopicDeleted;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
 import io.flotilla.model.delta.MetadataRecord.RemoteGenerationsSet;
 import io.flotilla.model.delta.MetadataRecord.ResponseCached;
@@ -84,6 +85,8 @@ public final class MetadataRecords {
                     .putAllOverrides(new TreeMap<>(set.overrides())));
         } else if (record instanceof MirrorSet set) {
             message.setMirror(MirrorMessages.toMessage(set));
+        } else if (record instanceof PromotedTopicDeleted deleted) {
+            message.getPromotedTopicDeletedBuilder().setMirror(deleted.mirror()).setTopic(deleted.topic());
         } else if (record instanceof TopicMirrorSet set) {
             message.setTopicMirror(MirrorMessages.toMessage(set));
         } else if (record instanceof RemoteGenerationsSet set) {
@@ -144,6 +147,10 @@ public final class MetadataRecords {
                         message.getGroupConfigs().getGroup(),
                         message.getGroupConfigs().getOverridesMap());
             case MIRROR -> MirrorMessages.mirror(message.getMirror());
+            case PROMOTED_TOPIC_DELETED ->
+                new PromotedTopicDeleted(
+                        message.getPromotedTopicDeleted().getMirror(),
+                        message.getPromotedTopicDeleted().getTopic());
             case TOPIC_RESTORE -> RemoteMessages.topicRestore(message.getTopicRestore());
             case TOPIC_MIRROR -> MirrorMessages.topicMirror(message.getTopicMirror());
             case REMOTE_GENERATIONS -> RemoteMessages.generations(message.getRemoteGenerations());

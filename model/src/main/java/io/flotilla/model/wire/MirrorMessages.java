@@ -40,7 +40,11 @@ public final class MirrorMessages {
     static TopicMirrorRecord toMessage(TopicMirrorSet set) {
         TopicMirrorRecord.Builder message = TopicMirrorRecord.newBuilder().setTopicId(Ids.bytes(set.topic()));
         set.state().ifPresent(state -> {
-            message.setMirror(state.mirror()).putAllStopped(state.stopped());
+            message.setMirror(state.mirror())
+                    .putAllStopped(state.stopped())
+                    .addAllPromotedEndOffsets(state.promotedEndOffsets())
+                    .addAllLastMirroredEpochs(state.lastMirroredEpochs())
+                    .setMayLackTombstones(state.mayLackTombstones());
             state.sourceId().ifPresent(id -> message.setSourceTopicId(Ids.bytes(id)));
             state.promotedEndOffsetSum().ifPresent(message::setPromotedEndOffsetSum);
         });
@@ -78,7 +82,10 @@ public final class MirrorMessages {
                 TreePMap.from(message.getStoppedMap()),
                 message.hasPromotedEndOffsetSum()
                         ? OptionalLong.of(message.getPromotedEndOffsetSum())
-                        : OptionalLong.empty());
+                        : OptionalLong.empty(),
+                message.getPromotedEndOffsetsList(),
+                message.getLastMirroredEpochsList(),
+                message.getMayLackTombstones());
         return new TopicMirrorSet(
                 Ids.topic(message.getTopicId()), message.getMirror().isEmpty() ? Optional.empty() : Optional.of(state));
     }

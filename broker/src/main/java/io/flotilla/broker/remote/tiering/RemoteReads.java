@@ -17,7 +17,9 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.FindObjects;
 import io.flotilla.proto.internal.v1.ManifestId;
+import io.flotilla.proto.internal.v1.ManifestResponse;
 import io.flotilla.proto.internal.v1.RemoteObject;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -36,6 +38,7 @@ public final class RemoteReads implements RemoteReader {
     /** How long a failure is repeated without asking the store. A fetch that does not wait learns of it this way. */
     static final int BACKOFF_MS = 1_000;
 
+    private static final int OBJECTS_PER_LOOKUP = 1_000;
     private static final int REQUESTS_MAX = 8_192;
 
     private final Ports ports;
@@ -125,6 +128,18 @@ public final class RemoteReads implements RemoteReader {
         var at = new RemoteOffset(id, offset);
         return submit(
                 at, new CompletableFuture<>(), () -> cache.footers.objectAt(at).thenApply(RemoteObject::getNewestMs));
+    }
+
+    @Override
+    public CompletableFuture<List<RemoteObject>> objects(ManifestId id, long offset) {
+        var query = FindObjects.newBuilder()
+                .setOffset(offset)
+                .setMaxObjects(OBJECTS_PER_LOOKUP)
+                .build();
+        return submit(
+                new RemoteOffset(id, offset),
+                new CompletableFuture<>(),
+                () -> ports.manifests().find(id, query).thenApply(ManifestResponse::getObjectsList));
     }
 
     /** Searches the best chunk of the best object, and then what follows it: their best record may be deleted. */

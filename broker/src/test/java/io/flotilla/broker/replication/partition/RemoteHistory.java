@@ -11,6 +11,8 @@ import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.proto.internal.v1.ManifestId;
 import io.flotilla.proto.internal.v1.ManifestSummary;
+import io.flotilla.proto.internal.v1.RemoteObject;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
@@ -63,6 +65,11 @@ final class RemoteHistory implements RemoteReader {
     @Override
     public CompletableFuture<Optional<TimestampedOffset>> maxTimestamp(
             ManifestId id, long from, long to, long leastMs) {
+        throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public CompletableFuture<List<RemoteObject>> objects(ManifestId id, long offset) {
         throw new UnsupportedOperationException();
     }
 

@@ -6,13 +6,16 @@ import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.MirrorRules;
+import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.MirrorMessages;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
+import io.flotilla.proto.internal.v1.MarkMissedTombstones;
 import io.flotilla.proto.internal.v1.MirrorOperation;
 import io.flotilla.proto.internal.v1.MirrorResult;
 import io.flotilla.proto.internal.v1.PromoteMirrorTopics;
@@ -22,9 +25,11 @@ import io.flotilla.proto.internal.v1.StoppedMirrorPartition;
 import io.flotilla.proto.internal.v1.TopicDefaults;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.quorum.command.decision.Draft;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
@@ -76,7 +81,7 @@ final class AlterMirror {
             case ALTER -> alter(mirror, operation.getAlter());
             case SYNC -> {
                 if (!mirror.promoted() && !mirror.settings().paused()) {
-                    result.addAllFindings(new SyncMirror(draft, name, defaults, seed).decide(operation.getSync()));
+                    result.addAllFindings(new SyncMirror(draft, mirror, defaults, seed).decide(operation.getSync()));
                 }
                 yield Optional.empty();
             }
@@ -86,9 +91,17 @@ final class AlterMirror {
             }
             case PROMOTE -> promote(mirror, operation.getPromote());
             case DELETE -> delete(operation.getDelete().getForce());
-            case CHANGE_NOT_SET ->
-                refused(ErrorCode.INVALID_REQUEST, "this version does not support the mirror change");
+            case MISSED_TOMBSTONES -> keepsHistory() ? mark(operation.getMissedTombstones()) : unsupported();
+            case CHANGE_NOT_SET -> unsupported();
         };
+    }
+
+    private boolean keepsHistory() {
+        return draft.image().featureLevel() >= FeatureRange.MIRROR_HISTORY;
+    }
+
+    private static Optional<FlotillaError> unsupported() {
+        return refused(ErrorCode.INVALID_REQUEST, "this version does not support the mirror change");
     }
 
     Administration.Result result() {
@@ -154,6 +167,16 @@ final class AlterMirror {
         return new String(kept, 0, kept.length);
     }
 
+    private Optional<FlotillaError> mark(MarkMissedTombstones request) {
+        RequestBounds.check(request.getTopicIdsCount(), MirrorRules.SYNCED_TOPICS_MAX);
+        for (ByteString id : request.getTopicIdsList()) {
+            topic(id)
+                    .filter(TopicImage::isMirrored)
+                    .ifPresent(topic -> set(topic, state(topic).lackingTombstones()));
+        }
+        return Optional.empty();
+    }
+
     private Optional<FlotillaError> promote(Mirror mirror, PromoteMirrorTopics request) {
         for (PromotedMirrorTopic promoted : request.getTopicsList()) {
             TopicImage topic = topic(promoted.getTopicId()).orElse(null);
@@ -172,7 +195,7 @@ final class AlterMirror {
                                 + stopped.firstEntry().getValue());
             }
             if (topic.isMirrored()) {
-                set(topic, state(topic).promotedAt(promoted.getEndOffsetSum()));
+                set(topic, promotedState(topic, promoted));
                 bumpLeaderEpochs(topic);
             }
         }
@@ -181,6 +204,18 @@ final class AlterMirror {
         }
         set(mirror.settings(), true);
         return requireAllPromoted("it was added during the promotion, so repeat that");
+    }
+
+    private TopicMirror promotedState(TopicImage topic, PromotedMirrorTopic request) {
+        if (!keepsHistory()) {
+            return state(topic).promotedAt(request.getEndOffsetSum());
+        }
+        List<Long> endOffsets = IntStream.range(0, topic.partitions().size())
+                .mapToObj(i -> i < request.getEndOffsetsCount() ? request.getEndOffsets(i) : -1)
+                .toList();
+        List<Integer> epochs =
+                topic.partitions().stream().map(PartitionState::leaderEpoch).toList();
+        return state(topic).promotedAt(request.getEndOffsetSum(), endOffsets, epochs);
     }
 
     private Optional<FlotillaError> delete(boolean force) {
@@ -211,8 +246,9 @@ final class AlterMirror {
     }
 
     private void set(Mirror.Settings settings, boolean promoted) {
-        Mirror mirror = new Mirror(name, operation.getSourceClusterId(), settings, promoted);
-        if (!mirror.equals(draft.image().mirrors().get(name))) {
+        Mirror old = draft.image().mirrors().get(name);
+        if (old == null || !old.settings().equals(settings) || old.promoted() != promoted) {
+            Mirror mirror = new Mirror(name, operation.getSourceClusterId(), settings, promoted);
             draft.add(new MirrorSet(name, Optional.of(mirror)));
         }
     }

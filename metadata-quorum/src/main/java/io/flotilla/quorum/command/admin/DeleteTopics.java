@@ -1,11 +1,14 @@
 package io.flotilla.quorum.command.admin;
 
+import io.flotilla.model.delta.MetadataRecord.PromotedTopicDeleted;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.CommandResult;
@@ -73,6 +76,11 @@ public final class DeleteTopics {
                     "topic '" + topic.name() + "' is internal and cannot be deleted");
         }
         draft.add(new TopicRemoved(topic.id()));
+        if (draft.image().featureLevel() >= FeatureRange.MIRROR_HISTORY) {
+            topic.mirror()
+                    .filter(TopicMirror::promoted)
+                    .ifPresent(state -> draft.add(new PromotedTopicDeleted(state.mirror(), topic.name())));
+        }
         return DeleteTopicResult.newBuilder()
                 .setName(topic.name())
                 .setId(Ids.bytes(topic.id()))

@@ -3,6 +3,7 @@ package io.flotilla.quorum.command.admin;
 import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /** Creates and updates the topics of a mirror, each independently. Create one per command. */
@@ -29,7 +29,7 @@ final class SyncMirror {
     private static final String RETRIED = "remove the cause; the mirror retries";
 
     private final Draft draft;
-    private final String mirror;
+    private final Mirror mirror;
     private final TopicDefaults defaults;
     private final PartitionLimit limit;
     private final int partitionsBefore;
@@ -37,7 +37,7 @@ final class SyncMirror {
     private long seed;
 
     /** @param seed randomizes replica placement */
-    SyncMirror(Draft draft, String mirror, TopicDefaults defaults, long seed) {
+    SyncMirror(Draft draft, Mirror mirror, TopicDefaults defaults, long seed) {
         this.draft = draft;
         this.mirror = mirror;
         this.defaults = BrokerConfigs.topicDefaults(draft.image().brokerConfigs(), defaults);
@@ -51,7 +51,10 @@ final class SyncMirror {
         RequestBounds.checkDistinct(request.getTopicsList().stream()
                 .map(source -> source.getTopic().getName())
                 .toList());
-        request.getTopicsList().forEach(this::sync);
+        request.getTopicsList().stream()
+                .filter(source ->
+                        !mirror.deletedTopics().contains(source.getTopic().getName()))
+                .forEach(this::sync);
         return findings;
     }
 
@@ -63,11 +66,18 @@ final class SyncMirror {
         TopicImage topic = draft.image().topics().named(name).orElse(null);
         if (draft.image().isInternalTopic(name)) {
             report(source, "the name is reserved for an internal topic", "exclude it from the mirror", true);
+        } else if (topic == null && mirror.deletedTopics().size() >= MirrorRules.DELETED_TOPICS_MAX) {
+            report(
+                    source,
+                    "the mirror has reached its limit of " + MirrorRules.DELETED_TOPICS_MAX
+                            + " topics that were promoted and then deleted",
+                    "exclude it from this mirror, and copy it with another",
+                    true);
         } else if (topic == null) {
             create(source, sourceId).ifPresent(error -> report(source, error.message(), RETRIED, true));
         } else if (topic.mirror().isEmpty()) {
             report(source, "it already exists in this cluster", "delete it here, or exclude it from the mirror", true);
-        } else if (!topic.mirror().get().mirror().equals(mirror)) {
+        } else if (!topic.mirror().get().mirror().equals(mirror.name())) {
             report(
                     source,
                     "it belongs to mirror '" + topic.mirror().get().mirror() + "'",
@@ -90,7 +100,7 @@ final class SyncMirror {
         Optional<FlotillaError> invalid = plan.validate()
                 .or(() -> CreateTopics.place(draft, plan, limit, createdPartitions() + plan.partitionCount(), seed++));
         if (invalid.isEmpty()) {
-            pin(plan.id(), sourceId, TreePMap.empty());
+            pin(plan.id(), new TopicMirror(mirror.name(), sourceId, TreePMap.empty(), OptionalLong.empty()));
         }
         return invalid;
     }
@@ -106,7 +116,7 @@ final class SyncMirror {
             return;
         }
         if (!state.sourceId().equals(sourceId)) { // the source was upgraded to a version with topic ids
-            pin(topic.id(), sourceId, state.stopped());
+            pin(topic.id(), state.withSourceId(sourceId));
         }
         if (topic.followsSourceConfigs()) {
             AlterTopicConfigs.apply(
@@ -137,9 +147,8 @@ final class SyncMirror {
         return changes;
     }
 
-    private void pin(TopicId topic, Optional<TopicId> sourceId, PSortedMap<Integer, String> stopped) {
-        draft.add(new TopicMirrorSet(
-                topic, Optional.of(new TopicMirror(mirror, sourceId, stopped, OptionalLong.empty()))));
+    private void pin(TopicId topic, TopicMirror state) {
+        draft.add(new TopicMirrorSet(topic, Optional.of(state)));
     }
 
     private int createdPartitions() {

@@ -2,6 +2,7 @@ package io.flotilla.quorum.command.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.delta.MetadataRecord.PromotedTopicDeleted;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerConfigsImage;
@@ -14,12 +15,14 @@ import io.flotilla.model.image.TopicMirror;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.MirrorResult;
 import io.flotilla.proto.internal.v1.SourceTopic;
+import io.flotilla.proto.internal.v1.SyncMirrorTopics;
 import io.flotilla.proto.internal.v1.TopicDefaults;
 import io.flotilla.proto.v1.MirrorFinding;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.quorum.command.MirrorOperations;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
+import io.flotilla.quorum.command.decision.Draft;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
@@ -296,15 +299,94 @@ class AlterMirrorTest {
     @Test
     void aMirroredTopicCanBeReassignedAndIsCopiedAgainAfterItsDeletion() {
         assertThat(Operations.reassigned(cluster, "orders", 1, 2, 3, 4)).isEmpty();
-        Command.Builder delete = Command.newBuilder();
-        delete.getDeleteTopicsBuilder().addTopicsBuilder().setName("orders");
-        run(delete);
+        run(deletion("orders"));
 
         run(OLD.sync(MirrorOperations.source(cluster, "orders", 1, 2)));
 
         assertThat(topic("orders").id()).isNotEqualTo(orders);
         assertThat(topic("orders").isMirrored()).isTrue();
         unchanged(OLD.stop(orders, "re-created", 0));
+    }
+
+    @Test
+    void promotionStoresAnEndOffsetAndTheLastMirroredEpochOfEachPartition() {
+        run(OLD.stop(orders, "truncated", 1));
+        run(OLD.pause(false));
+
+        run(OLD.promote(orders, -1, false, 7L));
+        unchanged(OLD.promote(orders, 17, false, 8L, 9L));
+
+        assertThat(state().promotedEndOffsets()).containsExactly(7L, -1L);
+        assertThat(state().lastMirroredEpochs()).containsExactly(0, 1);
+    }
+
+    @Test
+    void missedTombstonesAreStoredUntilTheTopicIsCopiedAgain() {
+        run(OLD.missedTombstones(orders));
+        run(deletion("orders"));
+        run(OLD.sync(source("orders", 1).clearSourceTopicId()));
+        unchanged(OLD.missedTombstones(orders));
+        assertThat(state().mayLackTombstones()).isFalse();
+
+        run(OLD.missedTombstones(topic("orders").id()));
+        run(OLD.sync(source("orders", 1)));
+        run(OLD.pause(false));
+        run(OLD.promote(topic("orders").id(), 0, true));
+        assertThat(state().mayLackTombstones()).isTrue();
+    }
+
+    @Test
+    void aDeletedPromotedTopicIsNeitherCreatedNorReportedUntilTheMirrorIsDeleted() {
+        run(OLD.promote(orders, 0, false));
+        run(deletion("orders"));
+        run(OLD.alter(settings().setThrottleBytesPerSecond(1)));
+        unchanged(OLD.pause(false));
+
+        assertThat(unchanged(OLD.sync(source("orders", 2))).getFindingsList()).isEmpty();
+        cluster.topic("orders", Map.of(), 1);
+        assertThat(unchanged(OLD.sync(source("orders", 2))).getFindingsList()).isEmpty();
+
+        run(OLD.delete(false));
+        run(OLD.create());
+        assertThat(cluster.image().mirrors().get("old").deletedTopics()).isEmpty();
+    }
+
+    @Test
+    void aMirrorWithTooManyDeletedTopicsCreatesNoMore() {
+        var draft = new Draft(cluster.image());
+        IntStream.range(0, MirrorRules.DELETED_TOPICS_MAX)
+                .forEach(i -> draft.add(new PromotedTopicDeleted("old", "t" + i)));
+        var sync = new SyncMirror(draft, draft.image().mirrors().get("old"), TopicDefaults.getDefaultInstance(), 0);
+
+        assertThat(sync.decide(SyncMirrorTopics.newBuilder()
+                        .addTopics(source("orders", 2))
+                        .addTopics(source("logs", 1))
+                        .build()))
+                .singleElement()
+                .matches(finding -> finding.getProblem().contains("limit of 10000"));
+    }
+
+    @Test
+    void anEarlierFeatureLevelStoresNoHistory() {
+        TestCluster old = TestCluster.atLevel(FeatureRange.MIRROR_HISTORY - 1, 3);
+        old.accepted(OLD.create());
+        old.accepted(OLD.sync(source("logs", 1)));
+        TopicImage logs = old.image().topics().named("logs").orElseThrow();
+
+        old.refused(ErrorCode.INVALID_REQUEST, OLD.missedTombstones(logs.id()));
+        old.accepted(OLD.promote(logs.id(), 7, true, 7L));
+        assertThat(old.image().topics().named("logs").flatMap(TopicImage::mirror))
+                .isEqualTo(logs.mirror().map(state -> state.promotedAt(7)));
+        old.accepted(deletion("logs"));
+        old.accepted(OLD.alter(settings().setTopics("other")));
+        assertThat(old.image().mirrors().get("old"))
+                .matches(mirror -> mirror.promoted() && mirror.deletedTopics().isEmpty());
+    }
+
+    private static Command.Builder deletion(String topic) {
+        Command.Builder delete = Command.newBuilder();
+        delete.getDeleteTopicsBuilder().addTopicsBuilder().setName(topic);
+        return delete;
     }
 
     private static MirrorSettings.Builder settings() {

@@ -8,11 +8,14 @@ import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.SegmentExtent;
 import io.flotilla.proto.internal.v1.ManifestSummary;
 import io.flotilla.proto.internal.v1.RemoteObject;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * The retention of a tiered partition at one moment. Local retention deletes uploaded segments. Total retention
- * advances the manifest's start offset, which the local log then follows. Any thread; does no I/O.
+ * advances the manifest's start offset, which the local log then follows. Any thread; never blocks.
  *
  * @param tiered an open manifest, at least as recent as the view
  * @param nowMs the clock's expiry time
@@ -63,6 +66,23 @@ public record TieredRetention(PartitionLog log, LogView view, TieredLog tiered, 
             start = Math.max(start, object.getNextOffset());
         }
         return start < view.logStart() ? start : Math.max(start, log.retentionStartIfFinished(view, end, nowMs));
+    }
+
+    /** As {@link #totalStart}, with as many objects as that needs. It requests them from the manifest's coordinator. */
+    public CompletableFuture<Long> findTotalStart(long end) {
+        return findTotalStart(new ArrayList<>(), logStart(), end);
+    }
+
+    private CompletableFuture<Long> findTotalStart(List<RemoteObject> known, long knownEnd, long end) {
+        long start = totalStart(known, end);
+        if (!mayDeleteObjects(end) || start < knownEnd || knownEnd >= tiered.endOffset()) {
+            return CompletableFuture.completedFuture(start);
+        }
+        return Objects.requireNonNull(tiered.reader())
+                .objects(Objects.requireNonNull(tiered.id()), knownEnd)
+                .thenCompose(more -> known.addAll(more)
+                        ? findTotalStart(known, more.get(more.size() - 1).getNextOffset(), end)
+                        : CompletableFuture.completedFuture(start));
     }
 
     private boolean isDeletable(int sizeBytes, long newestMs, long totalBytes) {

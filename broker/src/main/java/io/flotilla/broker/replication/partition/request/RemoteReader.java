@@ -7,6 +7,8 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ManifestId;
+import io.flotilla.proto.internal.v1.RemoteObject;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +34,9 @@ public interface RemoteReader {
 
     /** The time of the newest record in the object that has the offset. Needs only the manifest. */
     CompletableFuture<Long> newestMs(ManifestId id, long offset);
+
+    /** Some consecutive objects, from the one that has the offset; none after the last. Needs only the manifest. */
+    CompletableFuture<List<RemoteObject>> objects(ManifestId id, long offset);
 
     /** The error for a chunk that could not be downloaded, or read from the cache. */
     static FlotillaError errorOf(@Nullable Throwable failure) {

@@ -1,6 +1,8 @@
 package io.flotilla.broker.request.api.data;
 
 import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.partition.context.TieredRetention;
+import io.flotilla.broker.replication.partition.context.TieringConfig;
 import io.flotilla.broker.replication.partition.request.Acks;
 import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendRequest;
@@ -8,7 +10,9 @@ import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.DeleteRecordsParams;
 import io.flotilla.broker.replication.partition.request.LogBounds;
+import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.broker.request.api.CallbackFuture;
+import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.broker.storage.segment.LogSlice;
@@ -16,20 +20,26 @@ import io.flotilla.broker.storage.segment.LogTruncatedException;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.ReadClass;
 import io.flotilla.broker.storage.segment.VerifiedSlice;
+import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.MirrorBatchWriter;
 import io.flotilla.model.record.MirrorTail;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.MirrorLog;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +68,68 @@ public final class MirrorLogs {
                 leaderEpoch,
                 (partition, bounds) -> CompletableFuture.completedFuture(
                         new Position(partition.deletedEnd(), bounds.logEnd(), highWatermark(partition))));
+    }
+
+    /**
+     * Describes a partition of a mirrored or promoted topic.
+     *
+     * @param executor may read the disk
+     */
+    public CompletableFuture<MirrorLog> describe(TopicImage topic, int number, Executor executor) {
+        int leaderEpoch = topic.partitions().get(number).leaderEpoch();
+        return afterAppends(new PartitionId(topic.id(), number), leaderEpoch, (partition, bounds) -> {
+            if (partition.tiered().isLoading()) {
+                return CompletableFuture.failedFuture(TieredLog.LOADING.exception());
+            }
+            var log = CommittedLog.of(partition.log(), highWatermark(partition), leaderEpoch, partition.tiered());
+            long start = partition.deletedEnd();
+            var result = MirrorLog.newBuilder()
+                    .setTopicId(Ids.bytes(topic.id()))
+                    .setPartition(number)
+                    .setStartOffset(start)
+                    .setRetainedOffset(start);
+            if (!topic.isMirrored()) {
+                return CompletableFuture.completedFuture(result.setCopiedEndOffset(
+                                copiedEnd(partition, topic.mirror().orElseThrow()))
+                        .build());
+            }
+            return CompletableFuture.completedFuture(partition.log())
+                    .thenComposeAsync(local -> retainedOffset(local, log, TieringConfig.of(topic, number)), executor)
+                    .thenApply(retained -> result.setRetainedOffset(Math.max(start, retained))
+                            .setCopiedEndOffset(log.highWatermark())
+                            .build());
+        });
+    }
+
+    private CompletableFuture<Long> retainedOffset(
+            PartitionLog local, CommittedLog log, @Nullable TieringConfig tiering) {
+        if (!local.shareRetention().groups().isEmpty()) { // retention deletes only finished jobs
+            return CompletableFuture.completedFuture(log.logStart());
+        }
+        log.view().loadAppendTimes(path.clock().wallMs());
+        long nowMs = path.clock().expiryMs();
+        return tiering == null
+                ? CompletableFuture.completedFuture(
+                        local.retentionStartIfFinished(log.view(), log.highWatermark(), nowMs))
+                : new TieredRetention(local, log.view(), log.tiered(), tiering, nowMs)
+                        .findTotalStart(log.highWatermark());
+    }
+
+    /** The first offset of a promoted partition that was not copied, or -1. Loop only. */
+    private static long copiedEnd(Partition partition, TopicMirror state) {
+        int number = partition.id().partition();
+        if (number >= state.lastMirroredEpochs().size()) {
+            return state.lastMirroredEpochs().isEmpty() ? -1 : 0;
+        }
+        int epoch = state.lastMirroredEpochs().get(number);
+        EpochEnd end = partition.log().endOffsetForEpoch(epoch);
+        if (end.epoch() == EpochEnd.NO_EPOCH && partition.tiered().hasObjects()) {
+            end = partition.tiered().endOffsetForEpoch(epoch);
+        }
+        // Once no copied record is left, the log start is only an upper bound.
+        boolean exact = end.epoch() != EpochEnd.NO_EPOCH
+                || end.endOffset() <= Math.max(0, state.promotedEndOffsets().get(number));
+        return exact ? end.endOffset() : -1;
     }
 
     /** The committed bytes that are not in remote storage. */
