@@ -206,6 +206,9 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
      * disturb a worker that came first: the coordinator rejects it, and the retry finds the partition.
      */
     CompletableFuture<?> createSharePartitions(TopicImage topic) {
+        if (topic.isMirrored()) { // its mirror creates them
+            return done();
+        }
         Function<PartitionId, CompletableFuture<ShareResponse>> create = id -> shares.router()
                 .toCoordinator(
                         topic.name(),

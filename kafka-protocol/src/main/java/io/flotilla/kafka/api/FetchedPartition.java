@@ -11,6 +11,8 @@ import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.ReadClass;
 import io.flotilla.kafka.protocol.KafkaErrors;
+import io.flotilla.kafka.protocol.MirrorTag;
+import io.flotilla.kafka.record.AppendTimes;
 import io.flotilla.kafka.record.OffsetsTopicConverter;
 import io.flotilla.kafka.record.SliceReader;
 import io.flotilla.kafka.record.StoredRecords;
@@ -35,6 +37,9 @@ final class FetchedPartition {
     final PartitionData response;
     final int bytesMax;
 
+    /** Whether the client is a mirror. */
+    boolean wantsAppendTimes;
+
     private final short version;
     private final boolean readCommitted;
     private final String rack;
@@ -53,6 +58,8 @@ final class FetchedPartition {
 
     /** Reads the slice; created on demand. */
     private @Nullable SliceReader reader;
+
+    private @Nullable AppendTimes appendTimes;
 
     /** The offset after the batches that are available. */
     private long nextOffset;
@@ -179,6 +186,8 @@ final class FetchedPartition {
                     ? new OffsetsTopicConverter(names::find, fetchOffset)
                     : null;
             reader = new SliceReader(slice(), records, options, converter);
+            appendTimes = wantsAppendTimes ? new AppendTimes() : null;
+            reader.collect(appendTimes);
         }
         return reader;
     }
@@ -241,6 +250,9 @@ final class FetchedPartition {
     void finish() {
         SliceReader batches = Objects.requireNonNull(reader);
         batches.finish();
+        if (appendTimes != null) {
+            MirrorTag.APPEND_TIMES.set(response, appendTimes.encode());
+        }
         int bytes = sizeBytes();
         FlotillaError failure = batches.failure();
         if (failure != null && bytes == 0) {
@@ -279,6 +291,7 @@ final class FetchedPartition {
         earlierBytes = 0;
         log = null;
         reader = null;
+        appendTimes = null;
         if (slice != null) {
             slice.close();
             slice = null;

@@ -11,6 +11,7 @@ import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.ReadClass;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.MirrorTag;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.kafka.record.StoredRecords;
 import io.flotilla.model.call.CallContext;
@@ -161,6 +162,7 @@ final class PendingFetch {
         var round = new Round(limits);
         boolean onLoop = mayBeIsolated || !readFailed.isEmpty();
         long nowNanos = context.nowNanos();
+        boolean wantsAppendTimes = MirrorTag.APPEND_TIMES.in(body).isPresent();
         partitions.clear();
         downloads.clear();
         for (SessionPartition wanted : session.activePartitions()) {
@@ -169,6 +171,7 @@ final class PendingFetch {
                             wanted, version, body.isolationLevel() == IsolationLevel.READ_COMMITTED.id(), body.rackId())
                     : wanted.fetched;
             wanted.fetched = partition;
+            partition.wantsAppendTimes = wantsAppendTimes;
             partitions.add(partition);
             if (!wanted.idle) {
                 Poll poll = round.add(partition);

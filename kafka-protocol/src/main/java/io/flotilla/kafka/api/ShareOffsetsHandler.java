@@ -1,15 +1,21 @@
 package io.flotilla.kafka.api;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.MirrorTag;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import io.flotilla.proto.internal.v1.ExportShareState;
+import io.flotilla.proto.internal.v1.ExportedShareState;
 import io.flotilla.proto.v1.DeleteShareGroupOffsetsRequest;
 import io.flotilla.proto.v1.DescribeShareGroupRequest;
 import io.flotilla.proto.v1.ResetShareGroupOffsetsRequest;
@@ -55,12 +61,36 @@ record ShareOffsetsHandler(KafkaContext context, KafkaRequest request, CallConte
     }
 
     private CompletionStage<DescribeShareGroupOffsetsResponseData> describe(DescribeShareGroupOffsetsRequestData body) {
+        Optional<byte[]> export = MirrorTag.SHARE_STATE.in(body);
+        if (export.isPresent() && context.image().featureLevel() >= FeatureRange.MIRRORED_SHARE_STATE) {
+            return export(export.get());
+        }
         Set<String> seen = new TreeSet<>();
         return CompletableFutures.allAsList(body.groups().stream()
                         .filter(group -> seen.add(group.groupId()))
                         .map(this::describe)
                         .toList())
                 .thenApply(groups -> new DescribeShareGroupOffsetsResponseData().setGroups(groups));
+    }
+
+    private CompletionStage<DescribeShareGroupOffsetsResponseData> export(byte[] field) {
+        ExportShareState wanted;
+        try {
+            wanted = ExportShareState.parseFrom(field);
+        } catch (InvalidProtocolBufferException e) {
+            throw new InvalidFrameException("invalid request for the state of a share group: " + e.getMessage());
+        }
+        // With stale metadata, the state of a new topic would seem deleted.
+        return context.currentImage(caller)
+                .thenCompose(image -> context.shareAdmin().export(wanted, caller))
+                .exceptionally(failure -> ExportedShareState.newBuilder()
+                        .setError(io.flotilla.model.wire.Errors.toMessage(KafkaErrors.of(failure)))
+                        .build())
+                .thenApply(state -> {
+                    var response = new DescribeShareGroupOffsetsResponseData();
+                    MirrorTag.SHARE_STATE.set(response, state.toByteArray());
+                    return response;
+                });
     }
 
     /** As in Kafka, a group that does not exist has no offsets, which is not an error. */

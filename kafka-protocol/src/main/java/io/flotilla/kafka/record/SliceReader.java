@@ -45,6 +45,7 @@ public final class SliceReader {
     private final Options options;
     private final @Nullable OffsetsTopicConverter offsetsConverter;
     private @Nullable FetchConverter converter;
+    private @Nullable AppendTimes appendTimes;
     private LogSlice slice;
 
     /** Of the next batch in the slice. */
@@ -73,7 +74,7 @@ public final class SliceReader {
     private @Nullable FlotillaError failure;
 
     /** A large batch, by its positions in the slice. */
-    private record Region(int start, int end, int payloadBytes, long nextOffset) {}
+    private record Region(int start, int end, int payloadBytes, long nextOffset, long appendTimeMs) {}
 
     /**
      * How one client receives batches.
@@ -127,6 +128,11 @@ public final class SliceReader {
         this.records = records;
         this.options = options;
         this.nextOffset = slice.baseOffset();
+    }
+
+    /** Also collects the append times of the batches, unless the argument is null. */
+    public void collect(@Nullable AppendTimes times) {
+        appendTimes = times;
     }
 
     /** Continues with the slice that starts at {@link #nextOffset}. */
@@ -200,7 +206,8 @@ public final class SliceReader {
                     if (!records.tryPin(slice)) {
                         return false;
                     }
-                    trustedRegions.add(new Region(start, cursor.end(), payloadBytes, cursor.nextOffset()));
+                    trustedRegions.add(
+                            new Region(start, cursor.end(), payloadBytes, cursor.nextOffset(), header.appendTimeMs()));
                 }
             }
             return true;
@@ -228,7 +235,14 @@ public final class SliceReader {
             gapEnd.limit(0);
             runBytes = 0;
             position = region.end;
-            nextOffset = region.nextOffset;
+            advance(region.nextOffset, region.appendTimeMs);
+        }
+    }
+
+    private void advance(long offset, long appendTimeMs) {
+        nextOffset = offset;
+        if (appendTimes != null && !gapEnd.hasRemaining()) { // no limit counts the batches that are left out
+            appendTimes.add(offset - 1, appendTimeMs);
         }
     }
 
@@ -236,6 +250,7 @@ public final class SliceReader {
     private void addNext(SliceCursor cursor, Limit size, Limit memory, Step step) {
         BatchView header = Objects.requireNonNull(cursor.next());
         int storedBytes = header.sizeBytes();
+        long appendTimeMs = header.appendTimeMs();
         int payloadBytes = header.end() - header.payloadPosition();
         boolean omitted = isOmitted(header);
         boolean converts = !omitted && !FetchConverter.passesThrough(header, options.zstdAllowed);
@@ -272,7 +287,7 @@ public final class SliceReader {
         }
         runBytes = inFile ? 0 : runBytes + storedBytes;
         position = cursor.end();
-        nextOffset = cursor.nextOffset();
+        advance(cursor.nextOffset(), appendTimeMs);
     }
 
     /** The size is known only after the conversion. The client's next fetch continues an incomplete batch. */

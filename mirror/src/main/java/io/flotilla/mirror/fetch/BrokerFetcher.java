@@ -2,6 +2,7 @@ package io.flotilla.mirror.fetch;
 
 import com.google.common.collect.Lists;
 import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.kafka.protocol.MirrorTag;
 import io.flotilla.mirror.fetch.PartitionCopy.Phase;
 import io.flotilla.mirror.source.Sources;
 import io.flotilla.model.id.Endpoint;
@@ -306,7 +307,7 @@ final class BrokerFetcher {
 
     /** Omits what the source's version lacks. */
     private static final class VersionedFetch extends AbstractRequest.Builder<FetchRequest> {
-        /** The first with lastFetchedEpoch, and the last with topic names. */
+        /** The first with lastFetchedEpoch and tagged fields, and the last with topic names. */
         private static final short V12 = 12;
 
         private final FetchRequestData request;
@@ -320,6 +321,8 @@ final class BrokerFetcher {
         public FetchRequest build(short version) {
             if (version < V12) {
                 request.topics().forEach(topic -> topic.partitions().forEach(one -> one.setLastFetchedEpoch(-1)));
+            } else {
+                MirrorTag.APPEND_TIMES.set(request, new byte[0]);
             }
             return new FetchRequest(request, version);
         }

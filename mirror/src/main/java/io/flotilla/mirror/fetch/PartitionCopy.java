@@ -1,7 +1,9 @@
 package io.flotilla.mirror.fetch;
 
 import io.flotilla.broker.request.api.data.MirrorLogs;
+import io.flotilla.kafka.protocol.MirrorTag;
 import io.flotilla.kafka.protocol.TopicIds;
+import io.flotilla.kafka.record.AppendTimes;
 import io.flotilla.kafka.record.MirrorConverter;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.PartitionId;
@@ -386,6 +388,7 @@ final class PartitionCopy {
                 data.abortedTransactions(),
                 from,
                 ports.image().get().batchBytesMax());
+        MirrorTag.APPEND_TIMES.in(data).ifPresent(times -> AppendTimes.apply(times, converted.batches()));
         int epoch = -1;
         for (RecordBatch batch : records.batches()) {
             if (batch.nextOffset() >= converted.nextOffset()) {

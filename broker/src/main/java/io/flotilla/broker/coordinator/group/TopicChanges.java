@@ -4,6 +4,7 @@ import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;
+import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
 import io.flotilla.model.delta.MetadataRecord.TopicRestoreSet;
 import io.flotilla.model.id.PartitionId;
@@ -31,6 +32,9 @@ final class TopicChanges {
                     .partition(new PartitionId(set.topic(), set.partition()))
                     .isEmpty();
         }
-        return record instanceof TopicCreated || record instanceof TopicRemoved || record instanceof TopicRestoreSet;
+        return record instanceof TopicCreated
+                || record instanceof TopicRemoved
+                || record instanceof TopicRestoreSet
+                || record instanceof TopicMirrorSet;
     }
 }

@@ -10,6 +10,7 @@ import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.record.DeadLetterHeaders;
 import io.flotilla.proto.internal.v1.DeadLetterSource;
@@ -174,7 +175,7 @@ public final class Redrives {
         for (DeadLetterSource source : sources(request)) {
             SourceBatch batch = batches.get(source.getOffset());
             if (batch != null
-                    && (!source.hasSourceId() || source.getSourceId().equals(batch.id()))
+                    && (!source.hasSourceId() || batch.matches(source.getSourceId(), id.topic()))
                     && (!source.hasFailedMs() || batch.appendMs() <= source.getFailedMs())
                     && (!source.hasValueHash()
                             || Objects.equals(hashes.get(source.getOffset()), source.getValueHash()))) {
@@ -197,9 +198,10 @@ public final class Redrives {
     }
 
     /** Whether a later reset has delivered the record again. If it failed then, it has a newer dead letter. */
-    private static boolean isSuperseded(DeadLetterSource source, ShareHead head) {
+    private static boolean isSuperseded(DeadLetterSource source, ShareHead head, boolean foreign) {
+        List<Long> current = foreign ? head.getOrigin().getBaseEpochsList() : List.of(head.getBaseEpoch());
         return source.hasBaseEpoch()
-                && source.getBaseEpoch() != head.getBaseEpoch()
+                && !current.contains(source.getBaseEpoch())
                 && head.hasBaseOffset()
                 && source.getOffset() >= head.getBaseOffset();
     }
@@ -215,10 +217,13 @@ public final class Redrives {
         }
         ReopenedRecords.Builder result = ReopenedRecords.newBuilder();
         Set<Long> failed = new TreeSet<>();
+        TopicId topic = ShareGroups.partitionId(request.getPartition()).topic();
         for (DeadLetterSource source : sources(request)) {
-            if (!found.present().contains(source)) {
+            boolean foreign = source.hasSourceId() && SourceBatch.isForeign(source.getSourceId(), topic);
+            if (!found.present().contains(source)
+                    || (foreign && !state.loadedHead().hasOrigin())) {
                 result.addGoneLetters(source.getLetterOffset());
-            } else if (!isSuperseded(source, state.loadedHead())) {
+            } else if (!isSuperseded(source, state.loadedHead(), foreign)) {
                 failed.add(source.getOffset());
             }
         }

@@ -23,6 +23,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.internal.v1.PurgedRecords;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -91,6 +92,10 @@ final class SharePartitionLeader {
     private ShareGroupConfig config = ShareGroupConfig.DEFAULT;
     private FailurePolicy failurePolicy = FailurePolicy.HOLD;
     private long configRevision = -1;
+
+    /** Set while the topic is mirrored. Its promotion starts a new leader epoch. */
+    private @Nullable FlotillaError standby;
+
     private @Nullable Running running;
     private boolean loading;
     private boolean scanning;
@@ -225,6 +230,8 @@ final class SharePartitionLeader {
         lastLogNanos = log == null ? lastLogNanos : now.nanos();
         if (!refreshMetadata() || now.nanos() - lastLogNanos > NO_LOG_TIMEOUT_NANOS) {
             unload(ShareErrors.unloaded("this broker no longer leads the partition"));
+        } else if (standby != null) {
+            awaitPromotion(standby, now);
         } else if (log == null) {
             schedule(now, now.nanos() + NO_LOG_RETRY_NANOS);
         } else if (running == null && log.logStart() < 0) {
@@ -246,6 +253,25 @@ final class SharePartitionLeader {
         }
     }
 
+    /** Loads no state, which is the mirror's to change. Requests wait as they do at an empty partition. */
+    private void awaitPromotion(FlotillaError readOnly, EventTime now) {
+        failUpdates(readOnly);
+        purges.close(readOnly);
+        respondEmpty();
+        if (waiting.isEmpty()) {
+            unload(readOnly);
+        } else {
+            schedule(now, now.nanos() + TICK_NANOS);
+        }
+    }
+
+    private void respondEmpty() {
+        for (AcquireRequest request : List.copyOf(expired)) {
+            remove(request);
+            request.onEmpty(this);
+        }
+    }
+
     /** Returns whether the leader epoch is still current. */
     private boolean refreshMetadata() {
         MetadataImage image = context.ports.image().get();
@@ -254,6 +280,11 @@ final class SharePartitionLeader {
         }
         configRevision = image.revision();
         config = image.shareGroupConfig(context.group);
+        standby = image.topics()
+                .withId(id().topic())
+                .filter(TopicImage::isMirrored)
+                .flatMap(TopicImage::readOnlyError)
+                .orElse(null);
         image.topics().withId(id().topic()).ifPresent(topic -> failurePolicy = FailurePolicy.of(topic, context.group));
         return image.topics()
                 .partition(id())
@@ -338,10 +369,7 @@ final class SharePartitionLeader {
             schedule(now, now.nanos() + NO_LOG_RETRY_NANOS);
         }
         if (mayRespond && !stalled) {
-            for (AcquireRequest request : List.copyOf(expired)) {
-                remove(request);
-                request.onEmpty(this);
-            }
+            respondEmpty();
         }
         loaded.deadLetters().advance(reader, config);
         logDrops(state);

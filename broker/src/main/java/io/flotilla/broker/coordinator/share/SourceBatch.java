@@ -16,6 +16,16 @@ import java.util.TreeSet;
  * @param id differs after the topic was re-created, or the offset was truncated and written again
  */
 record SourceBatch(String id, long appendMs) {
+    /** Whether the id is of another topic, such as the source of a mirror. */
+    static boolean isForeign(String id, TopicId topic) {
+        return !id.startsWith(topic + ":");
+    }
+
+    /** A mirror keeps only the append time. */
+    boolean matches(String other, TopicId topic) {
+        return isForeign(other, topic) ? other.endsWith(":" + appendMs) : other.equals(id);
+    }
+
     /** The batches at these readable offsets. Blocks. */
     static Map<Long, SourceBatch> at(ShareLogReader reader, TopicId topic, Collection<Long> offsets) {
         Map<Long, SourceBatch> found = new TreeMap<>();

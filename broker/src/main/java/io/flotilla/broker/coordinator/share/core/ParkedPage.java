@@ -47,6 +47,16 @@ record ParkedPage(long number, ParkedRecords stored) {
         return record.deliveries > 0 || record.reopened || record.sizeBytes >= LARGE_RECORD_BYTES;
     }
 
+    boolean isWellFormed() {
+        try {
+            return stored.getIndexes().size() <= SharePages.OFFSETS / Byte.SIZE
+                    && stored.getKeyHashesCount() == stored.getKeyIndexesCount()
+                    && unpack().stream().allMatch(record -> contains(record.offset));
+        } catch (IllegalArgumentException e) {
+            return false;
+        }
+    }
+
     long baseOffset() {
         return number * SharePages.OFFSETS;
     }

@@ -14,7 +14,10 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.CopiedOffset;
+import io.flotilla.proto.internal.v1.ExportShareState;
+import io.flotilla.proto.internal.v1.ExportedShareState;
 import io.flotilla.proto.internal.v1.FinishedShareOffsets;
+import io.flotilla.proto.internal.v1.ImportShareState;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.ReadFinishedOffsets;
@@ -26,6 +29,7 @@ import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.SharePartitionId;
 import io.flotilla.proto.internal.v1.SharePosition;
 import io.flotilla.proto.internal.v1.ShareProgress;
+import io.flotilla.proto.internal.v1.ShareSlice;
 import io.flotilla.proto.internal.v1.WriteShareState;
 import io.flotilla.proto.internal.v1.WrittenShareState;
 import java.util.ArrayList;
@@ -197,8 +201,8 @@ public final class ShareGroups {
     /** Starts a new state epoch, and creates the group and the share partition if the request has an initial offset. */
     public ShareDecision<LoadedShareState> load(String group, LoadShareState request) {
         PartitionId id = partitionId(request.getPartition());
-        if (isRestoring(id)) {
-            return reject(ShareErrors.unloaded("its topic is being restored"));
+        if (image.topics().withId(id.topic()).filter(TopicImage::isReadOnly).isPresent()) {
+            return reject(ShareErrors.unloaded("its topic is being restored or mirrored"));
         }
         StoredSharePartition stored = store.get(group, id);
         List<SharePage> pages = stored == null ? List.of() : stored.decodePages();
@@ -393,7 +397,7 @@ public final class ShareGroups {
         Map<PartitionId, Long> offsets = new TreeMap<>();
         copies.forEach(copy ->
                 offsets.put(new PartitionId(Ids.topic(copy.getTopicId()), copy.getPartition()), copy.getOffset()));
-        Optional<FlotillaError> error = checkEmpty(group).or(() -> checkNew(group, offsets.keySet()));
+        Optional<FlotillaError> error = checkNew(group, offsets.keySet());
         if (error.isPresent()) {
             return reject(error.get());
         }
@@ -413,6 +417,53 @@ public final class ShareGroups {
             }
         });
         return accept(true);
+    }
+
+    /** For a mirror in another cluster, or in this one. Leaves out the topics that are being restored. */
+    public ShareDecision<ExportedShareState> exportState(String group, ExportShareState request) {
+        var state = ExportedShareState.newBuilder();
+        if (request.hasFrom()) {
+            PartitionId id = partitionId(request.getFrom());
+            StoredSharePartition stored = store.get(group, id);
+            if (stored != null && !isRestoring(id)) {
+                state.addSlices(ShareSlices.read(stored, request.getFrom()));
+            }
+        } else if (contains(group)) {
+            state.addAllRedriven(redrivePositions(group));
+            Objects.requireNonNull(store.groups.get(group)).forEach((id, stored) -> {
+                if (stored.head != null && !isRestoring(id)) {
+                    state.addSlicesBuilder().setFrom(position(id, 0)).setHead(stored.head);
+                }
+            });
+        }
+        return accept(state.build());
+    }
+
+    /** Stores a part of a mirror's source, and returns the new head, if any. Members may be waiting meanwhile. */
+    public ShareDecision<ShareHead> importState(String group, ImportShareState request) {
+        ShareSlice slice = request.getSlice();
+        PartitionId id = partitionId(request.hasSlice() ? slice.getFrom() : request.getRedriven());
+        StoredSharePartition stored = store.get(group, id);
+        boolean mirrored =
+                image.topics().withId(id.topic()).filter(TopicImage::isMirrored).isPresent();
+        Optional<FlotillaError> error = FeatureRange.check(
+                        "a copy of job states needs", FeatureRange.MIRRORED_SHARE_STATE, image.featureLevel())
+                .or(() -> checkNew(group, List.of(id)))
+                .or(() -> ShareSlices.check(request, stored, mirrored))
+                .or(() -> accounts.check(quota.offsetBytes(), group, ShareSlices.growthBytes(slice, stored)));
+        if (error.isPresent()) {
+            return reject(error.get());
+        } else if (request.hasRedriven()) {
+            writeRedriven(group, request.getRedriven());
+            return accept(ShareHead.getDefaultInstance());
+        } else if (!slice.hasHead()) {
+            replace(group, id, null);
+            return accept(ShareHead.getDefaultInstance());
+        }
+        if (!ShareSlices.continues(request.getPrevious(), slice)) {
+            replace(group, id, newHead(group, id, 0).setLeaderEpoch(request.getLeaderEpoch()));
+        }
+        return accept(ShareSlices.write(store, group, id, request));
     }
 
     /**
@@ -437,10 +488,8 @@ public final class ShareGroups {
         if (error.isPresent()) {
             return reject(error.get());
         } else if (!state.hasShare()) {
-            if (!contains(group)) {
-                store.writeGroup(group, true);
-            }
-            return advanceRedrive(group, position(id, state.getRedriven().getOffset()));
+            writeRedriven(group, position(id, state.getRedriven().getOffset()));
+            return accept(true);
         }
         StoredSharePartition stored = store.get(group, id);
         ShareHead.Builder head = stored == null || stored.head == null
@@ -485,6 +534,12 @@ public final class ShareGroups {
         if (!contains(group)) {
             return reject(ShareErrors.notFound(group));
         }
+        writeRedriven(group, position);
+        return accept(true);
+    }
+
+    /** Creates the group if necessary. */
+    private void writeRedriven(String group, SharePosition position) {
         ShareGroupValue.Builder value = ShareGroupValue.newBuilder().addRedriven(position);
         for (SharePosition old : redrivePositions(group)) {
             if (partitionId(old).equals(partitionId(position))) {
@@ -495,7 +550,6 @@ public final class ShareGroups {
             }
         }
         store.writeGroup(group, value);
-        return accept(true);
     }
 
     public ShareDecision<Boolean> delete(String group) {

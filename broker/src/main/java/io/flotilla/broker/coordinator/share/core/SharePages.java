@@ -1,7 +1,9 @@
 package io.flotilla.broker.coordinator.share.core;
 
+import io.flotilla.proto.internal.v1.DeadLetterCause;
 import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareRun;
+import io.flotilla.proto.internal.v1.ShareState;
 
 /** Converts between unfinished records and their stored pages. */
 public final class SharePages {
@@ -25,14 +27,16 @@ public final class SharePages {
         return bytes;
     }
 
-    /** Whether the page lists only its own offsets. */
+    /** Whether the page can be decoded, and lists only its own offsets. */
     static boolean isWellFormed(SharePage page) {
         long base = page.getNumber() * OFFSETS;
         return page.getNumber() >= 0
                 && base / OFFSETS == page.getNumber()
-                && page.getParked().getIndexes().size() <= OFFSETS / Byte.SIZE
+                && ParkedPage.of(page).isWellFormed()
                 && page.getRunsList().stream()
                         .allMatch(run -> run.getCount() > 0
+                                && run.getState() != ShareState.UNRECOGNIZED
+                                && run.getCause() != DeadLetterCause.UNRECOGNIZED
                                 && run.getFirstOffset() >= base
                                 && run.getFirstOffset() - base <= OFFSETS - run.getCount()
                                 && (run.getKeyHashesCount() == 0 || run.getKeyHashesCount() == run.getCount()));

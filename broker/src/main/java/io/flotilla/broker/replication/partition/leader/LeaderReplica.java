@@ -299,7 +299,7 @@ public final class LeaderReplica implements ReplicaRole {
         delayAck(request, callback, result(range.baseOffset(), range.lastOffset(), appendTimeMs, false));
     }
 
-    /** A restored batch keeps its append time, from which the delay of its jobs counts. A mirror's has none. */
+    /** A batch keeps its append time, from which the delay of its jobs counts. One from Kafka has none. */
     private AppendedRange appendCopies(ByteBuffer batches, long nowMs) {
         for (BatchView batch : BatchRegion.of(batches)) {
             long timeMs = batch.appendTimeMs() > 0 ? batch.appendTimeMs() : nowMs;

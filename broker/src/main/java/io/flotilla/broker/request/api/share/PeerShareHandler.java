@@ -55,8 +55,18 @@ public record PeerShareHandler(
             case ACKNOWLEDGE ->
                 acknowledge(group, request.getAcknowledge())
                         .thenApply(results -> response.setAcknowledged(results).build());
-            case LIST, DESCRIBE, RESET, DELETE_TOPICS, DELETE, REDRIVEN, UNLOAD, READ_DEAD_LETTERS, REOPEN, PURGE ->
-                new ShareAdminHandler(coordinator, partitions, group).handle(request);
+            case LIST,
+                    DESCRIBE,
+                    RESET,
+                    DELETE_TOPICS,
+                    DELETE,
+                    REDRIVEN,
+                    UNLOAD,
+                    READ_DEAD_LETTERS,
+                    REOPEN,
+                    PURGE,
+                    EXPORT_STATE,
+                    IMPORT_STATE -> new ShareAdminHandler(coordinator, partitions, group).handle(request);
             case KIND_NOT_SET ->
                 CompletableFuture.failedFuture(
                         FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, "the request specifies no operation")

@@ -4,6 +4,7 @@ import static io.flotilla.model.security.AclOperation.DELETE;
 import static io.flotilla.model.security.AclOperation.DESCRIBE;
 import static io.flotilla.model.security.AclOperation.READ;
 
+import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.group.core.GroupRequestValidation;
@@ -23,13 +24,17 @@ import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.DeleteShareTopics;
+import io.flotilla.proto.internal.v1.ExportShareState;
+import io.flotilla.proto.internal.v1.ExportedShareState;
 import io.flotilla.proto.internal.v1.ResetShareState;
+import io.flotilla.proto.internal.v1.SharePosition;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.internal.v1.StoredShareGroup;
@@ -159,6 +164,40 @@ public record ShareAdminApi(
                         + (detailed
                                 ? problem
                                 : "the reason needs DESCRIBE_CONFIGS on the group, and DESCRIBE on its topics"));
+    }
+
+    /** For mirrors. A slice needs READ on its topic, because it holds hashes of keys and consumers' reasons. */
+    public CompletableFuture<ExportedShareState> export(ExportShareState request, CallContext caller) {
+        check(request.getGroup(), DESCRIBE, caller);
+        if (request.hasFrom()) {
+            checkRange("the offset", request.getFrom().getOffset(), Long.MAX_VALUE);
+            String topic = visibleTopic(request.getFrom(), caller)
+                    .orElseThrow(
+                            () -> FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_ID, "there is no topic with that id")
+                                    .exception());
+            readable(topic, request.getFrom().getPartition(), caller);
+        }
+        return router.toCoordinator(
+                        request.getGroup(),
+                        message(request.getGroup()).setExportState(request).build())
+                .thenApply(ShareResponse::getExported)
+                .thenApply(all -> ExportedShareState.newBuilder()
+                        .addAllSlices(Iterables.filter(
+                                all.getSlicesList(),
+                                slice -> visibleTopic(slice.getFrom(), caller).isPresent()))
+                        .addAllRedriven(Iterables.filter(
+                                all.getRedrivenList(),
+                                position -> visibleTopic(position, caller).isPresent()))
+                        .build());
+    }
+
+    private Optional<String> visibleTopic(SharePosition position, CallContext caller) {
+        return Optional.of(position.getTopicId())
+                .filter(id -> id.size() == 2 * Long.BYTES)
+                .map(Ids::topic)
+                .flatMap(image().topics()::withId)
+                .map(TopicImage::name)
+                .filter(name -> authorizer.mayDescribeTopic(caller, name));
     }
 
     /** The topics that a group has state of. For the broker's own use: checks no ACL. */

@@ -45,6 +45,12 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
             case DELETE_TOPICS -> deleteTopics(request.getDeleteTopics()).thenApply(response::setDeletedTopics);
             case DELETE -> submit((groups, now) -> groups.delete(group));
             case REDRIVEN -> submit((groups, now) -> groups.advanceRedrive(group, request.getRedriven()));
+            case EXPORT_STATE ->
+                submit((groups, now) -> groups.exportState(group, request.getExportState()))
+                        .thenApply(response::setExported);
+            case IMPORT_STATE ->
+                submit((groups, now) -> groups.importState(group, request.getImportState()))
+                        .thenApply(response::setImported);
             case UNLOAD -> {
                 partitions.unload(group);
                 yield CompletableFuture.completedFuture(response);

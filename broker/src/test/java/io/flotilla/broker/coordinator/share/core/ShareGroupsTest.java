@@ -39,6 +39,7 @@ class ShareGroupsTest {
 
         assertThat(copy(9)).isNotEmpty();
         assertThat(copy(5)).isEmpty();
+        queue.groups.topicsChanged(queue.image);
         assertThat(queue.load(GROUP, 0, 1, 0).value().getHead().getProgress().getNextOffset())
                 .isEqualTo(9);
     }

@@ -1,0 +1,198 @@
+package io.flotilla.broker.coordinator.share.core;
+
+import static io.flotilla.broker.coordinator.share.core.ShareFixture.GROUP;
+import static io.flotilla.broker.coordinator.share.core.ShareFixture.PARTITION;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.broker.coordinator.group.core.GroupQuota;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicMirror;
+import io.flotilla.model.image.TopicsImage;
+import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.proto.internal.v1.ExportShareState;
+import io.flotilla.proto.internal.v1.ImportShareState;
+import io.flotilla.proto.internal.v1.LoadShareState;
+import io.flotilla.proto.internal.v1.ShareHead;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.pcollections.TreePMap;
+
+class ShareSlicesTest {
+    private static final MetadataImage PROMOTED =
+            ShareFixture.image(1).withFeatureLevel(FeatureRange.MIRRORED_SHARE_STATE);
+    private static final MetadataImage MIRRORED = PROMOTED.withTopics(TopicsImage.EMPTY.with(PROMOTED.topics()
+            .withId(ShareFixture.TOPIC)
+            .orElseThrow()
+            .withMirror(
+                    Optional.of(new TopicMirror("old", Optional.empty(), TreePMap.empty(), OptionalLong.empty())))));
+
+    private final ShareFixture source = new ShareFixture();
+    private final List<CoordinatorRecord> log = new ArrayList<>();
+    private final ShareGroups standby = replay(log);
+
+    @Test
+    void manyDelayedJobsTakeSeveralSlicesAndAChangeRewritesOnePage() {
+        source.scanUnordered(2);
+        delay(100);
+        assertThat(copy(Long.MAX_VALUE)).isGreaterThan(2);
+        assertThat(summary(standby).waiting()).isEqualTo(100_000);
+        log.clear();
+
+        finishFirst();
+        int heads = copy(Long.MAX_VALUE);
+
+        assertThat(log).hasSize(heads + 1);
+        assertThat(summary(standby).unfinished()).isEqualTo(100_001);
+    }
+
+    @Test
+    void interruptedCopyFinishesNoJob() {
+        delay(60);
+        assertThat(copy(Long.MAX_VALUE)).isGreaterThan(1);
+        source.partition.truncateTo(10);
+        source.commit();
+        copy(Long.MAX_VALUE);
+
+        for (int written = 3; written <= log.size(); written++) {
+            SharePartitionSummary state = summary(replay(log.subList(0, written)));
+            assertThat(state.nextOffset()).as("after %d records", written).isEqualTo(state.unfinished());
+        }
+    }
+
+    @Test
+    void nothingIsFinishedBeyondTheEndOfTheCopy() {
+        delay(60);
+        copy(1_500);
+        assertThat(summary(standby).nextOffset()).isEqualTo(1_500);
+        assertThat(summary(standby).unfinished()).isEqualTo(1_500);
+
+        copy(60_000);
+        assertThat(summary(standby).unfinished()).isEqualTo(60_000);
+    }
+
+    @Test
+    void resetInTheSourceIsFollowed() {
+        delay(3);
+        copy(3_000);
+
+        source.groups.reset(GROUP, Map.of(PARTITION, 7L));
+        copy(3_000);
+
+        assertThat(summary(standby).startOffset()).isEqualTo(7);
+        assertThat(summary(standby).nextOffset()).isEqualTo(7);
+    }
+
+    @Test
+    void latePassDoesNotUndoALaterOne() {
+        source.scanUnordered(2);
+        source.commit();
+        copy(2);
+        ImportShareState late = request(0, 2);
+        finishFirst();
+        copy(2);
+
+        assertFenced(late);
+    }
+
+    @Test
+    void passAfterThePromotionIsRejectedEvenWithStaleMetadata() {
+        copy(0);
+        var load = LoadShareState.newBuilder()
+                .setPartition(ShareGroups.message(PARTITION))
+                .setLeaderEpoch(2)
+                .build();
+        assertThat(standby.load(GROUP, load).error()).isNotNull();
+
+        standby.topicsChanged(PROMOTED);
+        assertFenced(request(0, 0));
+
+        assertThat(standby.load(GROUP, load).error()).isNull();
+        standby.topicsChanged(MIRRORED);
+        assertFenced(request(0, 0));
+    }
+
+    @Test
+    void malformedPageIsRejected() {
+        ImportShareState.Builder request = request(0, 0).toBuilder();
+        request.getSliceBuilder().addPagesBuilder().getParkedBuilder().setPacked(ByteString.copyFromUtf8("x"));
+
+        assertThat(standby.importState(GROUP, request.build()).error().code()).isEqualTo(ErrorCode.INVALID_REQUEST);
+    }
+
+    private void assertFenced(ImportShareState request) {
+        assertThat(standby.importState(GROUP, request).error().code()).isEqualTo(ErrorCode.FENCED_STATE_EPOCH);
+    }
+
+    /** Each job has a key of its own, and most are parked. */
+    private void delay(int thousands) {
+        for (int i = 0; i < thousands; i++) {
+            long base = source.partition.nextOffset();
+            source.partition.limitMemory(1 << 20, 1 << 30, source.now());
+            source.partition.onScanned(
+                    LongStream.range(base, base + 1_000)
+                            .mapToObj(offset -> new ScannedRecord(
+                                    offset,
+                                    base,
+                                    source.nowMs,
+                                    2 * source.nowMs,
+                                    (offset + 1) * 0x9E3779B97F4A7C15L,
+                                    100))
+                            .toList(),
+                    base + 1_000,
+                    1,
+                    source.now());
+        }
+        source.commit();
+    }
+
+    private void finishFirst() {
+        assertThat(source.ack(source.acquire(1), 0, LockAction.ACCEPT)).isEmpty();
+        source.commit();
+    }
+
+    /** Returns the number of slices. */
+    private int copy(long end) {
+        long from = 0;
+        for (int slices = 1; ; slices++) {
+            ImportShareState request = request(from, end);
+            ShareDecision<ShareHead> decision = standby.importState(GROUP, request);
+            assertThat(decision.error()).isNull();
+            log.addAll(decision.records());
+            if (!decision.value().getOrigin().getPartial()) {
+                return slices;
+            }
+            from = request.getSlice().getEndOffset();
+        }
+    }
+
+    private ImportShareState request(long from, long end) {
+        var request = ImportShareState.newBuilder().setEndOffset(end).setLeaderEpoch(1);
+        standby.exportState(GROUP, ExportShareState.getDefaultInstance())
+                .value()
+                .getSlicesList()
+                .forEach(here -> request.setPrevious(here.getHead()));
+        var read = ExportShareState.newBuilder().setFrom(ShareGroups.position(PARTITION, from));
+        return request.setSlice(
+                        source.groups.exportState(GROUP, read.build()).value().getSlices(0))
+                .build();
+    }
+
+    private SharePartitionSummary summary(ShareGroups groups) {
+        return groups.describe(GROUP, source.now()).value().partitions().get(0);
+    }
+
+    private static ShareGroups replay(List<CoordinatorRecord> records) {
+        var groups = new ShareGroups(GroupQuota.of(10, 0, 64 << 20), group -> false);
+        records.forEach(groups::replay);
+        groups.loaded(MIRRORED);
+        return groups;
+    }
+}
