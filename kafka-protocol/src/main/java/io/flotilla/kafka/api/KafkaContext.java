@@ -24,10 +24,12 @@ import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.QuotaKey;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /**
  * The parts of a broker that serve one listener's Kafka requests. References no Kafka class, so startup need not load
@@ -69,7 +71,11 @@ public record KafkaContext(
             boolean autoCreateTopics,
             Map<String, ConfigType> configTypes) {}
 
-    /** The request layer, besides the data path. */
+    /**
+     * The request layer, besides the data path.
+     *
+     * @param unreservedTopics returns those of the missing topics that no mirror is going to copy
+     */
     public record Apis(
             ProducerIdSource producerIds,
             GroupApi groups,
@@ -78,7 +84,8 @@ public record KafkaContext(
             AdminApi admin,
             ShareAdminApi shareAdmin,
             MetadataApi metadata,
-            IsolationDetector isolation) {}
+            IsolationDetector isolation,
+            Function<List<String>, CompletableFuture<List<String>>> unreservedTopics) {}
 
     /** Logs a warning that quotes client input. */
     public void warn(String message) {

@@ -50,6 +50,9 @@ record MetadataHandler(KafkaContext context) {
     /** The most topics that one request creates; the client's retries create the rest. */
     private static final int AUTO_CREATED_MAX = 100;
 
+    /** Higher, so that the names that a mirror reserves do not keep the others from being created. */
+    private static final int AUTO_CREATION_CANDIDATES_MAX = 1_000;
+
     CompletableFuture<ApiMessage> metadata(
             KafkaRequest request, CallContext caller, ResponseEncoder encoder, StaleMetadataFilter filter) {
         MetadataRequestData body = request.body(MetadataRequestData.class);
@@ -128,19 +131,33 @@ record MetadataHandler(KafkaContext context) {
     /** Creates missing topics if the client and the broker allow it. Returns the error for each that stays missing. */
     private CompletionStage<Map<String, Errors>> autoCreate(
             List<MetadataRequestTopic> topics, MetadataImage image, MetadataRequestData body, CallContext caller) {
-        CreateTopicsRequest.Builder request = CreateTopicsRequest.newBuilder();
-        if (body.allowAutoTopicCreation() && context.settings().autoCreateTopics()) {
-            topics.stream()
-                    .filter(topic -> !isById(topic) && find(topic, image).isEmpty())
-                    .map(MetadataRequestTopic::name)
-                    .filter(name -> TopicName.validate(name).isEmpty() && !image.isInternalTopic(name))
-                    .filter(name -> context.authorizer().mayDescribeTopic(caller, name))
-                    .limit(AUTO_CREATED_MAX)
-                    .forEach(name -> request.addTopicsBuilder().setName(name));
-        }
-        if (request.getTopicsCount() == 0) {
+        if (!body.allowAutoTopicCreation() || !context.settings().autoCreateTopics()) {
             return CompletableFuture.completedFuture(Map.of());
         }
+        List<String> missing = topics.stream()
+                .filter(topic -> !isById(topic) && find(topic, image).isEmpty())
+                .map(MetadataRequestTopic::name)
+                .filter(name -> TopicName.validate(name).isEmpty() && !image.isInternalTopic(name))
+                .filter(name -> context.authorizer().mayDescribeTopic(caller, name))
+                .limit(AUTO_CREATION_CANDIDATES_MAX)
+                .toList();
+        return missing.isEmpty()
+                ? CompletableFuture.completedFuture(Map.of())
+                : context.apis()
+                        .unreservedTopics()
+                        .apply(missing)
+                        .exceptionally(failure -> List.of())
+                        .thenCompose(names -> create(names, caller));
+    }
+
+    private CompletionStage<Map<String, Errors>> create(List<String> names, CallContext caller) {
+        if (names.isEmpty()) {
+            return CompletableFuture.completedFuture(Map.of());
+        }
+        CreateTopicsRequest.Builder request = CreateTopicsRequest.newBuilder();
+        names.stream()
+                .limit(AUTO_CREATED_MAX)
+                .forEach(name -> request.addTopicsBuilder().setName(name));
         return context.admin()
                 .createTopics(request.build(), caller.until(context.nowNanos() + WAIT_NANOS))
                 .handle((created, failure) -> failure != null

@@ -5,6 +5,7 @@ import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.internal.v1.MirrorLog;
 import io.flotilla.proto.v1.MirrorTopic;
@@ -28,6 +29,7 @@ public final class MirrorFetchers implements MetadataListener {
 
     // The following fields are confined to the loop.
     private final Map<String, MirrorFetcher> fetchers = new TreeMap<>();
+    private final Map<String, ReservedTopics> reserved = new TreeMap<>();
     private ControlLoop.Timer statsTimer = ControlLoop.Timer.NONE;
 
     /** Register it after the listener that updates the image of {@code ports}. */
@@ -48,6 +50,7 @@ public final class MirrorFetchers implements MetadataListener {
     private void update() {
         updateScheduled.set(false);
         MetadataImage image = stopped ? MetadataImage.EMPTY : ports.image().get();
+        reserved.keySet().retainAll(image.mirrors().keySet());
         Map<String, Map<PartitionId, TopicImage>> led = new TreeMap<>();
         for (TopicImage topic : image.topics().byName().values()) {
             for (int i = 0; topic.isMirrored() && i < topic.partitions().size(); i++) {
@@ -97,6 +100,24 @@ public final class MirrorFetchers implements MetadataListener {
                 ? CompletableFuture.completedFuture(List.of())
                 : CompletableFuture.completedFuture(new DescribeLogs(ports))
                         .thenComposeAsync(request -> request.start(mirror, nodeId), ports.loop());
+    }
+
+    /** Returns those of the missing topics that no mirror is going to copy. May wait some seconds for the sources. */
+    public CompletableFuture<List<String>> unreserved(List<String> topics) {
+        var result = CompletableFuture.completedFuture(topics);
+        for (Mirror mirror : ports.image().get().mirrors().values()) {
+            if (!mirror.promoted()) {
+                result = result.thenComposeAsync(names -> reservedBy(mirror).filter(names), ports.loop());
+            }
+        }
+        return result;
+    }
+
+    private ReservedTopics reservedBy(Mirror mirror) {
+        return reserved.compute(
+                mirror.name(),
+                (name, known) ->
+                        known != null && known.mirror.equals(mirror) ? known : new ReservedTopics(ports, mirror));
     }
 
     /** Completes once the connections are closing, and nothing more is appended. */
