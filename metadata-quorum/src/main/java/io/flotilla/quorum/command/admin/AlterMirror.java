@@ -122,7 +122,8 @@ final class AlterMirror {
 
     private Optional<FlotillaError> alter(Mirror mirror, MirrorSettings changes) {
         Mirror.Settings settings = MirrorMessages.settings(mirror.settings(), changes);
-        set(settings, mirror.promoted());
+        boolean reopened = keepsHistory() && (changes.hasTopics() || changes.hasExcludeTopics());
+        set(settings, mirror.promoted() && !reopened);
         if (changes.hasPaused() && !changes.getPaused()) {
             topics().forEach(this::resume);
         }

@@ -367,6 +367,17 @@ class AlterMirrorTest {
     }
 
     @Test
+    void alteringTheSelectionReopensAPromotedMirror() {
+        run(OLD.promote(orders, 0, true));
+
+        run(OLD.alter(settings().setExcludeTopics("tmp")));
+        run(OLD.sync(source("orders", 2), source("logs", 1)));
+
+        assertThat(topic("logs").isMirrored()).isTrue();
+        assertThat(topic("orders").isMirrored()).isFalse();
+    }
+
+    @Test
     void anEarlierFeatureLevelStoresNoHistory() {
         TestCluster old = TestCluster.atLevel(FeatureRange.MIRROR_HISTORY - 1, 3);
         old.accepted(OLD.create());
