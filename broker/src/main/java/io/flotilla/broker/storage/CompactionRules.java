@@ -1,5 +1,6 @@
 package io.flotilla.broker.storage;
 
+import com.google.common.math.LongMath;
 import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.image.CompactionSettings;
 
@@ -18,6 +19,11 @@ public record CompactionRules(
     public static final CompactionRules DEFAULT =
             new CompactionRules(CleanupPolicy.DELETE, 0.5, 0, Long.MAX_VALUE, 24 * 3_600_000L);
 
+    /**
+     * Kafka's default segment.ms: a tombstone can wait this long in the source's active segment, but not in its copy.
+     */
+    private static final long SOURCE_CLEANER_DELAY_MS = 7 * 24 * 3_600_000L;
+
     public CompactionRules {
         if (!(dirtyRatioMin >= 0 && dirtyRatioMin <= 1) || lagMsMin < 0 || lagMsMax < 1 || deleteRetentionMs < 0) {
             throw new IllegalArgumentException("min.cleanable.dirty.ratio=" + dirtyRatioMin
@@ -30,6 +36,16 @@ public record CompactionRules(
     /** Whether records must be compacted by a deadline. */
     public boolean hasMaxLag() {
         return policy.compacts() && lagMsMax != Long.MAX_VALUE;
+    }
+
+    /** These rules for a mirror's copy. */
+    CompactionRules forCopy() {
+        return new CompactionRules(
+                policy,
+                dirtyRatioMin,
+                lagMsMin,
+                lagMsMax,
+                LongMath.saturatedAdd(deleteRetentionMs, SOURCE_CLEANER_DELAY_MS));
     }
 
     /** These rules with the topic's overrides. */

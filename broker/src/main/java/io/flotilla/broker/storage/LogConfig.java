@@ -98,7 +98,7 @@ public record LogConfig(
                 producers,
                 rules.policy().compacts() ? Math.min(spanMs, rules.lagMsMax()) : spanMs, // roll within the maximum lag
                 retention.with(topic),
-                rules,
+                topic.followsSource() ? rules.forCopy() : rules,
                 timestamps.with(topic),
                 indexes);
         return merged.equals(this) ? this : merged; // most logs share one

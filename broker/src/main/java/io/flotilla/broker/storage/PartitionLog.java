@@ -56,6 +56,8 @@ public final class PartitionLog {
     /** The directory's defaults with the topic's overrides. */
     private volatile LogConfig config;
 
+    private volatile boolean followsSource;
+
     private volatile @Nullable CompletableFuture<?> retentionParkedUntil;
 
     /** Guarded by this. A shutdown that has timed out can overtake the steps of a truncation. */
@@ -101,6 +103,12 @@ public final class PartitionLog {
         config = LogFolder.hasShortLivedKeys(folder())
                 ? merged.withSegmentBytes(InternalTopic.segmentBytes(merged.segmentBytes()))
                 : merged;
+        followsSource = topic.followsSource();
+    }
+
+    /** Whether a mirror advances the log start offset, in place of retention. Any thread. */
+    public boolean followsSource() {
+        return followsSource;
     }
 
     /** Any thread. */
@@ -173,13 +181,19 @@ public final class PartitionLog {
         return config.retention();
     }
 
-    /** The log start offset that retention calls for; unchanged for a compact-only topic. Any thread. */
+    /** The log start offset that retention calls for; unchanged for a compact-only or mirrored topic. Any thread. */
     public long retentionStartOffset(long highWatermark, long nowMs) {
+        if (followsSource) {
+            return view.logStart();
+        }
         return retentionStartIfFinished(
                 Math.min(highWatermark, shareRetention.finished().firstUnfinished()), nowMs);
     }
 
-    /** As {@link #retentionStartOffset}, if all records below {@code end} were committed and finished. */
+    /**
+     * As {@link #retentionStartOffset}, if all records below {@code end} were committed and finished, and the topic
+     * promoted.
+     */
     public long retentionStartIfFinished(long end, long nowMs) {
         return retentionStartIfFinished(view, end, nowMs);
     }

@@ -176,10 +176,11 @@ public final class ShareRetention {
 
     /**
      * A redrive may exceed the limit by a quarter, which frees at least a segment of the dead-letter topic. Otherwise a
-     * full queue and its full dead-letter topic would wait for each other.
+     * full queue and its full dead-letter topic would wait for each other. A mirror appends whatever its source
+     * accepted.
      */
     public boolean isFullFor(CallContext caller) {
-        return isFull() && (!isRedrive(caller) || sizeBytes() - bytesMax >= bytesMax / 4);
+        return isFull() && !log.followsSource() && (!isRedrive(caller) || sizeBytes() - bytesMax >= bytesMax / 4);
     }
 
     private static boolean isRedrive(CallContext caller) {

@@ -19,6 +19,7 @@ import java.util.OptionalLong;
  * @param timestampAfterMaxMs how far a record's timestamp may lie after the leader's clock
  * @param retainingGroups the share groups whose unfinished records are kept
  * @param partitionBytesMax a partition of this size rejects records; Long.MAX_VALUE for no limit
+ * @param followsSource a mirror copies the log, so its source applies the retention and the size limit
  */
 public record LogSettings(
         OptionalInt segmentBytes,
@@ -31,7 +32,8 @@ public record LogSettings(
         OptionalLong timestampBeforeMaxMs,
         OptionalLong timestampAfterMaxMs,
         List<String> retainingGroups,
-        long partitionBytesMax) {
+        long partitionBytesMax,
+        boolean followsSource) {
     /** Largest segment: 1 GiB, well below the 2 GiB limit of protobuf parsers. */
     public static final int SEGMENT_BYTES_MAX = 1 << 30;
 
@@ -40,6 +42,10 @@ public record LogSettings(
 
     /** Reads configs that {@link TopicConfigKey} has checked, and clamps values to the ranges that a log supports. */
     public static LogSettings of(Map<String, String> configs) {
+        return of(configs, false);
+    }
+
+    static LogSettings of(Map<String, String> configs, boolean followsSource) {
         OptionalLong bytes = number(configs, TopicConfigKey.SEGMENT_BYTES);
         long bytesMax = number(configs, TopicConfigKey.PARTITION_MAX_BYTES).orElse(-1);
         return new LogSettings(
@@ -55,7 +61,8 @@ public record LogSettings(
                 number(configs, TopicConfigKey.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
                 number(configs, TopicConfigKey.MESSAGE_TIMESTAMP_AFTER_MAX_MS),
                 Queues.retainingGroups(configs),
-                bytesMax < 0 ? Long.MAX_VALUE : bytesMax);
+                bytesMax < 0 ? Long.MAX_VALUE : bytesMax,
+                followsSource);
     }
 
     static OptionalLong number(Map<String, String> configs, TopicConfigKey key) {

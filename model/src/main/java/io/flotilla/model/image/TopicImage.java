@@ -46,6 +46,9 @@ public record TopicImage(
 
     /** The topic's settings with defaults filled in. */
     public TopicSettings settings() {
+        if (isMirrored()) {
+            return TopicSettings.ofMirrored(effectiveConfigs());
+        }
         // A queue's finished jobs count against the limit until its restore has given back their state.
         return TopicSettings.of(
                 isRestoring()
@@ -165,7 +168,10 @@ public record TopicImage(
         return isMirrored() || isRestoring();
     }
 
-    /** Whether its mirror copies its configs. Not while a partition is stopped, so that retention can be raised. */
+    /**
+     * Whether its mirror copies its configs. Not while a partition is stopped, so that retention can be raised before a
+     * forced promotion.
+     */
     public boolean followsSourceConfigs() {
         return isMirrored() && mirror.orElseThrow().stopped().isEmpty();
     }

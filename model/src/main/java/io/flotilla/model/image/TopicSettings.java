@@ -18,21 +18,25 @@ public record TopicSettings(
         boolean uncleanLeaderElection,
         LogSettings log) {
     /** Shared by the topics that have no configs. */
-    private static final TopicSettings DEFAULTS = read(Map.of());
+    private static final TopicSettings DEFAULTS = read(Map.of(), false);
 
     /** Reads configs that {@link TopicConfigKey} has checked. */
     public static TopicSettings of(Map<String, String> configs) {
-        return configs.isEmpty() ? DEFAULTS : read(configs);
+        return configs.isEmpty() ? DEFAULTS : read(configs, false);
     }
 
-    private static TopicSettings read(Map<String, String> configs) {
+    static TopicSettings ofMirrored(Map<String, String> configs) {
+        return read(configs, true);
+    }
+
+    private static TopicSettings read(Map<String, String> configs, boolean mirrored) {
         return new TopicSettings(
                 Durability.ofConfigValue(TopicConfigKey.DURABILITY.valueIn(configs))
                         .orElseThrow(),
                 Integer.parseInt(TopicConfigKey.MIN_INSYNC_REPLICAS.valueIn(configs)),
                 Integer.parseInt(TopicConfigKey.MAX_MESSAGE_BYTES.valueIn(configs)),
                 Boolean.parseBoolean(TopicConfigKey.UNCLEAN_LEADER_ELECTION_ENABLE.valueIn(configs)),
-                LogSettings.of(configs));
+                LogSettings.of(configs, mirrored));
     }
 
     /** The effective min ISR: the config, capped by the replication factor. */

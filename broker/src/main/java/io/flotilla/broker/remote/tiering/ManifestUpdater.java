@@ -216,6 +216,9 @@ final class ManifestUpdater {
      * @return whether the first object may be deleted
      */
     private boolean checkRetention(CommittedLog log, List<RemoteObject> leading) {
+        if (leader.log().followsSource()) {
+            return false;
+        }
         long end = Math.min(
                 log.highWatermark(), leader.log().shareRetention().finished().firstUnfinished());
         TieredRetention retention = leader.retention(log.view(), tiered);

@@ -540,9 +540,11 @@ public final class Partition implements FollowerPartition {
         if (tiered != null) {
             return tiered.exceedsRetention();
         }
-        return log().retentionStartIfFinished(
-                                seen.highWatermark(), context.services().clock().expiryMs())
-                > seen.logStart();
+        return !log().followsSource()
+                && log().retentionStartIfFinished(
+                                        seen.highWatermark(),
+                                        context.services().clock().expiryMs())
+                        > seen.logStart();
     }
 
     /** Applies what the coordinators of {@code retention.share.groups} have committed, and enforces retention. */

@@ -104,6 +104,7 @@ public final class TieredLeader {
         long end = log.highWatermark();
         return retention.localStart(end) > log.view().logStart()
                 || (!log().shareRetention().groups().isEmpty()
+                        && !log().followsSource()
                         && (retention.mayDeleteObjects(end)
                                 || retention.totalStart(List.of(), end) > retention.logStart()));
     }
