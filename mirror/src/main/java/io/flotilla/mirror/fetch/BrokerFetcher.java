@@ -74,6 +74,8 @@ final class BrokerFetcher {
     private int sessionEpoch;
     private boolean staleSession;
     private long changedAtNanos;
+    private long sentAtNanos;
+    private long confirmedAtNanos;
 
     /** Whether a request is scheduled or in flight. */
     private boolean active;
@@ -84,6 +86,12 @@ final class BrokerFetcher {
         this.connector = () -> new PinnedConnection(ports, mirror, broker, this::fail);
         this.connection = connector.get();
         this.checkedAtNanos = ports.clock().nanos();
+        this.confirmedAtNanos = checkedAtNanos;
+    }
+
+    /** When the last fetch was sent whose response is delivered. It omitted the partitions that had not changed. */
+    long confirmedAtNanos() {
+        return confirmedAtNanos;
     }
 
     private void fail(String reason) {
@@ -137,6 +145,7 @@ final class BrokerFetcher {
                     .limit(PARTITIONS_PER_REQUEST_MAX)
                     .toList();
             if (outOfRange.isEmpty()) {
+                sentAtNanos = ports.clock().nanos();
                 connection.send(
                         new VersionedFetch(nextFetch(), !topicNames.containsKey(Uuid.ZERO_UUID)),
                         this::onFetched,
@@ -252,6 +261,7 @@ final class BrokerFetcher {
             resetSession(); // first, so that the partitions with records move behind the others
         }
         deliver(results, response.memory(), hadRoom);
+        confirmedAtNanos = sentAtNanos;
         sendNext();
     }
 

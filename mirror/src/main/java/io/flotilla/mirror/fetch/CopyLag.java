@@ -24,11 +24,18 @@ final class CopyLag {
     private long inheritedMs;
 
     private long inheritedAtNanos;
+    private long confirmedAtNanos;
 
     CopyLag(Clock clock) {
         this.clock = clock;
         this.completeAtNanos = clock.nanos();
         this.targetAtNanos = completeAtNanos;
+        this.confirmedAtNanos = completeAtNanos;
+    }
+
+    /** The source still had its known end at this time. A throttle or a suspended process can make that long ago. */
+    void confirm(long nanos) {
+        confirmedAtNanos = nanos;
     }
 
     void inherit(long lastTimestampMs) {
@@ -45,7 +52,7 @@ final class CopyLag {
         end = newEnd;
         sourceEnd = newSourceEnd;
         if (end >= target) {
-            completeAtNanos = caughtUp ? clock.nanos() : targetAtNanos;
+            completeAtNanos = caughtUp ? confirmedAtNanos : targetAtNanos;
             target = sourceEnd;
             targetAtNanos = clock.nanos();
         }
@@ -55,7 +62,7 @@ final class CopyLag {
     void onContactLost() {
         if (caughtUp) {
             caughtUp = false;
-            completeAtNanos = clock.nanos();
+            completeAtNanos = confirmedAtNanos;
             targetAtNanos = completeAtNanos;
         }
     }

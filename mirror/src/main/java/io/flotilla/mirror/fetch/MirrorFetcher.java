@@ -9,8 +9,6 @@ import io.flotilla.mirror.source.SourceErrors;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.image.CleanupPolicy;
-import io.flotilla.model.image.CompactionSettings;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.model.image.TopicImage;
@@ -23,7 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -137,8 +135,7 @@ final class MirrorFetcher {
     }
 
     private void recordStops() {
-        var operation =
-                MirrorOperation.newBuilder().setName(mirror.name()).setSourceClusterId(mirror.sourceClusterId());
+        var operation = MirrorOperation.newBuilder();
         for (PartitionCopy copy : Iterables.limit(unrecorded, MirrorRules.STOPPED_PARTITIONS_MAX)) {
             operation
                     .getStopBuilder()
@@ -149,13 +146,18 @@ final class MirrorFetcher {
                     .setReason(copy.error());
         }
         recording = true;
-        var unused = ports.controller()
+        var unused = submit(operation)
+                .whenComplete((result, failure) -> ports.loop().after(SECOND_NANOS, () -> recording = false));
+    }
+
+    CompletionStage<?> submit(MirrorOperation.Builder operation) {
+        operation.setName(mirror.name()).setSourceClusterId(mirror.sourceClusterId());
+        return ports.controller()
                 .administer(
                         AdministrativeOperation.newBuilder()
                                 .setMirror(operation)
                                 .build(),
-                        CallContext.internal("mirror"))
-                .whenComplete((result, failure) -> ports.loop().after(SECOND_NANOS, () -> recording = false));
+                        CallContext.internal("mirror"));
     }
 
     BrokerFetcher broker(Endpoint endpoint) {
@@ -220,6 +222,7 @@ final class MirrorFetcher {
         int failing = 0;
         int tombstoneRisk = 0;
         for (PartitionCopy copy : copies.values()) {
+            tombstoneRisk += copy.risksTombstones() ? 1 : 0;
             if (copy.phase() == Phase.STOPPED) {
                 stopped++;
                 continue;
@@ -227,16 +230,8 @@ final class MirrorFetcher {
             lagOffsets += copy.lag.offsets();
             lagMs = Math.max(lagMs, copy.lag.estimatedMs());
             failing += copy.error().isEmpty() || mirror.settings().paused() ? 0 : 1;
-            tombstoneRisk += copy.lag.ms() > 0 && copy.lag.ms() > tombstoneRetentionMs(copy.topic()) ? 1 : 0;
         }
         return new MirrorStats(mirror.name(), lagOffsets, lagMs, stopped, failing, tombstoneRisk, fetchedBytes);
-    }
-
-    private static long tombstoneRetentionMs(TopicImage topic) {
-        CompactionSettings compaction = topic.settings().log().compaction();
-        return compaction.policy().filter(CleanupPolicy::compacts).isPresent()
-                ? compaction.deleteRetentionMs().orElse(TimeUnit.DAYS.toMillis(1))
-                : Long.MAX_VALUE;
     }
 
     void close() {

@@ -14,13 +14,16 @@ import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.MirrorBatchWriter;
 import io.flotilla.model.record.MirrorTail;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.v1.MirrorPartition;
 import io.flotilla.proto.v1.MirrorState;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -38,8 +41,11 @@ import org.jspecify.annotations.Nullable;
  * new attempt from the local log, and checks that the source continues that log. Confined to the fetchers' loop.
  */
 final class PartitionCopy {
-    private static final long BACKOFF_NANOS = 50_000_000L;
-    private static final int BACKOFF_DOUBLINGS_MAX = 5;
+    private static final Backoff.Limits BACKOFF = new Backoff.Limits(100, 1_600);
+
+    /** Fewer failures in a row are normal while a leader changes. */
+    private static final int PERSISTENT_FAILURES = 5;
+
     private static final int UNCOMMITTED_APPENDS_MAX = 4;
 
     /** A broker with stale metadata also reports a shorter log or no topic. Each attempt asks another broker. */
@@ -66,6 +72,8 @@ final class PartitionCopy {
     final CopyLag lag;
     private final MirrorFetcher owner;
     private final FetcherPorts ports;
+    private final MissedTombstones tombstones;
+    private final Backoff backoff = new Backoff(BACKOFF);
     private TopicImage topic;
     private Phase phase = Phase.LOAD;
 
@@ -83,7 +91,6 @@ final class PartitionCopy {
 
     private boolean maintaining;
     private int uncommittedAppends;
-    private int failures;
     private int suspicions;
     private long retryAtNanos;
     private String error = "";
@@ -104,6 +111,9 @@ final class PartitionCopy {
     private long sourceStart;
     private long sourceStableEnd;
 
+    /** What a source that continued the log has deleted. It outlasts the attempt, so that it frees a full disk. */
+    private long deletableEnd;
+
     /** The fetch offset at the last check for progress. */
     private long checkedOffset = -1;
 
@@ -113,8 +123,12 @@ final class PartitionCopy {
     /** The source's epoch of the batch that ends at logEnd; -1 if unknown. */
     private int lastEpoch = -1;
 
-    /** A converted response. It does not reference the response's buffer. */
-    private record Batches(ByteBuffer bytes, long nextOffset, int lastEpoch, OptionalLong difference) {}
+    /**
+     * A converted response. It does not reference the response's buffer.
+     *
+     * @param gapEnd the source's cleaner has removed none of these offsets from here on
+     */
+    private record Batches(ByteBuffer bytes, long nextOffset, int lastEpoch, long gapEnd, OptionalLong difference) {}
 
     PartitionCopy(MirrorFetcher owner, FetcherPorts ports, TopicImage topic, int partition) {
         this.owner = owner;
@@ -124,6 +138,7 @@ final class PartitionCopy {
         this.name = new TopicPartition(topic.name(), partition);
         this.leaderEpoch = topic.partitions().get(partition).leaderEpoch();
         this.lag = new CopyLag(ports.clock());
+        this.tombstones = new MissedTombstones(owner, ports, id, leaderEpoch, lag);
         this.retryAtNanos = ports.clock().nanos();
     }
 
@@ -149,6 +164,10 @@ final class PartitionCopy {
 
     int sourceLeaderEpoch() {
         return sourceLeaderEpoch;
+    }
+
+    boolean risksTombstones() {
+        return tombstones.isDetected(topic) || (phase != Phase.STOPPED && tombstones.isLagging(topic));
     }
 
     boolean needsLeader() {
@@ -188,7 +207,7 @@ final class PartitionCopy {
 
     /** Follows the source's log start, or a high watermark that no append reports. Returns whether it had to. */
     boolean maybeMaintain() {
-        long start = phase == Phase.COPY ? Math.min(sourceStart, highWatermark) : 0;
+        long start = phase == Phase.STOPPED ? 0 : Math.min(deletableEnd, highWatermark);
         if (maintaining || (start <= logStart && (uncommittedAppends > 0 || highWatermark >= Math.max(0, logEnd)))) {
             return false;
         }
@@ -275,8 +294,13 @@ final class PartitionCopy {
             onDiverging(data.divergingEpoch().endOffset());
         } else {
             sourceStart = data.logStartOffset();
+            deletableEnd = phase == Phase.COPY ? sourceStart : deletableEnd;
             emptyReads = sourceStableEnd == data.lastStableOffset() ? emptyReads : 0;
             sourceStableEnd = data.lastStableOffset();
+            if (lag.sourceEnd() < 0 && loadedTail().isEmpty()) {
+                tombstones.onFirstCopy(data.highWatermark());
+            }
+            confirmLag();
             lag.onProgress(logEnd, data.highWatermark());
             if (phase == Phase.PROBE) {
                 compareFrom(Math.max(
@@ -292,7 +316,8 @@ final class PartitionCopy {
                 filler.skipTo(
                         Math.min(sourceStableEnd, fetchOffset + MirrorBatchWriter.OFFSETS_MAX),
                         BatchRewrite.NO_TIMESTAMP);
-                return onConverted(new Batches(filler.finish(), filler.nextOffset(), -1, OptionalLong.empty()));
+                return onConverted(new Batches(
+                        filler.finish(), filler.nextOffset(), -1, filler.nextOffset(), OptionalLong.empty()));
             }
         }
         return CompletableFuture.completedFuture(null);
@@ -328,6 +353,7 @@ final class PartitionCopy {
         phase = offset < logEnd ? Phase.COMPARE : Phase.COPY;
         if (phase == Phase.COPY) {
             suspicions = 0;
+            deletableEnd = sourceStart;
             if (lag.offsets() == 0 || !appendFailed) {
                 onHealthy();
             }
@@ -336,7 +362,7 @@ final class PartitionCopy {
 
     private void onHealthy() {
         appendFailed = false;
-        failures = 0;
+        backoff.reset();
         error = "";
     }
 
@@ -344,21 +370,30 @@ final class PartitionCopy {
         long from = fetchOffset;
         Optional<MirrorTail> compared = phase == Phase.COMPARE ? loadedTail() : Optional.empty();
         boolean compacted = compared.isPresent() && mayLackRecords();
+        return stepWithRecords(
+                CompletableFuture.supplyAsync(() -> convert(data, from, compared, compacted), ports.converters()),
+                this::onConverted,
+                failure -> onUnconvertible(owner.describe(failure)));
+    }
+
+    /** Completes once the fetched records are written or abandoned. */
+    private <T> CompletableFuture<?> stepWithRecords(
+            CompletableFuture<T> result, Function<T, CompletableFuture<?>> next, Consumer<Throwable> onFailure) {
         var released = new CompletableFuture<@Nullable Void>();
         int started = attempt;
         busy = true;
         changed();
         ports.whenDone(
-                CompletableFuture.supplyAsync(() -> convert(data, from, compared, compacted), ports.converters()),
-                batches -> {
+                result,
+                value -> {
                     CompletableFuture<?> written =
-                            started == attempt ? onConverted(batches) : CompletableFuture.completedFuture(null);
+                            started == attempt ? next.apply(value) : CompletableFuture.completedFuture(null);
                     var unused = written.whenComplete((done, failure) -> released.complete(null));
                 },
                 failure -> {
                     released.complete(null);
                     if (started == attempt) {
-                        onUnconvertible(owner.describe(failure));
+                        onFailure.accept(failure);
                     }
                 });
         return released;
@@ -366,7 +401,7 @@ final class PartitionCopy {
 
     /** The transfer may have corrupted the batch, so it is fetched again first. */
     private void onUnconvertible(String reason) {
-        if (appendFailed && failures == BACKOFF_DOUBLINGS_MAX) {
+        if (appendFailed && backoff.failures() >= PERSISTENT_FAILURES) {
             stop(reason);
         } else {
             appendFailed = true;
@@ -390,7 +425,15 @@ final class PartitionCopy {
                 ports.image().get().batchBytesMax());
         MirrorTag.APPEND_TIMES.in(data).ifPresent(times -> AppendTimes.apply(times, converted.batches()));
         int epoch = -1;
+        long gapEnd = from;
+        long expected = from;
         for (RecordBatch batch : records.batches()) {
+            if (Objects.requireNonNullElse(batch.countOrNull(), 0) < batch.nextOffset() - batch.baseOffset()) {
+                gapEnd = batch.nextOffset();
+            } else if (batch.baseOffset() > expected) {
+                gapEnd = batch.baseOffset();
+            }
+            expected = batch.nextOffset();
             if (batch.nextOffset() >= converted.nextOffset()) {
                 epoch = batch.nextOffset() == converted.nextOffset() ? batch.partitionLeaderEpoch() : -1;
                 break;
@@ -400,6 +443,7 @@ final class PartitionCopy {
                 converted.batches(),
                 converted.nextOffset(),
                 epoch,
+                gapEnd,
                 compared.map(ours -> ours.firstDifference(converted.batches(), compacted))
                         .orElse(OptionalLong.empty()));
     }
@@ -413,10 +457,19 @@ final class PartitionCopy {
         } else if (phase == Phase.COMPARE) {
             compareFrom(batches.nextOffset());
         } else if (batches.nextOffset() > logEnd) {
-            return append(batches);
+            return batches.gapEnd() > logEnd && tombstones.needsCheck(topic, batches.gapEnd())
+                    ? checkAndAppend(batches)
+                    : append(batches);
         }
         changed();
         return CompletableFuture.completedFuture(null);
+    }
+
+    private CompletableFuture<?> checkAndAppend(Batches batches) {
+        return stepWithRecords(tombstones.check(topic, batches.gapEnd()), checked -> append(batches), failure -> {
+            appendFailed = true;
+            retry(failure);
+        });
     }
 
     /** The next fetch waits for the write, but not for the followers. */
@@ -449,12 +502,12 @@ final class PartitionCopy {
             tail = null;
             lastEpoch = -1;
             step(
-                    startedEmpty || isPurgedByStreams()
+                    startedEmpty || deletesProcessedRecords()
                             ? ports.logs().fill(id, leaderEpoch, logEnd, start).thenApply(end -> true)
                             : ports.logs().startAt(id, leaderEpoch, start),
                     skipped -> {
                         if (skipped) {
-                            startedEmpty |= !isPurgedByStreams();
+                            startedEmpty |= !deletesProcessedRecords();
                             probeAt(start);
                         } else {
                             suspect("offsets " + logEnd + " to " + (start - 1)
@@ -464,10 +517,14 @@ final class PartitionCopy {
         }
     }
 
-    /** Kafka Streams deletes such a topic's records seconds after it has processed them, and nothing else does. */
-    private boolean isPurgedByStreams() {
-        return topic.name().endsWith("-repartition")
-                && topic.settings().log().retentionMs().orElse(0) < 0;
+    /**
+     * A queue, or a repartition topic of Kafka Streams, can lose records seconds after they are processed, and no
+     * earlier.
+     */
+    private boolean deletesProcessedRecords() {
+        LogSettings log = topic.settings().log();
+        return !log.retainingGroups().isEmpty()
+                || (topic.name().endsWith("-repartition") && log.retentionMs().orElse(0) < 0);
     }
 
     private <T> void step(CompletableFuture<T> result, Consumer<T> next) {
@@ -503,6 +560,12 @@ final class PartitionCopy {
         }
     }
 
+    private void confirmLag() {
+        if (sourceLeader != null) {
+            lag.confirm(sourceLeader.confirmedAtNanos());
+        }
+    }
+
     /** Abandons the current attempt. */
     void restart() {
         attempt++;
@@ -510,6 +573,7 @@ final class PartitionCopy {
         busy = false;
         uncommittedAppends = 0;
         emptyReads = 0;
+        confirmLag();
         lag.onContactLost();
         if (sourceLeader != null) {
             sourceLeader.remove(this);
@@ -523,10 +587,9 @@ final class PartitionCopy {
 
     void retry(String reason) {
         restart();
-        failures = Math.min(failures + 1, BACKOFF_DOUBLINGS_MAX);
-        retryAtNanos = ports.clock().nanos() + (BACKOFF_NANOS << failures);
+        retryAtNanos = ports.clock().nanos() + backoff.nextNanos();
         error = reason;
-        if (failures == BACKOFF_DOUBLINGS_MAX) {
+        if (backoff.failures() >= PERSISTENT_FAILURES) {
             owner.onFailing(this);
         }
     }

@@ -34,7 +34,7 @@ public record MirrorMetrics(Supplier<List<MirrorStats>> mirrors, Supplier<Map<St
                     "mirror_failing_partitions", "Partitions whose last attempt failed.", labels, stats.failing());
             readings.gauge(
                     "mirror_tombstone_risk_partitions",
-                    "Compacted partitions that are behind by more than delete.retention.ms.",
+                    "Compacted partitions that are behind by more than delete.retention.ms, or may lack tombstones.",
                     labels,
                     stats.tombstoneRisk());
             readings.counter(

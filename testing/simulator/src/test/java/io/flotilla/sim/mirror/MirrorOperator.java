@@ -45,6 +45,11 @@ public record MirrorOperator(Operator operator) {
         submit(MirrorOperation.newBuilder().setAlter(MirrorSettings.newBuilder().setPaused(paused)));
     }
 
+    public void setThrottle(long bytesPerSecond) {
+        submit(MirrorOperation.newBuilder()
+                .setAlter(MirrorSettings.newBuilder().setThrottleBytesPerSecond(bytesPerSecond)));
+    }
+
     public void forcePromotion() {
         var operation = MirrorOperation.newBuilder();
         operation

@@ -95,6 +95,58 @@ class MirrorScenariosTest {
     }
 
     @Test
+    void gapAfterALongPauseIsStoredBeforeItIsCopied() {
+        source.append(2, 1, false);
+        create(1, Map.of("cleanup.policy", "compact", "delete.retention.ms", "10000"));
+        awaitCopy();
+        nodes.run(Duration.ofSeconds(15));
+        source.append(1, 1, false);
+        awaitCopy();
+        compactDuringPause(Duration.ofSeconds(3));
+        awaitCopy();
+        assertThat(topic().mirror().orElseThrow().mayLackTombstones()).isFalse();
+
+        compactDuringPause(Duration.ofSeconds(15));
+        nodes.runUntil(Duration.ofMinutes(1), () -> logs().anyMatch(log -> log.logEnd() == source.end()));
+
+        assertThat(topic().mirror().orElseThrow().mayLackTombstones()).isTrue();
+    }
+
+    @Test
+    void throttleThatDelaysTheNextFetchCanMissTombstones() {
+        source.append(1, 0, false);
+        create(1, Map.of("cleanup.policy", "compact", "delete.retention.ms", "10000"));
+        awaitCopy();
+        operator.setThrottle(4);
+        nodes.run(Duration.ofSeconds(1));
+        source.append(1, 0, false);
+        awaitCopy();
+
+        source.append(1, 1, false);
+        awaitCopy();
+
+        assertThat(topic().mirror().orElseThrow().mayLackTombstones()).isTrue();
+    }
+
+    @Test
+    void newLeaderDoesNotTakeTheOldRecordsOfARecentCopyForLag() {
+        source.append(1, 0, false);
+        nodes.run(Duration.ofSeconds(60));
+        create(1, Map.of("cleanup.policy", "compact", "delete.retention.ms", "50000"));
+        awaitCopy();
+        Node leader = (Node) nodes.cluster.node(topic().partitions().get(0).leader());
+
+        leader.powerOff();
+        source.append(1, 1, false);
+        nodes.run(Duration.ofSeconds(15));
+        leader.powerOn();
+        leader.start();
+
+        awaitCopy();
+        assertThat(topic().mirror().orElseThrow().mayLackTombstones()).isFalse();
+    }
+
+    @Test
     void responseThatIsTooLargeStopsOnlyThePartitionWithTheLargeBatch() {
         source.append(1, 0, false);
         create(2, Map.of());
@@ -134,6 +186,13 @@ class MirrorScenariosTest {
         nodes.run(Duration.ofSeconds(5));
 
         assertThat(logs().map(PartitionLog::logEnd)).containsOnly(1L);
+    }
+
+    private void compactDuringPause(Duration pause) {
+        operator.setPaused(true);
+        nodes.run(pause);
+        source.append(1, 1, false);
+        operator.setPaused(false);
     }
 
     private void create() {
