@@ -1,6 +1,5 @@
 package io.flotilla.mirror.fetch;
 
-import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.image.CompactionSettings;
 import io.flotilla.model.image.FeatureRange;
@@ -8,9 +7,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.MirrorOperation;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Detects that a gap in a compacted source may have held the tombstone of a copied record. The source keeps a tombstone
@@ -23,26 +20,30 @@ final class MissedTombstones {
 
     private final MirrorFetcher owner;
     private final FetcherPorts ports;
-    private final PartitionId id;
-    private final int leaderEpoch;
     private final CopyLag lag;
 
     /** The source's end when this leader began with an empty log; otherwise 0. */
     private long firstCopyEnd;
 
+    /** No record of the log was copied before this time. Long.MAX_VALUE while it is known to have none. */
+    private long firstAppendMs;
+
     /** Takes the place of the metadata below {@link FeatureRange#MIRROR_HISTORY}. */
     private boolean detected;
 
-    MissedTombstones(MirrorFetcher owner, FetcherPorts ports, PartitionId id, int leaderEpoch, CopyLag lag) {
+    MissedTombstones(MirrorFetcher owner, FetcherPorts ports, CopyLag lag) {
         this.owner = owner;
         this.ports = ports;
-        this.id = id;
-        this.leaderEpoch = leaderEpoch;
         this.lag = lag;
     }
 
     void onFirstCopy(long sourceEnd) {
         firstCopyEnd = sourceEnd;
+        firstAppendMs = Long.MAX_VALUE;
+    }
+
+    void onAppend() {
+        firstAppendMs = Math.min(firstAppendMs, ports.clock().wallMs());
     }
 
     boolean isDetected(TopicImage topic) {
@@ -53,29 +54,21 @@ final class MissedTombstones {
         return lag.ms() > 0 && lag.ms() > retentionMs(topic);
     }
 
-    /** Whether {@link #check} must succeed before the log passes a gap, which no later leader would fetch again. */
-    boolean needsCheck(TopicImage topic, long gapEnd) {
-        return !isStored(topic) && lag.estimatedMs() > limitMs(topic, gapEnd);
+    /** Whether {@link #mark} must succeed before the log passes a gap, which no later leader would fetch again. */
+    boolean needsMark(TopicImage topic, long gapEnd) {
+        long ageMs = ports.clock().wallMs()
+                - Math.max(firstAppendMs, topic.mirror().orElseThrow().createdMs());
+        return !isStored(topic) && Math.min(ageMs, lag.estimatedMs()) > limitMs(topic, gapEnd);
     }
 
-    CompletableFuture<@Nullable Void> check(TopicImage topic, long gapEnd) {
-        return ports.logs()
-                .firstAppendMs(id, leaderEpoch)
-                .thenComposeAsync(
-                        firstMs -> ports.clock().wallMs() - firstMs > limitMs(topic, gapEnd)
-                                ? store()
-                                : CompletableFuture.completedFuture(null),
-                        ports.loop());
-    }
-
-    private CompletionStage<@Nullable Void> store() {
+    CompletableFuture<?> mark(TopicImage topic) {
         detected = true;
         if (ports.image().get().featureLevel() < FeatureRange.MIRROR_HISTORY) {
             return CompletableFuture.completedFuture(null);
         }
         var operation = MirrorOperation.newBuilder();
-        operation.getMissedTombstonesBuilder().addTopicIds(Ids.bytes(id.topic()));
-        return owner.submit(operation).thenAccept(result -> {});
+        operation.getMissedTombstonesBuilder().addTopicIds(Ids.bytes(topic.id()));
+        return owner.submit(operation).toCompletableFuture();
     }
 
     private static boolean isStored(TopicImage topic) {

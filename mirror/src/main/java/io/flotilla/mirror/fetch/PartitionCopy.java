@@ -138,7 +138,7 @@ final class PartitionCopy {
         this.name = new TopicPartition(topic.name(), partition);
         this.leaderEpoch = topic.partitions().get(partition).leaderEpoch();
         this.lag = new CopyLag(ports.clock());
-        this.tombstones = new MissedTombstones(owner, ports, id, leaderEpoch, lag);
+        this.tombstones = new MissedTombstones(owner, ports, lag);
         this.retryAtNanos = ports.clock().nanos();
     }
 
@@ -457,16 +457,16 @@ final class PartitionCopy {
         } else if (phase == Phase.COMPARE) {
             compareFrom(batches.nextOffset());
         } else if (batches.nextOffset() > logEnd) {
-            return batches.gapEnd() > logEnd && tombstones.needsCheck(topic, batches.gapEnd())
-                    ? checkAndAppend(batches)
+            return batches.gapEnd() > logEnd && tombstones.needsMark(topic, batches.gapEnd())
+                    ? markAndAppend(batches)
                     : append(batches);
         }
         changed();
         return CompletableFuture.completedFuture(null);
     }
 
-    private CompletableFuture<?> checkAndAppend(Batches batches) {
-        return stepWithRecords(tombstones.check(topic, batches.gapEnd()), checked -> append(batches), failure -> {
+    private CompletableFuture<?> markAndAppend(Batches batches) {
+        return stepWithRecords(tombstones.mark(topic), marked -> append(batches), failure -> {
             appendFailed = true;
             retry(failure);
         });
@@ -479,6 +479,7 @@ final class PartitionCopy {
         fetchOffset = logEnd;
         lastEpoch = batches.lastEpoch();
         startedEmpty = false;
+        tombstones.onAppend();
         uncommittedAppends++;
         whenDone(ports.logs().append(id, leaderEpoch, batches.bytes()), end -> {
             highWatermark = Math.max(highWatermark, end);

@@ -18,6 +18,7 @@ import org.pcollections.TreePMap;
  *     empty unless it was promoted at {@link FeatureRange#MIRROR_HISTORY}
  * @param lastMirroredEpochs for the same partitions, the last leader epoch that can hold copied records
  * @param mayLackTombstones the source may have removed tombstones before they were copied; never reset
+ * @param createdMs when the mirror created the topic; 0 if that was below {@link FeatureRange#MIRROR_HISTORY}
  */
 public record TopicMirror(
         String mirror,
@@ -26,7 +27,8 @@ public record TopicMirror(
         OptionalLong promotedEndOffsetSum,
         List<Long> promotedEndOffsets,
         List<Integer> lastMirroredEpochs,
-        boolean mayLackTombstones) {
+        boolean mayLackTombstones,
+        long createdMs) {
     public TopicMirror {
         promotedEndOffsets = List.copyOf(promotedEndOffsets);
         lastMirroredEpochs = List.copyOf(lastMirroredEpochs);
@@ -37,7 +39,12 @@ public record TopicMirror(
             Optional<TopicId> sourceId,
             PSortedMap<Integer, String> stopped,
             OptionalLong promotedEndOffsetSum) {
-        this(mirror, sourceId, stopped, promotedEndOffsetSum, List.of(), List.of(), false);
+        this(mirror, sourceId, stopped, promotedEndOffsetSum, List.of(), List.of(), false, 0);
+    }
+
+    public static TopicMirror created(String mirror, Optional<TopicId> sourceId, long createdMs) {
+        return new TopicMirror(
+                mirror, sourceId, TreePMap.empty(), OptionalLong.empty(), List.of(), List.of(), false, createdMs);
     }
 
     public boolean promoted() {
@@ -46,7 +53,14 @@ public record TopicMirror(
 
     public TopicMirror withSourceId(Optional<TopicId> id) {
         return new TopicMirror(
-                mirror, id, stopped, promotedEndOffsetSum, promotedEndOffsets, lastMirroredEpochs, mayLackTombstones);
+                mirror,
+                id,
+                stopped,
+                promotedEndOffsetSum,
+                promotedEndOffsets,
+                lastMirroredEpochs,
+                mayLackTombstones,
+                createdMs);
     }
 
     public TopicMirror withStopped(PSortedMap<Integer, String> newStopped) {
@@ -57,12 +71,20 @@ public record TopicMirror(
                 promotedEndOffsetSum,
                 promotedEndOffsets,
                 lastMirroredEpochs,
-                mayLackTombstones);
+                mayLackTombstones,
+                createdMs);
     }
 
     public TopicMirror lackingTombstones() {
         return new TopicMirror(
-                mirror, sourceId, stopped, promotedEndOffsetSum, promotedEndOffsets, lastMirroredEpochs, true);
+                mirror,
+                sourceId,
+                stopped,
+                promotedEndOffsetSum,
+                promotedEndOffsets,
+                lastMirroredEpochs,
+                true,
+                createdMs);
     }
 
     public TopicMirror promotedAt(long endOffsetSum) {
@@ -77,6 +99,7 @@ public record TopicMirror(
                 OptionalLong.of(endOffsetSum),
                 endOffsets,
                 leaderEpochs,
-                mayLackTombstones);
+                mayLackTombstones,
+                createdMs);
     }
 }

@@ -69,11 +69,7 @@ public final class MetadataRecords {
         } else if (record instanceof TopicRemoved removed) {
             message.setTopicRemoved(TopicRemovedRecord.newBuilder().setId(Ids.bytes(removed.id())));
         } else if (record instanceof TopicConfigSet set) {
-            TopicConfigRecord.Builder config = TopicConfigRecord.newBuilder()
-                    .setTopicId(Ids.bytes(set.topic()))
-                    .setKey(set.key());
-            set.value().ifPresent(config::setValue);
-            message.setTopicConfig(config);
+            message.setTopicConfig(topicConfig(set));
         } else if (record instanceof BrokerConfigSet set) {
             BrokerConfigRecord.Builder config =
                     BrokerConfigRecord.newBuilder().setBrokerId(set.brokerId()).setKey(set.key());
@@ -117,6 +113,14 @@ public final class MetadataRecords {
                     ClusterRecord.newBuilder().setClusterId(named.clusterId()).setHistoryId(named.historyId()));
         }
         return message.build();
+    }
+
+    private static TopicConfigRecord.Builder topicConfig(TopicConfigSet set) {
+        TopicConfigRecord.Builder config = TopicConfigRecord.newBuilder()
+                .setTopicId(Ids.bytes(set.topic()))
+                .setKey(set.key());
+        set.value().ifPresent(config::setValue);
+        return config;
     }
 
     /**

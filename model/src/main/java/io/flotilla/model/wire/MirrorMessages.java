@@ -44,7 +44,8 @@ public final class MirrorMessages {
                     .putAllStopped(state.stopped())
                     .addAllPromotedEndOffsets(state.promotedEndOffsets())
                     .addAllLastMirroredEpochs(state.lastMirroredEpochs())
-                    .setMayLackTombstones(state.mayLackTombstones());
+                    .setMayLackTombstones(state.mayLackTombstones())
+                    .setCreatedMs(state.createdMs());
             state.sourceId().ifPresent(id -> message.setSourceTopicId(Ids.bytes(id)));
             state.promotedEndOffsetSum().ifPresent(message::setPromotedEndOffsetSum);
         });
@@ -85,7 +86,8 @@ public final class MirrorMessages {
                         : OptionalLong.empty(),
                 message.getPromotedEndOffsetsList(),
                 message.getLastMirroredEpochsList(),
-                message.getMayLackTombstones());
+                message.getMayLackTombstones(),
+                message.getCreatedMs());
         return new TopicMirrorSet(
                 Ids.topic(message.getTopicId()), message.getMirror().isEmpty() ? Optional.empty() : Optional.of(state));
     }

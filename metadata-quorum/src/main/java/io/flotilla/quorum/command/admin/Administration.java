@@ -74,7 +74,8 @@ public final class Administration {
             case REMOTE_STORAGE -> outcome = AlterRemoteStorage.decide(draft, operation.getRemoteStorage());
             case MIRROR -> {
                 AlterMirror change = new AlterMirror(draft, operation.getMirror());
-                Optional<FlotillaError> invalid = change.decide(command.getTopicDefaults(), command.getSeed());
+                Optional<FlotillaError> invalid =
+                        change.decide(command.getTopicDefaults(), command.getSeed(), command.getNowMs());
                 if (invalid.isPresent()) {
                     return Decision.reject(invalid.get());
                 }

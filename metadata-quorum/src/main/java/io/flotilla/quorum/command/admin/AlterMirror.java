@@ -62,7 +62,7 @@ final class AlterMirror {
     }
 
     /** @param seed randomizes replica placement */
-    Optional<FlotillaError> decide(TopicDefaults defaults, long seed) {
+    Optional<FlotillaError> decide(TopicDefaults defaults, long seed, long nowMs) {
         RequestBounds.check(operation.getSync().getTopicsCount(), MirrorRules.SYNCED_TOPICS_MAX);
         RequestBounds.check(operation.getStop().getPartitionsCount(), MirrorRules.STOPPED_PARTITIONS_MAX);
         RequestBounds.check(operation.getPromote().getTopicsCount(), MirrorRules.PROMOTED_TOPICS_MAX);
@@ -81,7 +81,8 @@ final class AlterMirror {
             case ALTER -> alter(mirror, operation.getAlter());
             case SYNC -> {
                 if (!mirror.promoted() && !mirror.settings().paused()) {
-                    result.addAllFindings(new SyncMirror(draft, mirror, defaults, seed).decide(operation.getSync()));
+                    result.addAllFindings(
+                            new SyncMirror(draft, mirror, defaults, seed, nowMs).decide(operation.getSync()));
                 }
                 yield Optional.empty();
             }

@@ -3,6 +3,7 @@ package io.flotilla.quorum.command.admin;
 import io.flotilla.model.delta.MetadataRecord.TopicMirrorSet;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.model.image.TopicConfigKey;
@@ -21,8 +22,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
-import org.pcollections.TreePMap;
 
 /** Creates and updates the topics of a mirror, each independently. Create one per command. */
 final class SyncMirror {
@@ -34,16 +33,18 @@ final class SyncMirror {
     private final PartitionLimit limit;
     private final int partitionsBefore;
     private final List<MirrorFinding> findings = new ArrayList<>();
+    private final long createdMs;
     private long seed;
 
     /** @param seed randomizes replica placement */
-    SyncMirror(Draft draft, Mirror mirror, TopicDefaults defaults, long seed) {
+    SyncMirror(Draft draft, Mirror mirror, TopicDefaults defaults, long seed, long nowMs) {
         this.draft = draft;
         this.mirror = mirror;
         this.defaults = BrokerConfigs.topicDefaults(draft.image().brokerConfigs(), defaults);
         this.limit = new PartitionLimit(draft.image());
         this.partitionsBefore = draft.image().topics().partitionCount();
         this.seed = seed;
+        this.createdMs = draft.image().featureLevel() >= FeatureRange.MIRROR_HISTORY ? nowMs : 0;
     }
 
     /** Returns what was rejected. */
@@ -100,7 +101,7 @@ final class SyncMirror {
         Optional<FlotillaError> invalid = plan.validate()
                 .or(() -> CreateTopics.place(draft, plan, limit, createdPartitions() + plan.partitionCount(), seed++));
         if (invalid.isEmpty()) {
-            pin(plan.id(), new TopicMirror(mirror.name(), sourceId, TreePMap.empty(), OptionalLong.empty()));
+            pin(plan.id(), TopicMirror.created(mirror.name(), sourceId, createdMs));
         }
         return invalid;
     }

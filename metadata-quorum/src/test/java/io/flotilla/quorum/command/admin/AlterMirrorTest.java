@@ -356,7 +356,7 @@ class AlterMirrorTest {
         var draft = new Draft(cluster.image());
         IntStream.range(0, MirrorRules.DELETED_TOPICS_MAX)
                 .forEach(i -> draft.add(new PromotedTopicDeleted("old", "t" + i)));
-        var sync = new SyncMirror(draft, draft.image().mirrors().get("old"), TopicDefaults.getDefaultInstance(), 0);
+        var sync = new SyncMirror(draft, draft.image().mirrors().get("old"), TopicDefaults.getDefaultInstance(), 0, 0);
 
         assertThat(sync.decide(SyncMirrorTopics.newBuilder()
                         .addTopics(source("orders", 2))
@@ -381,8 +381,9 @@ class AlterMirrorTest {
     void anEarlierFeatureLevelStoresNoHistory() {
         TestCluster old = TestCluster.atLevel(FeatureRange.MIRROR_HISTORY - 1, 3);
         old.accepted(OLD.create());
-        old.accepted(OLD.sync(source("logs", 1)));
+        old.accepted(OLD.sync(source("logs", 1)).setNowMs(1));
         TopicImage logs = old.image().topics().named("logs").orElseThrow();
+        assertThat(logs.mirror().orElseThrow().createdMs()).isZero();
 
         old.refused(ErrorCode.INVALID_REQUEST, OLD.missedTombstones(logs.id()));
         old.accepted(OLD.promote(logs.id(), 7, true, 7L));

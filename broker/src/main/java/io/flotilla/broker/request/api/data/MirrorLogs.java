@@ -164,38 +164,22 @@ public final class MirrorLogs {
 
     private static Optional<MirrorTail> readTail(LogView view, long logEnd) {
         for (long end = view.logEnd(); end > view.logStart(); ) {
-            BatchView batch = readBatch(view, end - 1);
-            if (batch.recordCount() > 0) {
-                return Optional.of(DecompressionLimit.run(batch, () -> new MirrorTail(batch, logEnd)));
+            try (LogSlice slice = view.read(end - 1, 1, end)) {
+                if (slice == null || slice.isEmpty()) {
+                    throw unreadable("offset " + (end - 1) + " was deleted");
+                }
+                ByteBuffer bytes = ByteBuffer.allocate(slice.length());
+                VerifiedSlice.copy(slice, bytes);
+                BatchView batch = BatchView.at(bytes, 0);
+                if (batch.recordCount() > 0) {
+                    return Optional.of(DecompressionLimit.run(batch, () -> new MirrorTail(batch, logEnd)));
+                }
+                end = batch.baseOffset();
+            } catch (LogTruncatedException | CorruptLogException | DiskException e) {
+                throw unreadable(e.getMessage());
             }
-            end = batch.baseOffset();
         }
         return Optional.empty();
-    }
-
-    /** When the first batch on disk was copied; Long.MAX_VALUE if there is none. */
-    public CompletableFuture<Long> firstAppendMs(PartitionId id, int leaderEpoch) {
-        return afterAppends(id, leaderEpoch, (partition, bounds) -> {
-            LogView view = partition.log().view();
-            return view.logStart() == view.logEnd()
-                    ? CompletableFuture.completedFuture(Long.MAX_VALUE)
-                    : CompletableFuture.supplyAsync(
-                            () -> readBatch(view, view.logStart()).appendTimeMs(),
-                            path.readers().executor(view, view.logStart(), ReadClass.LOOKUP));
-        });
-    }
-
-    private static BatchView readBatch(LogView view, long offset) {
-        try (LogSlice slice = view.read(offset, 1, view.logEnd())) {
-            if (slice == null || slice.isEmpty()) {
-                throw unreadable("offset " + offset + " was deleted");
-            }
-            ByteBuffer bytes = ByteBuffer.allocate(slice.length());
-            VerifiedSlice.copy(slice, bytes);
-            return BatchView.at(bytes, 0);
-        } catch (LogTruncatedException | CorruptLogException | DiskException e) {
-            throw unreadable(e.getMessage());
-        }
     }
 
     private static FlotillaException unreadable(@Nullable String cause) {
