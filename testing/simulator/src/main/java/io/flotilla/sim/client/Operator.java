@@ -36,6 +36,7 @@ import io.flotilla.proto.v1.PartitionReassignment;
 import io.flotilla.proto.v1.RebalanceRequest;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeWiring;
+import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -288,7 +289,7 @@ public final class Operator {
 
     /** Submits the command on every node; only the active controller, if there is one, accepts it. */
     private void submit(Command.Builder command) {
-        command.setNowMs(world.nowNanos() / World.MS).setSeed(random.nextLong());
+        command.setNowMs(OsProcess.WALL_MS + world.nowNanos() / World.MS).setSeed(random.nextLong());
         Command made = command.build();
         for (Node node : nodes) {
             NodeWiring run = node.run();

@@ -213,6 +213,8 @@ class MirrorScenariosTest {
     }
 
     private List<Long> receiveAll() {
+        operator.forcePromotion();
+        nodes.run(Duration.ofSeconds(1));
         nodes.configureGroup("readers", "share.auto.offset.reset", "earliest");
         return Stream.generate(() -> nodes.receive("readers", ModelSource.TOPIC))
                 .limit(2)
