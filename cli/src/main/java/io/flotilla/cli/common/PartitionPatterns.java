@@ -9,12 +9,11 @@ import java.util.TreeSet;
 import java.util.function.IntPredicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.regex.PatternSyntaxException;
 import org.jspecify.annotations.Nullable;
 
 /** Selects partitions by topic name patterns and partition numbers. Immutable. */
 public final class PartitionPatterns {
-    private static final Pattern RULE = Pattern.compile("(?<topic>[^:,]+)(?::(?<from>\\d*)(?<range>-(?<end>\\d*))?)?");
+    private static final Pattern RULE = Pattern.compile("(?<topic>[^:,]*)(?::(?<from>\\d*)(?<range>-(?<end>\\d*))?)?");
 
     private final String text;
     private final List<Rule> rules;
@@ -35,19 +34,20 @@ public final class PartitionPatterns {
 
     /**
      * Parses Kafka's syntax: {@code topic}, {@code topic:0}, {@code topic:2-5} (excluding 5), {@code topic:-5} or
-     * {@code topic:2-}.
+     * {@code topic:2-}. A rule without a topic applies to all.
      */
     public static PartitionPatterns parse(String list) throws CommandFailure {
         List<Rule> rules = new ArrayList<>();
-        for (String part : list.split(",", -1)) {
+        for (String part : list.replaceFirst(",$", "").split(",", -1)) {
             Matcher rule = RULE.matcher(part);
-            if (!rule.matches()) {
+            if (part.isEmpty() || !rule.matches()) {
                 throw new CommandFailure("--topic-partitions: '" + part + "' is not one of TOPIC, TOPIC:P, TOPIC:P-P");
             }
             int from = number(rule.group("from"), 0);
             int all = rule.group("from") == null || rule.group("from").isEmpty() ? Integer.MAX_VALUE : from + 1;
             int end = rule.group("range") == null ? all : number(rule.group("end"), Integer.MAX_VALUE);
-            rules.add(new Rule(pattern(rule.group("topic")), number -> number >= from && number < end));
+            String topic = rule.group("topic");
+            rules.add(new Rule(pattern(topic.isEmpty() ? ".*" : topic), number -> number >= from && number < end));
         }
         return new PartitionPatterns(list, rules);
     }
@@ -77,11 +77,7 @@ public final class PartitionPatterns {
     }
 
     private static Pattern pattern(String topic) throws CommandFailure {
-        try {
-            return Pattern.compile(topic);
-        } catch (PatternSyntaxException e) {
-            throw new CommandFailure("'" + topic + "' is not a valid regular expression: " + e.getDescription());
-        }
+        return TopicFilter.compile(TopicFilter.regex(topic));
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.flotilla.cli.common.Interrupt;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.PartitionPatterns;
 import io.flotilla.cli.common.ToolProperties;
+import io.flotilla.cli.common.TopicFilter;
 import io.flotilla.cli.common.UnreadRecords;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Consumer;
@@ -69,7 +70,10 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
         @Option(names = "--topic", paramLabel = "NAME", description = "topic to consume")
         private @Nullable String topic;
 
-        @Option(names = "--include", paramLabel = "REGEX", description = "consume topics whose full name matches")
+        @Option(
+                names = "--include",
+                paramLabel = "REGEX",
+                description = "consume topics whose full name matches; commas separate alternatives")
         private @Nullable String include;
     }
 
@@ -252,7 +256,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
         } else if (source.topic != null) {
             consumer.subscribe(List.of(source.topic));
         } else {
-            consumer.subscribe(new SubscriptionPattern(String.valueOf(source.include)));
+            consumer.subscribe(new SubscriptionPattern(TopicFilter.regex(String.valueOf(source.include))));
         }
     }
 

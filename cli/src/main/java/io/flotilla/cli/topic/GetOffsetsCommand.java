@@ -48,7 +48,10 @@ public final class GetOffsetsCommand implements Callable<Integer> {
 
     /** Mutually exclusive options; the default is all topics. */
     static final class Choice {
-        @Option(names = "--topic", paramLabel = "REGEX", description = "topics whose full name matches")
+        @Option(
+                names = "--topic",
+                paramLabel = "REGEX",
+                description = "topics whose full name matches; commas separate alternatives")
         private @Nullable String topic;
 
         @Option(

@@ -5,6 +5,7 @@ import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
+import io.flotilla.cli.common.TopicFilter;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewPartitions;
@@ -14,8 +15,10 @@ import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicResult;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.Topic;
+import io.flotilla.server.input.ErrorMessages;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -74,7 +77,10 @@ public final class TopicsCommand implements Callable<Integer> {
         private boolean verifyReplicas;
     }
 
-    @Option(names = "--topic", paramLabel = "NAME", description = "topic name")
+    @Option(
+            names = "--topic",
+            paramLabel = "NAME",
+            description = "topic name; except with --create, also names and regular expressions, separated by commas")
     private @Nullable String topic;
 
     @Option(
@@ -105,7 +111,7 @@ public final class TopicsCommand implements Callable<Integer> {
     @Option(names = "--if-not-exists", description = "with --create: no error when the topic exists")
     private boolean ifNotExists;
 
-    @Option(names = "--if-exists", description = "with --delete: no error when the topic does not exist")
+    @Option(names = "--if-exists", description = "no error when --topic matches no topic")
     private boolean ifExists;
 
     @Option(names = "--exclude-internal", description = "with --list and --describe: exclude internal topics")
@@ -133,28 +139,75 @@ public final class TopicsCommand implements Callable<Integer> {
             if (action.create) {
                 return create(admin);
             } else if (action.list) {
-                List<String> names =
-                        admin.listTopics().stream().filter(shown(admin)).toList();
+                var filter = new TopicFilter(topic == null ? ".*" : topic);
+                List<String> names = admin.listTopics().stream()
+                        .filter(shown(admin))
+                        .filter(filter::matches)
+                        .toList();
                 output.print(
                         out(),
                         () -> names.stream().collect(() -> new Table("TOPIC"), Table::row, (a, b) -> {}),
                         () -> names);
                 return 0;
-            } else if (action.alter) {
-                return alter(admin);
-            } else if (action.delete) {
-                return delete(admin);
-            } else if (action.verifyReplicas) {
-                return new ReplicaVerification(admin, out(), output).verify(topicName());
             }
-            return describe(admin);
+            return action.alter || action.delete || action.verifyReplicas ? applyToEach(admin) : describe(admin);
         }
     }
 
-    private Predicate<String> shown(Admin admin) {
-        if (!excludeInternal) {
-            return name -> true;
+    /** A topic that fails does not stop the others. */
+    private int applyToEach(Admin admin) throws Exception {
+        List<String> names = selected(admin);
+        int code = 0;
+        for (String name : names) {
+            try {
+                code = Math.max(code, apply(admin, name));
+            } catch (FlotillaException e) {
+                if (names.size() == 1) {
+                    throw e;
+                }
+                err().println("topic " + name + ": " + ErrorMessages.describe(e));
+                code = 1;
+            }
         }
+        return code;
+    }
+
+    private int apply(Admin admin, String name) throws Exception {
+        if (action.verifyReplicas) {
+            return new ReplicaVerification(admin, out(), output).verify(name);
+        }
+        return action.alter ? alter(admin, name) : delete(admin, name);
+    }
+
+    /** The topics of --topic. A pattern changes no internal topic. */
+    private List<String> selected(Admin admin) throws CommandFailure {
+        if (TopicFilter.isName(topicName()) && (action.delete || !ifExists)) {
+            return List.of(topicName()); // the broker's error tells a missing topic from a forbidden one
+        }
+        var filter = new TopicFilter(topicName());
+        List<String> named = filter.names();
+        Predicate<String> eligible = action.alter || action.delete ? notInternal(admin) : shown(admin);
+        List<String> names = admin.listTopics().stream()
+                .filter(filter::matches)
+                .filter(eligible.or(named::contains))
+                .sorted()
+                .toList();
+        if (!ifExists) {
+            if (names.isEmpty()) {
+                throw new CommandFailure("no topic matches " + topic + "; --list shows the topics");
+            }
+            named.stream()
+                    .filter(name -> !names.contains(name))
+                    .forEach(name -> err().println("warning: no topic matches " + name));
+        }
+        return names;
+    }
+
+    private Predicate<String> shown(Admin admin) {
+        return excludeInternal ? notInternal(admin) : name -> true;
+    }
+
+    private static Predicate<String> notInternal(Admin admin) {
         int level = admin.describeFeatures().level();
         return name -> !MetadataImage.isInternalTopic(name, level);
     }
@@ -175,50 +228,51 @@ public final class TopicsCommand implements Callable<Integer> {
     }
 
     /** As in Kafka's tool, the assignment lists all partitions, and the existing ones are left unchanged. */
-    private int alter(Admin admin) throws CommandFailure {
+    private int alter(Admin admin, String name) throws CommandFailure {
         if (partitions < 1) {
             throw new CommandFailure("--alter needs --partitions; other configs are changed by 'flotilla configs'");
         }
         Map<Integer, List<Integer>> added = assignments();
         if (!added.isEmpty()) {
-            TopicDescription now = admin.describeTopics(List.of(topicName())).get(topicName());
+            TopicDescription now = admin.describeTopics(List.of(name)).get(name);
             int present = now == null ? 0 : now.partitions().size();
             added.keySet().removeIf(number -> number < present);
         }
-        admin.createPartitions(List.of(new NewPartitions(topicName(), partitions, added)))
+        admin.createPartitions(List.of(new NewPartitions(name, partitions, added)))
                 .forEach(OperationResult::orThrow);
-        out().println("topic " + topicName() + " has " + partitions
-                + " partitions; keys may now map to different partitions");
+        out().println("topic " + name + " has " + partitions + " partitions; keys may now map to different partitions");
         out().flush();
         return 0;
     }
 
-    private int delete(Admin admin) throws CommandFailure {
-        TopicResult result = admin.deleteTopics(List.of(topicName())).get(0);
+    private int delete(Admin admin, String name) {
+        TopicResult result = admin.deleteTopics(List.of(name)).get(0);
         if (result.error().isPresent()
                 && ifExists
                 && result.error().get().code() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-            out().println("topic " + topicName() + " does not exist");
+            out().println("topic " + name + " does not exist");
         } else {
             result.orThrow();
-            out().println("deleted topic " + topicName());
+            out().println("deleted topic " + name);
         }
         out().flush();
         return 0;
     }
 
-    private int describe(Admin admin) throws JsonProcessingException {
+    private int describe(Admin admin) throws JsonProcessingException, CommandFailure {
         Predicate<String> shown = shown(admin);
-        Collection<TopicDescription> topics = (topic == null
-                        ? admin.describeTopics()
-                        : admin.describeTopics(List.of(topic)))
+        List<String> names = topic == null ? List.of() : selected(admin);
+        if (topic != null && names.isEmpty()) {
+            output.print(out(), () -> table(List.of()), List::of);
+            return 0;
+        }
+        Collection<TopicDescription> topics = (topic == null ? admin.describeTopics() : admin.describeTopics(names))
                 .values().stream().filter(each -> shown.test(each.name())).toList();
-        if (topic != null
-                && admin.restores().describe(topic).filter(Topic::getRestoring).isPresent()) {
-            spec.commandLine()
-                    .getErr()
-                    .println("Topic " + topic
-                            + " is incomplete and read-only until flotilla backup restore-topic completes.");
+        for (String name : names) {
+            if (admin.restores().describe(name).filter(Topic::getRestoring).isPresent()) {
+                err().println("Topic " + name
+                        + " is incomplete and read-only until flotilla backup restore-topic completes.");
+            }
         }
         if (underReplicated || unavailable || underMinIsr || atMinIsr) {
             List<Row> rows = rows(topics);
@@ -354,6 +408,10 @@ public final class TopicsCommand implements Callable<Integer> {
             throw new CommandFailure("--topic is missing");
         }
         return topic;
+    }
+
+    private PrintWriter err() {
+        return spec.commandLine().getErr();
     }
 
     private PrintWriter out() {

@@ -42,7 +42,7 @@ class PartitionPatternsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "a,", ":1", "a:x", "a:1-2-3", "a:99999999999", "a("})
+    @ValueSource(strings = {"", ",", "a:x", "a:1-2-3", "a:99999999999", "a("})
     void malformedListIsRejected(String list) {
         assertThatThrownBy(() -> PartitionPatterns.parse(list)).isInstanceOf(CommandFailure.class);
     }
