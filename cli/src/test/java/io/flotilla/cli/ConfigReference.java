@@ -167,6 +167,10 @@ final class ConfigReference {
                 new TopicDoc(LOG_CLEANER_DELETE_RETENTION_MS, "how long a tombstone stays after its first compaction");
             case MESSAGE_TIMESTAMP_BEFORE_MAX_MS ->
                 new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS, "how far a timestamp may be in the past");
+            case MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS ->
+                new TopicDoc(
+                        ServerKey.LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS,
+                        "replaces each of the two that is unlimited");
             case MESSAGE_TIMESTAMP_AFTER_MAX_MS ->
                 new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS, "how far a timestamp may be in the future");
             case ADD_REPLICAS_ON_UNCORDON -> new TopicDoc("", "set if a cordon lowered the default replication factor");

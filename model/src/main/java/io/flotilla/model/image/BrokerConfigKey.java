@@ -69,6 +69,8 @@ public enum BrokerConfigKey {
             "log.message.timestamp.before.max.ms", TopicConfigKey.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
     LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS(
             "log.message.timestamp.after.max.ms", TopicConfigKey.MESSAGE_TIMESTAMP_AFTER_MAX_MS),
+    LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS(
+            "log.message.timestamp.difference.max.ms", TopicConfigKey.MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS),
     LOG_CLEANER_THREADS("log.cleaner.threads", ValidValues.ints(1, 64)),
     LOG_CLEANER_IO_MAX_BYTES_PER_SECOND(
             "log.cleaner.io.max.bytes.per.second",
@@ -156,6 +158,7 @@ public enum BrokerConfigKey {
             case AUTO_BALANCE_ENABLE, AUTO_BALANCE_BROKER_TIMEOUT_MS, AUTO_BALANCE_MAX_MOVES ->
                 FeatureRange.BROKER_REMOVAL;
             case BACKUP_RETENTION_MS -> FeatureRange.CHECKPOINT_PINS;
+            case LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS -> FeatureRange.TIMESTAMP_DIFFERENCE;
             case MAX_PARTITIONS -> FeatureRange.REGISTERED_HEAP;
             case SAVED_THROTTLED_RATE -> FeatureRange.SAVED_THROTTLE;
             case COMPRESSION_TYPE, COMPRESSION_GZIP_LEVEL, COMPRESSION_LZ4_LEVEL, COMPRESSION_ZSTD_LEVEL ->

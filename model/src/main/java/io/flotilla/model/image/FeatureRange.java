@@ -146,6 +146,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: mirrors copy the state of each record of a share group. */
     public static final int MIRRORED_SHARE_STATE = 16;
 
+    /** From this level on: message.timestamp.difference.max.ms is a topic config, and its default is dynamic. */
+    public static final int TIMESTAMP_DIFFERENCE = 16;
+
     /** From this level on: brokers show each other that they use the same object store. */
     public static final int STORE_AGREEMENT = 16;
 

@@ -17,6 +17,7 @@ import java.util.OptionalLong;
  * @param appendTimes whether timestamps are LogAppendTime instead of CreateTime
  * @param timestampBeforeMaxMs how far a record's timestamp may lie before the leader's clock
  * @param timestampAfterMaxMs how far a record's timestamp may lie after the leader's clock
+ * @param timestampDifferenceMaxMs replaces each of those two that is unlimited
  * @param retainingGroups the share groups whose unfinished records are kept
  * @param partitionBytesMax a partition of this size rejects records; Long.MAX_VALUE for no limit
  * @param followsSource a mirror copies the log, so its source applies the retention and the size limit
@@ -31,6 +32,7 @@ public record LogSettings(
         boolean appendTimes,
         OptionalLong timestampBeforeMaxMs,
         OptionalLong timestampAfterMaxMs,
+        OptionalLong timestampDifferenceMaxMs,
         List<String> retainingGroups,
         long partitionBytesMax,
         boolean followsSource) {
@@ -60,6 +62,7 @@ public record LogSettings(
                 TopicConfigKey.MESSAGE_TIMESTAMP_TYPE.valueIn(configs).equals("LogAppendTime"),
                 number(configs, TopicConfigKey.MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
                 number(configs, TopicConfigKey.MESSAGE_TIMESTAMP_AFTER_MAX_MS),
+                number(configs, TopicConfigKey.MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS),
                 Queues.retainingGroups(configs),
                 bytesMax < 0 ? Long.MAX_VALUE : bytesMax,
                 followsSource);

@@ -38,6 +38,9 @@ public enum TopicConfigKey {
             "message.timestamp.before.max.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.CLUSTER_DEFAULTS),
     MESSAGE_TIMESTAMP_AFTER_MAX_MS(
             "message.timestamp.after.max.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.CLUSTER_DEFAULTS),
+    /** Kafka 4.0 removed it. */
+    MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS(
+            "message.timestamp.difference.max.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.TIMESTAMP_DIFFERENCE),
     ADD_REPLICAS_ON_UNCORDON("add.replicas.on.uncordon", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
     BACKUP_ENABLE("backup.enable", "true", BOOLEAN, FeatureRange.INCREMENTAL_CHECKPOINTS),
 

@@ -72,7 +72,8 @@ public record LogDefaults(
                 compaction(properties),
                 new TimestampBounds(
                         properties.longNumber(ServerKey.LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS),
-                        properties.longNumber(ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS)),
+                        properties.longNumber(ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS),
+                        properties.longNumber(ServerKey.LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS)),
                 Stream.concat(derived.stream(), copied(properties)).toList());
     }
 
@@ -96,7 +97,11 @@ public record LogDefaults(
                 setting(
                         properties,
                         TopicConfigKey.MESSAGE_TIMESTAMP_AFTER_MAX_MS,
-                        ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS));
+                        ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS),
+                setting(
+                        properties,
+                        TopicConfigKey.MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS,
+                        ServerKey.LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS));
     }
 
     private static CompactionRules compaction(ServerProperties properties) {

@@ -306,6 +306,9 @@ public enum ServerKey {
             "9223372036854775807",
             ValueCheck.between(0, Long.MAX_VALUE),
             "how far a record's timestamp may be ahead of the broker's clock; unlimited by default"),
+    LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS(
+            BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS,
+            "Kafka 3's limit for a timestamp, on each side of the broker's clock that is otherwise unlimited"),
     LOG_ROLL_MS(
             "log.roll.ms",
             "",

@@ -60,6 +60,7 @@ final class ConfigsScript extends KafkaScript {
                                 "durability",
                                 "add.replicas.on.uncordon",
                                 "backup.enable",
+                                "message.timestamp.difference.max.ms",
                                 "retention.share.groups",
                                 "partition.max.bytes",
                                 "errors.deadletterqueue.group.enable")

@@ -26,7 +26,6 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Topic configs and their effect on the ELR (R7), producer ids, and cluster bootstrap. */
 class ConfigsAndIdsTest {
@@ -165,8 +164,12 @@ class ConfigsAndIdsTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"message.timestamp.before.max.ms", "message.timestamp.after.max.ms"})
-    void timestampBoundsNeedTheirFeatureLevel(String key) {
+    @CsvSource({
+        "message.timestamp.before.max.ms, 3",
+        "message.timestamp.after.max.ms, 3",
+        "message.timestamp.difference.max.ms, 16"
+    })
+    void timestampBoundsNeedTheirFeatureLevel(String key, int level) {
         var bounded = cluster.topicImage(cluster.topic("bounded", Map.of(key, "1"), 1));
         MetadataImage old = cluster.image().withFeatureLevel(FeatureRange.OPERATIONS);
         var create = cluster.newTopic("another").putConfigs(key, "1").build();
@@ -175,7 +178,8 @@ class ConfigsAndIdsTest {
         assertThat(List.of(
                         new NewTopic(old, create, TopicDefaults.getDefaultInstance()).validate(),
                         AlterTopicConfigs.alter(new Draft(old), bounded, List.of(delete))))
-                .allSatisfy(error -> assertThat(error.orElseThrow().message()).contains("needs feature level 3"));
+                .allSatisfy(
+                        error -> assertThat(error.orElseThrow().message()).contains("needs feature level " + level));
     }
 
     @Test
