@@ -174,6 +174,9 @@ public final class TopicsCommand implements Callable<Integer> {
 
     private int apply(Admin admin, String name) throws Exception {
         if (action.verifyReplicas) {
+            if (!name.equals(topic)) {
+                (output.isJson() ? err() : out()).println("Topic: " + name);
+            }
             return new ReplicaVerification(admin, out(), output).verify(name);
         }
         return action.alter ? alter(admin, name) : delete(admin, name);

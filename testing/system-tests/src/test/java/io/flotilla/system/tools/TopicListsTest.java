@@ -31,7 +31,7 @@ class TopicListsTest {
         assertThat(run(0, "topics --describe --topic a\\d{1,2},absent"))
                 .contains("a2", "a3", "no topic matches absent")
                 .doesNotContain("a.1");
-        assertThat(run(0, "topics --verify-replicas --topic a2,a3")).contains("a2", "a3");
+        assertThat(run(0, "topics --verify-replicas --topic a2,a3")).contains("Topic: a2", "Topic: a3");
         assertThat(run(0, "topics --alter --partitions 2 --topic a.1,a2")).contains("a.1 has 2", "a2 has 2");
         assertThat(run(1, "topics --alter --partitions 2 --topic a2,a3")).contains("INVALID_PARTITIONS", "a3 has 2");
         run(0, "topics --delete --topic a.1,a[23]");
