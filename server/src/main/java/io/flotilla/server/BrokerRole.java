@@ -29,6 +29,7 @@ import io.flotilla.server.config.VotersFile;
 import io.flotilla.server.http.Health;
 import io.flotilla.server.http.api.Backend;
 import io.flotilla.server.jmx.BrokerBeans;
+import io.flotilla.server.jmx.LoadBeans;
 import io.flotilla.server.metrics.ClockMetrics;
 import io.flotilla.server.metrics.FetchSessionMetrics;
 import io.flotilla.server.metrics.GroupLagMetrics;
@@ -368,7 +369,15 @@ final class BrokerRole implements AutoCloseable {
                 directories.all(),
                 base.traffic,
                 replicaMetrics(),
-                new FetchSessionMetrics(fetchSessions));
+                new FetchSessionMetrics(fetchSessions),
+                new LoadBeans(
+                        network.load(),
+                        base.config.listeners().clients().stream()
+                                .map(ClientListener::name)
+                                .toList(),
+                        broker.partitionLoops().stream()
+                                .map(PartitionLoop::busyTime)
+                                .toList()));
     }
 
     /** Ready once the broker is registered and unfenced, unless it gets no metadata or a disk is stalled. */

@@ -16,6 +16,7 @@ import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.NetworkConfig;
+import io.flotilla.server.jmx.NetworkLoad;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.NetworkMetrics;
 import io.flotilla.server.security.NodeSecurity;
@@ -25,6 +26,7 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
+import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
@@ -75,8 +77,9 @@ final class ClientNetwork implements AutoCloseable {
     private final ClientTransport transport;
     private final ResponseBuffers responseBuffers;
     private final ConnectionQuotas connections;
-    private final EventLoopGroup acceptor = eventLoops("client-acceptor", 1);
+    private final EventLoopGroup acceptor = eventLoops("client-acceptor", 1, ioHandlers());
     private final EventLoopGroup workers;
+    private final NetworkLoad load;
 
     private final List<KafkaAcceptor> kafkaAcceptors = new CopyOnWriteArrayList<>();
 
@@ -90,7 +93,8 @@ final class ClientNetwork implements AutoCloseable {
             NodeSecurity security) {
         this.security = security;
         this.config = config;
-        this.workers = eventLoops("client-network", threads);
+        this.load = new NetworkLoad(clock);
+        this.workers = eventLoops("client-network", threads, load.measure(ioHandlers()));
         this.transport = new ClientTransport(budget, ListenerOptions.MESSAGE_BYTES_MAX, readers, codecs, clock);
         this.responseBuffers = new ResponseBuffers(budget.growthBytesMax());
         this.connections = new ConnectionQuotas(limits(key -> Optional.empty()), EXCESS_CONNECTIONS_MAX, clock);
@@ -157,11 +161,12 @@ final class ClientNetwork implements AutoCloseable {
         }
     }
 
-    private static EventLoopGroup eventLoops(String name, int threads) {
-        return new MultiThreadIoEventLoopGroup(
-                threads,
-                new DefaultThreadFactory(name, true),
-                Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    private static EventLoopGroup eventLoops(String name, int threads, IoHandlerFactory handlers) {
+        return new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), handlers);
+    }
+
+    private static IoHandlerFactory ioHandlers() {
+        return Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     }
 
     NettyServerBuilder configure(
@@ -199,6 +204,7 @@ final class ClientNetwork implements AutoCloseable {
                 security.secureClient(listener, (Channel) accepted);
                 ((Channel) accepted).pipeline().addLast(FrameAligner.forServer());
                 context.fireChannelRead(accepted);
+                load.count(listener.name(), (Channel) accepted);
             }
         });
         return socket;
@@ -218,6 +224,10 @@ final class ClientNetwork implements AutoCloseable {
 
     void disconnectAll() {
         transport.disconnectAll();
+    }
+
+    NetworkLoad load() {
+        return load;
     }
 
     MetricGroup metrics(WatchManager watch) {

@@ -125,7 +125,7 @@ final class ControllerRole implements AutoCloseable {
         this.services = services;
         this.metadata = sources.metadata();
         this.metrics = sources.metrics(raft, active);
-        this.beans = new ControllerBeans(sources.cluster(raft, active), sources.elections());
+        this.beans = new ControllerBeans(sources.cluster(raft, active), sources.elections(), raft::stats);
     }
 
     /**

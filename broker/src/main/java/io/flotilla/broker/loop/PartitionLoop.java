@@ -35,6 +35,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
 
     private final LoopSettings settings;
     private final Clock clock;
+    private final BusyTime busy;
     private final Queue<Runnable> tasks = new ConcurrentLinkedQueue<>();
     /** Queue length, including internal events. */
     private final AtomicInteger queued = new AtomicInteger();
@@ -66,6 +67,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
     public PartitionLoop(LoopSettings settings, Clock clock) {
         this.settings = settings;
         this.clock = clock;
+        this.busy = new BusyTime(clock);
         this.nextTickNanos = clock.nanos() + settings.tickNanos();
     }
 
@@ -164,7 +166,9 @@ public final class PartitionLoop implements Loop, AutoCloseable {
         boolean idle = false;
         try {
             while (!closed && !idle) {
+                busy.start();
                 runOne();
+                busy.stop();
                 idle = tryRelease();
             }
         } finally {
@@ -217,6 +221,11 @@ public final class PartitionLoop implements Loop, AutoCloseable {
     /** When the next tick is due; Long.MAX_VALUE if no member needs one. */
     public long nextTickNanos() {
         return ticking.isEmpty() ? Long.MAX_VALUE : nextTickNanos;
+    }
+
+    /** The time that the loop has spent on its workers. Thread-safe. */
+    public BusyTime busyTime() {
+        return busy;
     }
 
     /** The queue length. Thread-safe. */

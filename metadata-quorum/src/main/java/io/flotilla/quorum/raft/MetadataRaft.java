@@ -114,6 +114,10 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return node.status();
     }
 
+    public RaftStats stats() {
+        return node.stats();
+    }
+
     /** The leader's node id, if known. */
     public OptionalInt leader() {
         return node.leader();

@@ -5,9 +5,11 @@ import io.flotilla.quorum.raft.QuorumChange.Verdict;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.SubmitOutcome.Reason;
 import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.quorum.raft.network.RaftTraffic;
 import io.flotilla.quorum.raft.storage.DirectoryLock;
 import io.flotilla.quorum.raft.storage.DurableFiles;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,12 +24,14 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.Message;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SnapshotManagementRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 import org.apache.ratis.server.DivisionInfo;
@@ -64,6 +68,9 @@ final class RaftNode {
     private final AtomicLong adminCalls = new AtomicLong();
     private final Membership membership;
     private final ElectionTimeouts timeouts;
+    private final RaftTraffic traffic;
+    private final LongAdder commits = new LongAdder();
+    private final LongAdder commitNanos = new LongAdder();
     private final AtomicBoolean resigning = new AtomicBoolean();
 
     RaftNode(Parts parts, Submissions submissions, RaftRuntime runtime) {
@@ -74,6 +81,7 @@ final class RaftNode {
         this.leadership = parts.leadership();
         this.lock = parts.lock();
         this.timeouts = parts.timeouts();
+        this.traffic = parts.traffic();
         this.submissions = submissions;
         this.runtime = runtime;
         this.membership = new Membership(server, division, adminClient);
@@ -87,10 +95,18 @@ final class RaftNode {
             Snapshots snapshots,
             LeadershipEvents leadership,
             DirectoryLock lock,
-            ElectionTimeouts timeouts) {}
+            ElectionTimeouts timeouts,
+            RaftTraffic traffic) {}
 
     /** Submits on the pool, because Ratis blocks its caller until the entry is appended. */
     void submit(Submission submission, byte[] command, Duration timeout) {
+        long submittedNanos = runtime.clock().nanos();
+        var unused = submission.outcome().thenAccept(outcome -> {
+            if (outcome instanceof SubmitOutcome.Applied) {
+                commitNanos.add(runtime.clock().nanos() - submittedNanos);
+                commits.increment();
+            }
+        });
         submission.expiresBy(runtime.timer()
                 .schedule(
                         () -> submission.abandon(
@@ -461,6 +477,39 @@ final class RaftNode {
         long applied = machine.getLastAppliedTermIndex().getIndex();
         long committed = Math.max(division.getRaftLog().getLastCommittedIndex(), applied);
         return new QuorumStatus(leader(), info.getCurrentTerm(), committed, applied, Members.of(division));
+    }
+
+    RaftStats stats() {
+        return new RaftStats(
+                state(),
+                votedFor(),
+                division.getRaftLog().getNextIndex(),
+                commits.sum(),
+                commitNanos.sum(),
+                traffic.totals());
+    }
+
+    private String state() {
+        DivisionInfo info = division.getInfo();
+        if (info.isLeader()) {
+            return "leader";
+        } else if (info.isCandidate()) {
+            return "candidate";
+        } else if (!isVoter()) {
+            return "observer";
+        }
+        return info.getLeaderId() == null ? "unattached" : "follower";
+    }
+
+    /** Ratis caches the file's content, and stores an empty id for no vote. */
+    private OptionalInt votedFor() {
+        try {
+            RaftPeerId vote =
+                    division.getRaftStorage().getMetadataFile().getMetadata().getVotedFor();
+            return vote == null || vote.toString().isEmpty() ? OptionalInt.empty() : Peers.nodeId(vote);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** The state of the Raft group on this node. Ratis's server still reports RUNNING after the group has closed. */

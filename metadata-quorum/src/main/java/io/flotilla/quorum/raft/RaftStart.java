@@ -4,6 +4,7 @@ import io.flotilla.quorum.log.ReplicatedCore;
 import io.flotilla.quorum.raft.config.RaftConfig;
 import io.flotilla.quorum.raft.network.PeerNameResolverProvider;
 import io.flotilla.quorum.raft.network.RaftListenerWiring;
+import io.flotilla.quorum.raft.network.RaftTraffic;
 import io.flotilla.quorum.raft.storage.DirectoryLock;
 import io.flotilla.quorum.raft.storage.StoragePreflight;
 import io.flotilla.quorum.raft.storage.StorageSync;
@@ -71,6 +72,7 @@ final class RaftStart {
                 leadership,
                 runtime.fatal(),
                 preflight::markFormatted);
+        var traffic = new RaftTraffic();
         RaftServer server = RaftServer.newBuilder()
                 .setServerId(Peers.id(own.self().nodeId()))
                 .setGroup(RaftGroup.valueOf(
@@ -79,7 +81,8 @@ final class RaftStart {
                 .setProperties(RaftSettings.of(own, space.isShort()))
                 .setParameters(RaftListenerWiring.addTo(
                         runtime.tls().isPresent() ? runtime.tls().get().parameters() : new Parameters(),
-                        own.self().nodeId()))
+                        own.self().nodeId(),
+                        traffic))
                 .setStateMachine(machine)
                 .build();
         try {
@@ -88,7 +91,8 @@ final class RaftStart {
             joinGate.await();
             probePort();
             server.start();
-            RaftNode.Parts parts = new RaftNode.Parts(server, division, machine, snapshots, leadership, lock, timeouts);
+            RaftNode.Parts parts =
+                    new RaftNode.Parts(server, division, machine, snapshots, leadership, lock, timeouts, traffic);
             RaftNode node = new RaftNode(parts, submissions, runtime);
             snapshots.whenPrepared(node::requestSnapshot);
             return node;

@@ -34,6 +34,24 @@ class MetadataRaftTest {
     }
 
     @Test
+    void leaderCountsItsCommitsAndFollowersTheirTraffic() throws Exception {
+        try (Quorum quorum = Quorum.of(2, directory, Quorum.stableLeader())) {
+            Member leader = quorum.leader();
+            leader.apply("x".repeat(100_000));
+            Await.until("the commit is counted", () -> leader.raft().stats().commits() > 0);
+
+            RaftStats follower = quorum.followers().get(0).raft().stats();
+            assertThat(follower.state()).isEqualTo("follower");
+            assertThat(follower.votedFor()).hasValue(leader.id());
+            assertThat(follower.traffic().entries()).isGreaterThanOrEqualTo(2);
+            assertThat(follower.traffic().bytesIn()).isGreaterThan(100_000);
+            assertThat(follower.traffic().bytesOut()).isBetween(1L, 100_000L);
+            assertThat(follower.traffic().requests()).isPositive();
+            assertThat(follower.traffic().responses()).isPositive();
+        }
+    }
+
+    @Test
     void threeVotersApplyTheSameCommandsInTheSameOrder() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory)) {
             for (int i = 0; i < 50; i++) {

@@ -18,7 +18,8 @@ public record BrokerBeans(
         List<LogDirectory> directories,
         BrokerTraffic traffic,
         ReplicaMetrics replicaMetrics,
-        FetchSessionMetrics fetchSessions) {
+        FetchSessionMetrics fetchSessions,
+        LoadBeans load) {
     private static final String REPLICAS = "kafka.server:type=ReplicaManager,name=";
     private static final String SESSIONS = "kafka.server:type=FetchSessionCache,name=";
     private static final long HEAP_BYTES_PER_TOPIC = 512 << 10;
@@ -45,6 +46,7 @@ public record BrokerBeans(
         var partitions = new PartitionBeans(beans, brokerId, image, replicas, heapBytes / HEAP_BYTES_PER_PARTITION);
         traffic.reportTo(details);
         registerTraffic(beans);
+        load.register(beans);
         registerReplicas(beans, partitions);
         var sessions = new GroupView(fetchSessions);
         beans.add(SESSIONS + "NumIncrementalFetchSessions", sessions.intGauge("fetch_sessions"));

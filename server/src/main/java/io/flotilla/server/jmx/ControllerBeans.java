@@ -1,12 +1,15 @@
 package io.flotilla.server.jmx;
 
 import io.flotilla.quorum.raft.QuorumStatus;
+import io.flotilla.quorum.raft.RaftStats;
+import io.flotilla.quorum.raft.network.RaftTraffic;
 import io.flotilla.server.metrics.ClusterMetrics;
 import io.flotilla.server.metrics.ElectionCounts;
 import java.util.Map;
+import java.util.function.Supplier;
 
 /** The beans of a controller. As in Kafka, a standby also reports the cluster's counts. */
-public record ControllerBeans(ClusterMetrics.Sources sources, ElectionCounts elections) {
+public record ControllerBeans(ClusterMetrics.Sources sources, ElectionCounts elections, Supplier<RaftStats> raft) {
     private static final String CONTROLLER = "kafka.controller:type=KafkaController,name=";
 
     void register(BeanRegistry beans) {
@@ -26,21 +29,20 @@ public record ControllerBeans(ClusterMetrics.Sources sources, ElectionCounts ele
         beans.add(
                 "kafka.controller:type=ControllerStats,name=UncleanLeaderElectionsPerSec",
                 new GroupView(elections).meter("elections", "unclean_leader_elections_total"));
-        beans.add("kafka.server:type=raft-metrics", this::raftMetrics);
+        beans.add("kafka.server:type=raft-metrics", new RaftBean(this::quorum, raft));
+        beans.add("kafka.server:type=raft-channel-metrics", this::channelMetrics);
     }
 
     private QuorumStatus quorum() {
         return sources.quorum().get();
     }
 
-    private Map<String, Object> raftMetrics() {
-        QuorumStatus quorum = quorum();
-        return Map.of(
-                "current-leader",
-                quorum.leader().orElse(-1),
-                "current-epoch",
-                (int) quorum.term(),
-                "high-watermark",
-                quorum.commitIndex() + 1);
+    private Map<String, Object> channelMetrics() {
+        RaftTraffic.Totals traffic = raft.get().traffic();
+        return Map.ofEntries(
+                Map.entry("incoming-byte-total", (double) traffic.bytesIn()),
+                Map.entry("outgoing-byte-total", (double) traffic.bytesOut()),
+                Map.entry("request-total", (double) traffic.requests()),
+                Map.entry("response-total", (double) traffic.responses()));
     }
 }

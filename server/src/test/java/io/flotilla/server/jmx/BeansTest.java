@@ -3,11 +3,14 @@ package io.flotilla.server.jmx;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
+import io.flotilla.broker.loop.BusyTime;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
+import io.flotilla.model.time.Clock;
 import io.flotilla.server.metrics.Durations;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.UUID;
@@ -31,6 +34,34 @@ class BeansTest {
         }
         meter.tick(60);
         assertThat(value(meter, "OneMinuteRate")).isCloseTo(100 / Math.E, within(0.01));
+    }
+
+    @Test
+    void aLoopThatIsStuckInATaskIsNotIdle() {
+        var nowNanos = new AtomicLong(Long.MAX_VALUE - 5);
+        var clock = new Clock() {
+            @Override
+            public long nanos() {
+                return nowNanos.get();
+            }
+
+            @Override
+            public long wallMs() {
+                return 0;
+            }
+        };
+        var stuck = new BusyTime(clock);
+        Bean idle = IdleBean.asMeter(List.of(stuck, new BusyTime(clock)));
+
+        stuck.start();
+        nowNanos.addAndGet(1_000_000_000);
+        idle.tick(1);
+        assertThat(value(idle, "MeanRate")).isEqualTo(0.5);
+
+        stuck.stop();
+        nowNanos.addAndGet(1_000_000_000);
+        idle.tick(1);
+        assertThat(value(idle, "MeanRate")).isEqualTo(0.75);
     }
 
     @Test

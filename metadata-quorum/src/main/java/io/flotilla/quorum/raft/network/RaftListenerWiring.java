@@ -60,12 +60,13 @@ public final class RaftListenerWiring extends ChannelInboundHandlerAdapter imple
     }
 
     /** Adds the limits to whatever the parameters already customize. */
-    public static Parameters addTo(Parameters parameters, int nodeId) {
+    public static Parameters addTo(Parameters parameters, int nodeId, RaftTraffic traffic) {
         GrpcServices.Customizer earlier = Objects.requireNonNullElse(
                 GrpcConfigKeys.Server.servicesCustomizer(parameters), GrpcServices.Customizer.getDefaultInstance());
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
-                (builder, services) -> new RaftListenerWiring(nodeId).configure(earlier.customize(builder, services)));
+                (builder, services) -> new RaftListenerWiring(nodeId)
+                        .configure(earlier.customize(builder, services).intercept(traffic)));
         return parameters;
     }
 

@@ -2,6 +2,7 @@ package io.flotilla.system.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.io.Closer;
 import io.flotilla.system.support.ApacheKafka;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.Shell;
@@ -109,6 +110,38 @@ class JmxBeansTest {
     }
 
     @Test
+    void threadsConnectionsDisksAndTheQuorumAreMeasured() throws Exception {
+        String raft = "kafka.server:type=raft-metrics";
+        String sockets = "kafka.server:type=socket-server-metrics,listener=CLIENT,networkProcessor=0";
+        try (var node =
+                InProcessCluster.ofNodes(1, Map.of("num.network.threads", "1")).start()) {
+            await(STATE, "Value", (byte) 3);
+            assertThat(read(raft, "current-state")).isEqualTo("leader");
+            assertThat(read(raft, "current-vote")).isEqualTo(1);
+            produceAndConsume(node.address(1), 3);
+
+            awaitBetween("kafka.network:type=SocketServer,name=NetworkProcessorAvgIdlePercent", "Value", 0.5, 1);
+            awaitBetween(
+                    "kafka.server:type=KafkaRequestHandlerPool,name=RequestHandlerAvgIdlePercent", "MeanRate", 0.5, 1);
+            awaitBetween(raft, "append-records-rate", 0, 100);
+            awaitBetween(raft, "commit-latency-avg", 0, 10_000);
+            awaitBetween(raft, "log-end-offset", 2, 1_000);
+            await(raft, "fetch-records-rate", 0.0);
+            if (Files.isReadable(Path.of("/proc/self/io"))) {
+                awaitBetween(
+                        "kafka.server:type=KafkaServer,name=linux-disk-write-bytes", "Value", -1, Double.MAX_VALUE);
+            }
+            try (var connections = Closer.create()) {
+                for (int i = 0; i < 20; i++) {
+                    connections.register(node.connect(1)::close);
+                }
+                awaitBetween(sockets, "connection-count", 19, 25);
+            }
+            awaitBetween(sockets, "connection-count", -1, 5);
+        }
+    }
+
+    @Test
     @EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
     @SuppressWarnings("BanJNDI") // connects only to the broker that this test starts
     void kafkaHasEveryBeanWithTheSameAttributesAndUnits() throws Exception {
@@ -125,12 +158,15 @@ class JmxBeansTest {
             await(TOPIC.formatted("MessagesIn"), "Count", 3L);
             try (JMXConnector connector = JMXConnectorFactory.connect(new JMXServiceURL(url(port)))) {
                 MBeanServerConnection theirs = connector.getMBeanServerConnection();
-                assertThat(names(LOCAL)).hasSizeGreaterThan(50).isSubsetOf(names(theirs));
+                assertThat(names(LOCAL))
+                        .hasSizeGreaterThan(50)
+                        .map(JmxBeansTest::inKafka)
+                        .isSubsetOf(names(theirs));
                 var softly = new SoftAssertions();
                 for (String name : names(LOCAL)) {
-                    Set<String> expected = describe(theirs, name);
-                    if (name.endsWith("raft-metrics")) {
-                        expected.removeIf(line -> !line.matches("(current-leader|current-epoch|high-watermark) .*"));
+                    Set<String> expected = describe(theirs, inKafka(name));
+                    if (name.contains("-metrics")) {
+                        expected.retainAll(describe(LOCAL, name)); // these have only some of the attributes
                     }
                     softly.assertThat(describe(LOCAL, name)).as(name).isEqualTo(expected);
                 }
@@ -196,6 +232,11 @@ class JmxBeansTest {
         assertThat(run.output()).contains("io.flotilla.cli.Main", present).doesNotContain(absent);
     }
 
+    /** Kafka's client listener has another name, and its own number of processors. */
+    private static String inKafka(String name) {
+        return name.replaceFirst("listener=.*", "listener=PLAINTEXT,networkProcessor=0");
+    }
+
     private static String url(int port) {
         return "service:jmx:rmi:///jndi/rmi://127.0.0.1:" + port + "/jmxrmi";
     }
@@ -225,6 +266,17 @@ class JmxBeansTest {
     private static void await(String name, String attribute, Object expected) {
         Await.untilNoneMissing(
                 TIMEOUT, () -> expected.equals(read(name, attribute)) ? "" : name + " is " + read(name, attribute));
+    }
+
+    /** Both bounds are exclusive. */
+    private static void awaitBetween(String name, String attribute, double low, double high) {
+        Await.untilNoneMissing(
+                TIMEOUT,
+                () -> read(name, attribute) instanceof Number value
+                                && value.doubleValue() > low
+                                && value.doubleValue() < high
+                        ? ""
+                        : attribute + " of " + name + " is " + read(name, attribute));
     }
 
     private static Object read(String name, String attribute) {
