@@ -165,14 +165,9 @@ final class ConfigReference {
                         "age that forces compaction, also of an idle partition");
             case DELETE_RETENTION_MS ->
                 new TopicDoc(LOG_CLEANER_DELETE_RETENTION_MS, "how long a tombstone stays after its first compaction");
-            case MESSAGE_TIMESTAMP_BEFORE_MAX_MS ->
-                new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS, "how far a timestamp may be in the past");
-            case MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS ->
-                new TopicDoc(
-                        ServerKey.LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS,
-                        "replaces each of the two that is unlimited");
-            case MESSAGE_TIMESTAMP_AFTER_MAX_MS ->
-                new TopicDoc(ServerKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS, "how far a timestamp may be in the future");
+            case MESSAGE_TIMESTAMP_BEFORE_MAX_MS -> timestampBound(key, "in the past");
+            case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> timestampBound(key, "in the future");
+            case MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS -> timestampBound(key, "off, where those two are unlimited");
             case ADD_REPLICAS_ON_UNCORDON -> new TopicDoc("", "set if a cordon lowered the default replication factor");
             case BACKUP_ENABLE -> new TopicDoc("", "whether checkpoints save the topic's records");
             case RETENTION_SHARE_GROUPS -> new TopicDoc("", "share groups whose unfinished records are kept");
@@ -195,6 +190,10 @@ final class ConfigReference {
             case LOCAL_RETENTION_MS -> localRetention(ServerKey.LOG_LOCAL_RETENTION_MS, "retention.ms");
             case LOCAL_RETENTION_BYTES -> localRetention(ServerKey.LOG_LOCAL_RETENTION_BYTES, "retention.bytes");
         };
+    }
+
+    private static TopicDoc timestampBound(TopicConfigKey key, String where) {
+        return new TopicDoc(ServerKey.valueOf("LOG_" + key.name()), "how far a timestamp may be " + where);
     }
 
     private static TopicDoc localRetention(ServerKey serverKey, String fallback) {

@@ -51,6 +51,32 @@ class SecurityUsageTest {
     }
 
     @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            SASL_PLAINTEXT | sasl.mechanism=SCRAM-SHA512         | sasl.mechanism=SCRAM-SHA512 is not one of
+            SASL_SSL       | sasl.mechanism=SCRAM-SHA512         | did you mean 'SCRAM-SHA-512'?
+            SASL_SSL       | sasl.mechanism=${dir:HERE:secret}   | sasl.mechanism=${dir:
+            SSL            | ssl.key.password=${dir:HERE:absent} | no such file
+            SSL            | ssl.cipher.suites=TLS_AES           | TLS_AES is not a cipher suite
+            """)
+    void wrongValueIsNamedWithItsLine(String protocol, String line, String problem, @TempDir Path directory)
+            throws IOException {
+        Files.writeString(directory.resolve("secret"), "hunter2");
+        Path file = Files.write(
+                directory.resolve("client.properties"),
+                List.of(
+                        line.replace("HERE", directory.toString()),
+                        "security.protocol=" + protocol,
+                        line.contains("${")
+                                ? "config.providers=dir\nconfig.providers.dir.class="
+                                        + "org.apache.kafka.common.config.provider.DirectoryConfigProvider"
+                                : ""));
+
+        assertThat(errorOf(1, "users", "--list", "--command-config", file.toString()))
+                .contains("client.properties: line 1", problem)
+                .doesNotContain("hunter2");
+    }
+
+    @ParameterizedTest
     @ValueSource(
             strings = {
                 "sasl.jaas.config=M required username=\"a\" password=\"hunter2\";",

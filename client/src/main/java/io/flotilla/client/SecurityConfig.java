@@ -2,10 +2,10 @@ package io.flotilla.client;
 
 import io.flotilla.client.internal.config.ConfigValues;
 import io.flotilla.client.internal.rpc.SecureChannels;
+import io.flotilla.client.internal.security.CipherSuites;
 import io.flotilla.client.internal.security.Login;
 import io.flotilla.client.internal.security.StoreFile;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -26,6 +26,7 @@ public final class SecurityConfig {
             Map.entry("ssl.keystore.type", "JKS"),
             Map.entry("ssl.keystore.password", ""),
             Map.entry("ssl.key.password", ""),
+            Map.entry(CipherSuites.KEY, ""),
             Map.entry(HOST_CHECK, "https"),
             Map.entry(Login.MECHANISM, "SCRAM-SHA-256"),
             Map.entry(Login.JAAS_CONFIG, ""),
@@ -57,7 +58,7 @@ public final class SecurityConfig {
         if (protocol.equals("plaintext")) {
             return PLAINTEXT;
         }
-        if (!ssl && values.text(Login.MECHANISM).toUpperCase(Locale.ROOT).contains("SCRAM")) {
+        if (!ssl && Login.mechanism(values).startsWith("scram")) {
             // The login is a header with the password, which a user who asks for SCRAM does not expect.
             throw new IllegalArgumentException(Login.MECHANISM + "=" + values.text(Login.MECHANISM)
                     + " needs SASL_SSL: gRPC has no SCRAM exchange, so SASL_PLAINTEXT would send the password in"
@@ -67,10 +68,15 @@ public final class SecurityConfig {
         for (String store : List.of(StoreFile.KEYSTORE, StoreFile.TRUSTSTORE)) {
             values.choice(store + ".type", List.of("pem", "pkcs12", "jks"));
         }
+        String suites = ssl ? values.text(CipherSuites.KEY) : "";
+        CipherSuites.defect(suites).ifPresent(defect -> {
+            throw new IllegalArgumentException(CipherSuites.KEY + ": " + defect);
+        });
         return new SecurityConfig(Optional.of(new SecureChannels.Settings(
                 ssl,
                 StoreFile.of(StoreFile.KEYSTORE, values::text),
                 StoreFile.of(StoreFile.TRUSTSTORE, values::text),
+                CipherSuites.parse(suites),
                 !values.text(HOST_CHECK).isEmpty()
                         && values.choice(HOST_CHECK, List.of("https")).equals("https"),
                 sasl ? Optional.of(Login.of(values)) : Optional.empty())));

@@ -6,6 +6,7 @@ import io.flotilla.client.ConsumerConfig;
 import io.flotilla.client.ProducerConfig;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.input.PropertiesFile;
+import io.flotilla.server.input.ResolvedProperties;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
@@ -50,7 +52,7 @@ public final class ClusterOptions {
     /** Read once, since it may be a pipe. */
     private @Nullable PropertiesFile file;
 
-    /** The contents of --command-config; empty without that option. */
+    /** The contents of --command-config, with its variables unresolved; empty without that option. */
     public Map<String, String> fileValues() throws IOException {
         if (file == null && commandConfig != null) {
             file = ToolProperties.read(commandConfig, spec.commandLine().getErr());
@@ -83,13 +85,23 @@ public final class ClusterOptions {
         config.put(ClientConfig.BOOTSTRAP_SERVERS, bootstrapServer);
         config.putAll(overrides);
         config.keySet().removeIf(key -> IGNORED_KEYS.contains(key) && !ownKeys.contains(key));
+        var resolved = new ResolvedProperties(config, System.getenv());
+        resolved.warnings()
+                .values()
+                .forEach(warning ->
+                        spec.commandLine().getErr().println("warning: " + locate(warning, config) + warning));
+        if (!resolved.problems().isEmpty()) {
+            throw new CommandFailure(resolved.problems().values().stream()
+                    .map(problem -> locate(problem, config) + problem)
+                    .collect(Collectors.joining("\n  ")));
+        }
         try {
-            validator.accept(config);
+            validator.accept(resolved.values());
         } catch (IllegalArgumentException e) {
-            String problem = withoutPasswords(ErrorMessages.describe(e), config);
+            String problem = resolved.redact(withoutPasswords(ErrorMessages.describe(e), resolved.values()));
             throw new CommandFailure(locate(problem, config) + ErrorMessages.excerpt(problem));
         }
-        return config;
+        return new TreeMap<>(resolved.values());
     }
 
     /** Hides values that contain a password, as happens when a stray backslash joins two lines of the file. */

@@ -1,10 +1,13 @@
 package io.flotilla.mirror.source;
 
+import com.google.common.base.Ascii;
 import com.google.common.base.Throwables;
 import com.google.common.reflect.Reflection;
+import io.flotilla.model.text.Suggestion;
 import java.lang.reflect.InvocationTargetException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.function.IntConsumer;
 import java.util.regex.Pattern;
@@ -41,6 +44,9 @@ final class SourceChannels {
     private static final Pattern USED_KEY = Pattern.compile("security\\.protocol|(ssl|sasl)\\..*");
     private static final Pattern SECRET_SETTING = Pattern.compile("(?i)(password|secret|\\.key)\\s*[=:]");
 
+    private static final List<String> MECHANISMS =
+            List.of("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER", "GSSAPI");
+
     private SourceChannels() {}
 
     /**
@@ -55,13 +61,14 @@ final class SourceChannels {
             if (protocol == SecurityProtocol.PLAINTEXT || protocol == SecurityProtocol.SSL) {
                 return ClientUtils.createChannelBuilder(config, Time.SYSTEM, SILENT);
             }
-            var builder =
-                    new BoundedSasl(protocol, config.getString(SaslConfigs.SASL_MECHANISM), jaas(config), checkSize);
+            JaasContext jaas = jaas(config);
+            var builder = new BoundedSasl(protocol, mechanism(config, jaas), jaas, checkSize);
             builder.configure(config.values());
             return builder;
         } catch (KafkaException | IllegalArgumentException e) {
-            throw SourceErrors.exception(credentials + " cannot be used: " + SourceErrors.rootMessage(e) + " ("
-                    + Throwables.getRootCause(e).getClass().getSimpleName() + ")");
+            throw SourceErrors.exception(
+                    credentials + " cannot be used: " + credentials.redactor().apply(SourceErrors.rootMessage(e)) + " ("
+                            + Throwables.getRootCause(e).getClass().getSimpleName() + ")");
         }
     }
 
@@ -84,6 +91,27 @@ final class SourceChannels {
             throw SourceErrors.exception(credentials + ": set security.protocol to SSL, SASL_SSL or SASL_PLAINTEXT");
         }
         return new AbstractConfig(definition, used, /* doLog= */ false);
+    }
+
+    /**
+     * Kafka's client reports an unknown mechanism as a failure to connect. A plug-in may have a mechanism of its own.
+     */
+    private static String mechanism(AbstractConfig config, JaasContext jaas) {
+        String key = SaslConfigs.SASL_MECHANISM;
+        String mechanism = config.getString(key);
+        String module = jaas.configurationEntries().get(0).getLoginModuleName();
+        boolean kafkas = module.startsWith("org.apache.kafka.");
+        String known = String.join(", ", MECHANISMS);
+        if (kafkas && !config.originals().containsKey(key)) {
+            throw new IllegalArgumentException(key + " is missing; set it to one of " + known);
+        }
+        if ((kafkas || module.endsWith(".Krb5LoginModule")) && !MECHANISMS.contains(mechanism)) {
+            throw new IllegalArgumentException(key + "=" + mechanism + " is not one of " + known
+                    + Suggestion.nearest(Ascii.toUpperCase(mechanism), MECHANISMS)
+                            .map(near -> "; did you mean " + near + "?")
+                            .orElse(""));
+        }
+        return mechanism;
     }
 
     private static JaasContext jaas(AbstractConfig config) {

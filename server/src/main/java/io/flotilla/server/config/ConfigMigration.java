@@ -5,12 +5,14 @@ import io.flotilla.model.text.Suggestion;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.input.InputFileException;
 import io.flotilla.server.input.PropertiesFile;
+import io.flotilla.server.input.ResolvedProperties;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Converts a Kafka broker's file, of the ZooKeeper era or KRaft, to Flotilla's own keys. */
 public final class ConfigMigration {
@@ -39,13 +41,27 @@ public final class ConfigMigration {
             throw new ConfigException(path.toString(), file.problems(), List.of());
         }
         var migration = new ConfigMigration(file.values());
+        migration.normalize();
+        var resolved = new ResolvedProperties(migration.entries, System.getenv());
+        if (!resolved.problems().isEmpty()) {
+            throw new ConfigException(
+                    path.toString(), List.copyOf(resolved.problems().values()), List.of());
+        }
+        migration.entries.clear();
+        resolved.values().forEach((key, value) -> migration.entries.put(key, value.trim()));
         try {
             migration.run(voters);
+            NodeConfig.of(path.toString(), ServerProperties.of(path.toString(), migration.entries, Map.of()));
         } catch (IllegalArgumentException e) {
             throw new ConfigException(
-                    path.toString(), List.of(ErrorMessages.excerpt(ErrorMessages.describe(e))), List.of());
+                    path.toString(),
+                    List.of(ErrorMessages.excerpt(resolved.redact(ErrorMessages.describe(e)))),
+                    List.of());
+        } catch (ConfigException e) {
+            throw new ConfigException(
+                    path.toString(), e.problems().stream().map(resolved::redact).toList(), List.of());
         }
-        NodeConfig.of(path.toString(), ServerProperties.of(path.toString(), migration.entries, Map.of()));
+        migration.restoreVariables(resolved);
         var text = new StringBuilder();
         migration.notes.forEach(
                 note -> text.append("# ").append(ErrorMessages.excerpt(note)).append('\n'));
@@ -56,7 +72,30 @@ public final class ConfigMigration {
         return text.toString();
     }
 
-    private void run(String voters) throws InputFileException {
+    /** Puts each variable back, also where its key has gained or lost a listener's prefix. */
+    private void restoreVariables(ResolvedProperties resolved) {
+        Map<String, String> templates = resolved.templates();
+        entries.replaceAll((key, value) -> Stream.concat(Stream.of(key), templates.keySet().stream())
+                .filter(old -> ("." + old)
+                        .endsWith("."
+                                + ListenerKey.parse(key)
+                                        .map(own -> own.key().key())
+                                        .orElse(key)))
+                .filter(old -> resolved.values().getOrDefault(old, "").trim().equals(value))
+                .findFirst()
+                .map(templates::get)
+                .orElse(value));
+        templates.forEach((key, template) -> {
+            if (!entries.containsValue(template)) {
+                notes.add(WARNING + key + " was converted or removed, so the file no longer follows its variables");
+            }
+        });
+        resolved.warnings().values().forEach(warning -> notes.add(WARNING + warning));
+        entries.putAll(resolved.declarations());
+    }
+
+    /** The steps that need no variable's value. */
+    private void normalize() {
         for (String key : List.copyOf(entries.keySet())) {
             String value = entries.getOrDefault(key, "").trim();
             String bare = value.replaceFirst("\\s+#.*", "");
@@ -73,6 +112,9 @@ public final class ConfigMigration {
                     });
         }
         ServerProperties.renameAliases(entries).forEach((old, name) -> notes.add("renamed " + old + " to " + name));
+    }
+
+    private void run(String voters) throws InputFileException {
         StorageBootstrap.addTo(entries);
         if (!entries.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES)) {
             replaceHostAndPort();

@@ -1,6 +1,7 @@
 package io.flotilla.server.config;
 
 import io.flotilla.broker.request.security.Authenticator;
+import io.flotilla.client.internal.security.CipherSuites;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -189,7 +190,9 @@ final class KraftSecurity {
                     .map(values::get)
                     .distinct()
                     .toList();
-            if (merged.size() > 1) {
+            if (merged.size() > 1 && key == ServerKey.SSL_CIPHER_SUITES) {
+                merged = List.of(commonSuites(given.get(0), merged, nodes));
+            } else if (merged.size() > 1) {
                 throw new IllegalArgumentException(given.get(0) + " differs between " + nodes + ", which share one"
                         + " key store and one trust store here. " + NEVER_IGNORED + "; set only " + key.key());
             }
@@ -208,6 +211,19 @@ final class KraftSecurity {
                 }
             }
         }
+    }
+
+    /** The suites that all of these lists allow; an empty list allows any. */
+    private static String commonSuites(String name, List<String> lists, List<String> listeners) {
+        return lists.stream()
+                .map(CipherSuites::parse)
+                .filter(suites -> !suites.isEmpty())
+                .reduce((first, second) ->
+                        first.stream().filter(second::contains).toList())
+                .filter(suites -> !suites.isEmpty())
+                .map(suites -> String.join(",", suites))
+                .orElseThrow(() -> new IllegalArgumentException(name + " leaves no common suite for " + listeners
+                        + ", which are one listener here. " + NEVER_IGNORED + "; give them a common one"));
     }
 
     private Stream<Prefixed> prefixed(String listener) {

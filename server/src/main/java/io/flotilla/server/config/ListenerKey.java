@@ -16,7 +16,7 @@ record ListenerKey(String listener, ServerKey key) {
     static final String PREFIX = "listener.name.";
 
     static final List<ServerKey> STORE_KEYS = Stream.of(ServerKey.values())
-            .filter(key -> key.key().matches("ssl\\.(keystore|truststore|key)\\..*"))
+            .filter(key -> key.key().matches("ssl\\.(keystore|truststore|key|cipher)\\..*"))
             .toList();
 
     static final List<ServerKey> KERBEROS_KEYS = List.of(

@@ -3,6 +3,7 @@ package io.flotilla.server.config;
 import com.google.common.base.Splitter;
 import io.flotilla.broker.request.security.Authenticator;
 import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.client.internal.security.CipherSuites;
 import io.flotilla.client.internal.security.Secret;
 import io.flotilla.client.internal.security.StoreFile;
 import io.flotilla.kafka.security.KerberosJaas;
@@ -84,12 +85,15 @@ public record SecurityConfig(
         }
     }
 
-    /** A key store and a trust store. */
-    public record Stores(StoreFile keyStore, StoreFile trustStore) {
+    /** A key store, a trust store, and the cipher suites that are used with them; none means the defaults. */
+    public record Stores(StoreFile keyStore, StoreFile trustStore, List<String> cipherSuites) {
         static Stores of(Function<ServerKey, String> values) {
             UnaryOperator<String> byName =
                     key -> values.apply(ServerKey.named(key).orElseThrow());
-            return new Stores(StoreFile.of(StoreFile.KEYSTORE, byName), StoreFile.of(StoreFile.TRUSTSTORE, byName));
+            return new Stores(
+                    StoreFile.of(StoreFile.KEYSTORE, byName),
+                    StoreFile.of(StoreFile.TRUSTSTORE, byName),
+                    CipherSuites.parse(values.apply(ServerKey.SSL_CIPHER_SUITES)));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.server.config;
 
+import io.flotilla.client.internal.security.CipherSuites;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.ConfigType;
@@ -76,6 +77,11 @@ public enum ServerKey {
             "file with the CAs of nodes and clients; reloaded when it changes"),
     SSL_TRUSTSTORE_TYPE("ssl.truststore.type", "JKS", ValueCheck.pattern("(?i)PEM|PKCS12|JKS"), "PEM, PKCS12 or JKS"),
     SSL_TRUSTSTORE_PASSWORD("ssl.truststore.password", "", ValueCheck.any(), "password of a PKCS12 or JKS trust store"),
+    SSL_CIPHER_SUITES(
+            CipherSuites.KEY,
+            "",
+            CipherSuites::defect,
+            "the only TLS cipher suites to allow; a list selects the JDK's TLS instead of BoringSSL"),
     SSL_CLIENT_AUTH(
             "ssl.client.auth",
             "none",

@@ -5,6 +5,7 @@ import io.flotilla.model.text.Suggestion;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.input.InputFileException;
 import io.flotilla.server.input.PropertiesFile;
+import io.flotilla.server.input.ResolvedProperties;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 
 /**
  * The values of a server.properties file with environment overrides applied, each checked on its own. An invalid value
@@ -48,17 +50,18 @@ public final class ServerProperties {
     private final List<String> problems = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
     private final String source;
+    private UnaryOperator<String> redactor = UnaryOperator.identity();
 
     private ServerProperties(String source) {
         this.source = source;
     }
 
     /**
-     * Reads a file.
+     * Reads a file, and resolves the variables of its config providers.
      *
      * @param overrides from the command line; they override the file
      * @param environment variables such as FLOTILLA_LOG_DIRS override both
-     * @throws ConfigException if the file cannot be read
+     * @throws ConfigException if the file cannot be read, or a variable cannot be resolved
      */
     public static ServerProperties load(Path path, Map<String, String> overrides, Map<String, String> environment)
             throws ConfigException {
@@ -75,20 +78,39 @@ public final class ServerProperties {
             renameAliases(renamed);
             entries.putAll(renamed);
             renamed.keySet().stream()
+                    .filter(name -> !ResolvedProperties.isVariable(renamed.getOrDefault(name, "")))
                     .flatMap(name -> ServerKey.named(name.replaceFirst("^listener\\.name\\.[^.]+\\.", "")).stream())
                     .filter(ServerKey::isSecret)
                     .forEach(key -> properties.problems.add("command line: every user can read " + key.key()
                             + " there; put it in the file, or in " + key.environmentVariable()));
             renamed.keySet().forEach(name -> prefixes.put(name, "command line: "));
             addEnvironment(environment, entries, prefixes);
-            StorageBootstrap.addTo(entries);
-            return properties.with(entries, prefixes);
+            Map<String, String> resolved = properties.resolve(entries, prefixes, environment);
+            StorageBootstrap.addTo(resolved);
+            return properties.with(resolved, prefixes);
         } catch (InputFileException e) {
             throw new ConfigException(path.toString(), List.of(e.problem()), List.of());
         }
     }
 
-    /** As {@link #load}, from entries that are already read; {@code source} names them in messages. */
+    private Map<String, String> resolve(
+            Map<String, String> entries, Map<String, String> prefixes, Map<String, String> environment)
+            throws ConfigException {
+        var resolved = new ResolvedProperties(entries, environment);
+        resolved.warnings().forEach((name, warning) -> warnings.add(prefixes.getOrDefault(name, "") + warning));
+        Map<String, String> unresolved = new LinkedHashMap<>(resolved.problems());
+        unresolved.keySet().removeIf(name -> ForeignKeys.ignoredBecause(name).isPresent());
+        unresolved.forEach((name, problem) -> problems.add(prefixes.getOrDefault(name, "") + problem));
+        if (!unresolved.isEmpty()) {
+            throw new ConfigException(source, problems, warnings());
+        }
+        redactor = resolved::redact;
+        Map<String, String> result = new LinkedHashMap<>(resolved.values());
+        renameAliases(result); // broker.id may equal node.id only now
+        return result;
+    }
+
+    /** As {@link #load}, from entries that are already read and resolved; {@code source} names them in messages. */
     public static ServerProperties of(String source, Map<String, String> given, Map<String, String> environment) {
         Map<String, String> entries = new LinkedHashMap<>(given);
         Map<String, String> prefixes = new TreeMap<>();
@@ -219,11 +241,13 @@ public final class ServerProperties {
                             .orElse("")
                     + problem);
         }
-        return all;
+        return all.stream().map(redactor).toList();
     }
 
     List<String> warnings() {
-        return warnings.stream().map(warning -> source + ": " + warning).toList();
+        return warnings.stream()
+                .map(warning -> source + ": " + redactor.apply(warning))
+                .toList();
     }
 
     /** Checks across keys skip invalid values, which would only produce follow-on errors. */

@@ -7,6 +7,7 @@ import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.ScramCredentialRecord;
 import io.flotilla.server.input.InputFileException;
 import io.flotilla.server.input.PropertiesFile;
+import io.flotilla.server.input.ResolvedProperties;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -140,7 +141,8 @@ public final class StorageBootstrap {
         if (!controllers.isEmpty()) {
             stored.put(ServerKey.CONTROLLER_QUORUM_VOTERS.key(), controllers.replaceAll("(:\\d+):[\\w-]{22}", "$1"));
         }
-        Map<String, String> own = PropertiesFile.read(config).values();
+        Map<String, String> own =
+                new ResolvedProperties(PropertiesFile.read(config).values(), environment).values();
         if ((stored.size() > 1 || standalone.orElse(false))
                 && (!own.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES)
                         || own.containsKey(ServerKey.CONTROLLER_QUORUM_VOTERS.key()))) {

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 
 /** A file in the syntax of {@link Properties}, with the line of each key and warnings about likely mistakes. */
 public final class PropertiesFile {
-    private static final int MEBIBYTES_MAX = 1;
+    static final int MEBIBYTES_MAX = 1;
     private static final Pattern COMMENT_OR_BLANK = Pattern.compile("[ \t\f]*+([#!]|\\z)");
     private static final Pattern INLINE_COMMENT = Pattern.compile("\\S\\s++(#|//|;)|^#\\s++\\S");
     private static final Pattern QUOTED = Pattern.compile("(^|,)\\s*+[\"'\\p{Pi}].");

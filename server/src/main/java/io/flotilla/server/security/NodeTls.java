@@ -2,18 +2,19 @@ package io.flotilla.server.security;
 
 import com.google.common.base.Throwables;
 import io.flotilla.broker.request.network.ThrottledWarning;
+import io.flotilla.client.internal.rpc.SecureChannels;
 import io.flotilla.client.internal.security.KeyMaterial;
 import io.flotilla.model.time.Clock;
 import io.flotilla.quorum.raft.network.RaftTls;
 import io.flotilla.server.config.SecurityConfig;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.metrics.Readings;
-import io.grpc.netty.GrpcSslContexts;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.OpenSsl;
 import io.netty.handler.ssl.OpenSslCertificateException;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
@@ -49,6 +50,7 @@ final class NodeTls {
     private final X509ExtendedTrustManager clients;
     private final List<Rdn> nodeAttributes;
     private final boolean hasTrustStore;
+    private final List<String> cipherSuites;
     private volatile String reloadFailure = "";
 
     NodeTls(SecurityConfig config, SecurityConfig.Stores stores, Clock clock) throws IOException {
@@ -59,6 +61,7 @@ final class NodeTls {
                     System.getProperty("java.io.tmpdir"));
         }
         this.nodeAttributes = attributes(new X500Principal(config.nodeSubject()));
+        this.cipherSuites = stores.cipherSuites();
         this.hasTrustStore = stores.trustStore().isSet();
         boolean mutual = config.protocols().internal().isTls() && stores.equals(config.stores());
         var rotation = new CertificateRotation(config.tlsHosts().getOrDefault(stores, Set.of()), mutual, clock);
@@ -88,9 +91,9 @@ final class NodeTls {
                 NodeTls::rejection);
         this.clients = material.trustManager(true, peer -> {}, NodeTls::rejection);
 
-        this.internal =
-                GrpcSslContexts.configure(server(nodes, ClientAuth.REQUIRE)).build();
-        this.outbound = GrpcSslContexts.forClient()
+        this.internal = SecureChannels.forGrpc(server(nodes, ClientAuth.REQUIRE), cipherSuites)
+                .build();
+        this.outbound = SecureChannels.forGrpc(SslContextBuilder.forClient(), cipherSuites)
                 .keyManager(material.keyManager())
                 .trustManager(nodes)
                 .sessionTimeout(SESSION_SECONDS)
@@ -98,18 +101,23 @@ final class NodeTls {
         this.raft = new RaftTls(
                 material.keyManager(),
                 nodes,
+                cipherSuites,
                 config.protocols().dialsTls(),
                 config.protocols().acceptsPlaintext());
     }
 
     /** @param clientAuth the value of ssl.client.auth */
     SslContext forGrpc(String clientAuth) throws IOException {
-        return GrpcSslContexts.configure(server(clients, clientAuth(clientAuth)))
+        return SecureChannels.forGrpc(server(clients, clientAuth(clientAuth)), cipherSuites)
                 .build();
     }
 
     SslContext forHttp(String clientAuth) throws IOException {
-        return server(clients, clientAuth(clientAuth)).build();
+        SslContextBuilder builder = server(clients, clientAuth(clientAuth));
+        return (cipherSuites.isEmpty()
+                        ? builder
+                        : builder.sslProvider(SslProvider.JDK).ciphers(cipherSuites))
+                .build();
     }
 
     private static ClientAuth clientAuth(String value) {

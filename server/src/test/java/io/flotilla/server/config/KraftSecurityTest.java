@@ -49,6 +49,18 @@ class KraftSecurityTest {
     }
 
     @Test
+    void nodesUseTheCipherSuitesThatBothOfTheirListenersAllow() throws Exception {
+        String both = "TLS_AES_128_GCM_SHA256,TLS_AES_256_GCM_SHA384";
+        String external = SECURE + "listener.name.external.ssl.cipher.suites=" + both;
+
+        assertThat(ConfigMigration.migrate(file(external), "")).contains("\nssl.cipher.suites=" + both + "\n");
+        assertThat(ConfigMigration.migrate(file(external + "\nssl.cipher.suites=TLS_AES_256_GCM_SHA384"), ""))
+                .contains("\nssl.cipher.suites=TLS_AES_256_GCM_SHA384\n", "external.ssl.cipher.suites=" + both);
+        assertThatThrownBy(() -> load(SECURE + "ssl.cipher.suites=TLS_AES_256_GCM_SHA348"))
+                .hasMessageContaining("did you mean TLS_AES_256_GCM_SHA384?");
+    }
+
+    @Test
     void thePrefixedClientAuthRequiresACertificateBesidesSaslEvenAfterMigration() throws Exception {
         String kafka = SECURE + "listener.name.external.ssl.client.auth=required";
 
@@ -143,13 +155,13 @@ class KraftSecurityTest {
     @ValueSource(
             strings = {
                 "ssl.enabled.protocols=TLSv1.3",
-                "ssl.cipher.suites=TLS_AES_256_GCM_SHA384",
                 "principal.builder.class=com.example.Principals",
                 "sasl.kerberos.service.name=kafka",
                 "sasl.oauthbearer.jwks.endpoint.refresh.ms=60000",
                 "delegation.token.secret.key=secret",
                 "listener.name.controller.ssl.truststore.location=nodes.p12",
-                "listener.name.controller.ssl.cipher.suites=TLS_AES_256_GCM_SHA384",
+                "ssl.cipher.suites=TLS_AES_128_GCM_SHA256\n"
+                        + "listener.name.controller.ssl.cipher.suites=TLS_AES_256_GCM_SHA384",
                 "listener.name.external.ssl.keystore.password=secret",
                 "listener.name.EXTERNAL.ssl.client.auth=required",
                 "listener.name.extrenal.ssl.client.auth=required",

@@ -50,6 +50,28 @@ class MirrorCredentialsTest {
     }
 
     @Test
+    void variablesAreResolvedAndNeverQuoted() throws IOException {
+        Path secrets = Files.writeString(folder.resolve("secrets"), "servers=one:1\npassword=" + SECRET);
+        String password = "${file:" + secrets + ":password}";
+        String providers = """
+                config.providers=file
+                config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider
+                """;
+        write("old", "${file:" + secrets + ":servers}", providers + LOGIN.replace(SECRET, password));
+        write("other", "two:2", providers + "ssl.key.password=${file:" + secrets + ":absent}");
+
+        assertThat(find("one:1").properties().get("sasl.jaas.config")).contains(SECRET);
+        assertThatThrownBy(() -> find("two:2")).hasMessageContainingAll("other.properties: line 4", "no key absent");
+        for (String key :
+                List.of("security.protocol", "sasl.mechanism", "ssl.truststore.location", "ssl.cipher.suites")) {
+            assertThat(failureOf(
+                            providers + LOGIN + "\nsecurity.protocol=SASL_SSL\n" + key + "=" + password, new byte[0]))
+                    .contains(password)
+                    .doesNotContain(SECRET);
+        }
+    }
+
+    @Test
     void twoFilesForOneSourceAreRejected() throws IOException {
         write("a", "one:1", LOGIN);
         write("b", "one:1", LOGIN);
@@ -71,6 +93,10 @@ class MirrorCredentialsTest {
                 Arguments.of(SASL + JAAS + "required password=a " + SECRET + ";", "sasl.jaas.config is malformed"),
                 Arguments.of(SASL + JAAS + SECRET + ";", "sasl.jaas.config is malformed"),
                 Arguments.of(SASL, "sasl.jaas.config is missing"),
+                Arguments.of(LOGIN + "\nsasl.mechanism=SCRAM-SHA512", "sasl.mechanism=SCRAM-SHA512 is not one of"),
+                Arguments.of(LOGIN + "\nsasl.mechanism=plain", "did you mean PLAIN?"),
+                Arguments.of(LOGIN.replace("mechanism", "mechanisms"), "sasl.mechanism is missing"),
+                Arguments.of("security.protocol=SSL\nssl.cipher.suites=TLS_AES", "TLS_AES is not a cipher suite"),
                 Arguments.of("ssl.key.password=" + SECRET, "set security.protocol"),
                 Arguments.of("security.protocol=TLS", "SASL_SSL"),
                 Arguments.of("security.protocol=SSL\\\nssl.key.password=" + SECRET, "contains another setting"),

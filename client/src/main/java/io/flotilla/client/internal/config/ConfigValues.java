@@ -106,8 +106,9 @@ public final class ConfigValues {
     /** Matches the allowed values case-insensitively, and returns the value in lower case. */
     public String choice(String name, List<String> allowed) {
         String value = text(name).toLowerCase(Locale.ROOT);
-        if (!allowed.contains(value)) {
+        if (allowed.stream().noneMatch(value::equalsIgnoreCase)) {
             String hint = Suggestion.nearest(value, allowed)
+                    .or(() -> Suggestion.nearest(value.toUpperCase(Locale.ROOT), allowed))
                     .map(nearest -> "; did you mean '" + nearest + "'?")
                     .orElse("");
             throw new IllegalArgumentException(

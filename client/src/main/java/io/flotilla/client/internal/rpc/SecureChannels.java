@@ -1,6 +1,7 @@
 package io.flotilla.client.internal.rpc;
 
 import com.google.common.base.Throwables;
+import io.flotilla.client.internal.security.CipherSuites;
 import io.flotilla.client.internal.security.KeyMaterial;
 import io.flotilla.client.internal.security.Login;
 import io.flotilla.client.internal.security.StoreFile;
@@ -20,8 +21,11 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.NettyChannelBuilder;
 import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
 import java.security.cert.CertificateException;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -39,6 +43,7 @@ public final class SecureChannels implements ClientInterceptor {
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
     private static final Pattern CERTIFICATE_ALERT = Pattern.compile("(?i)alert.*(certificate|unknown_ca)");
+    private static final Pattern HANDSHAKE_ALERT = Pattern.compile("(?i)alert.*(handshake_failure|protocol_version)");
 
     private final KeyMaterial material;
     private final Optional<SslContext> context;
@@ -49,7 +54,12 @@ public final class SecureChannels implements ClientInterceptor {
 
     /** A client's settings for any protocol but {@code PLAINTEXT}. */
     public record Settings(
-            boolean tls, StoreFile keyStore, StoreFile trustStore, boolean verifiesHostNames, Optional<Login> login) {}
+            boolean tls,
+            StoreFile keyStore,
+            StoreFile trustStore,
+            List<String> cipherSuites,
+            boolean verifiesHostNames,
+            Optional<Login> login) {}
 
     /** Throws IllegalArgumentException if a file cannot be loaded. */
     SecureChannels(Settings settings) {
@@ -57,7 +67,7 @@ public final class SecureChannels implements ClientInterceptor {
             this.material = new KeyMaterial(settings.keyStore(), settings.trustStore(), (chain, trust) -> {});
             this.context = !settings.tls()
                     ? Optional.empty()
-                    : Optional.of(GrpcSslContexts.forClient()
+                    : Optional.of(forGrpc(SslContextBuilder.forClient(), settings.cipherSuites())
                             .keyManager(material.keyManager())
                             .trustManager(material.trustManager(
                                     settings.verifiesHostNames(), certificate -> {}, CertificateException::new))
@@ -67,6 +77,13 @@ public final class SecureChannels implements ClientInterceptor {
         } catch (IOException e) {
             throw new IllegalArgumentException(e.getMessage(), e);
         }
+    }
+
+    /** Prepares a client's or a server's context for gRPC, with the given {@link CipherSuites}. */
+    public static SslContextBuilder forGrpc(SslContextBuilder builder, List<String> cipherSuites) {
+        return cipherSuites.isEmpty()
+                ? GrpcSslContexts.configure(builder)
+                : GrpcSslContexts.configure(builder, SslProvider.JDK).ciphers(cipherSuites);
     }
 
     /** Adds TLS and the login to a new channel, after reloading the key store and the trust store. */
@@ -116,7 +133,7 @@ public final class SecureChannels implements ClientInterceptor {
         };
     }
 
-    /** The reason if a certificate was rejected; empty for other failures, such as a timeout. */
+    /** The reason if a certificate or the handshake was rejected; empty for other failures, such as a timeout. */
     private static Optional<String> rejection(Throwable failure) {
         for (Throwable cause : Throwables.getCausalChain(failure)) {
             String message = String.valueOf(cause.getMessage());
@@ -127,6 +144,11 @@ public final class SecureChannels implements ClientInterceptor {
                     && CERTIFICATE_ALERT.matcher(message).find()) {
                 return Optional.of(
                         "the broker rejected this client's certificate; its log has the reason (" + message + ")");
+            }
+            if (cause instanceof SSLException
+                    && HANDSHAKE_ALERT.matcher(message).find()) {
+                return Optional.of("the broker rejected the handshake; check that ssl.cipher.suites on both sides"
+                        + " share a suite that fits its key, and whether it requires a certificate (" + message + ")");
             }
         }
         return Optional.empty();

@@ -33,7 +33,7 @@ public record Login(Secret basic, String tokenFile) {
 
     /** Throws IllegalArgumentException for invalid settings. The message never contains a secret. */
     public static Login of(ConfigValues values) {
-        String mechanism = values.choice(MECHANISM, List.of("scram-sha-256", "scram-sha-512", "plain", "oauthbearer"));
+        String mechanism = mechanism(values);
         requireBuiltIn(
                 values, CALLBACK_HANDLER, "OAuthBearerLoginCallbackHandler", "secured.OAuthBearerLoginCallbackHandler");
         requireBuiltIn(values, JWT_RETRIEVER, "FileJwtRetriever", "DefaultJwtRetriever");
@@ -61,6 +61,11 @@ public record Login(Secret basic, String tokenFile) {
         }
         byte[] pair = (options.get("username") + ":" + options.get("password")).getBytes(StandardCharsets.UTF_8);
         return new Login(new Secret("Basic " + Base64.getEncoder().encodeToString(pair)), "");
+    }
+
+    /** In lower case. Throws IllegalArgumentException for an unknown one. */
+    public static String mechanism(ConfigValues values) {
+        return values.choice(MECHANISM, List.of("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER"));
     }
 
     /** Accepts only Kafka's built-in class names, so that one properties file can serve both clients. */

@@ -1,5 +1,6 @@
 package io.flotilla.quorum.raft.network;
 
+import java.util.List;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.TrustManager;
@@ -24,6 +25,7 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 import org.jspecify.annotations.Nullable;
 
@@ -31,15 +33,18 @@ import org.jspecify.annotations.Nullable;
  * Mutual TLS between voters.
  *
  * @param trust must accept only the certificates of nodes
+ * @param cipherSuites empty for the defaults. BoringSSL cannot restrict those of TLS 1.3, so a list selects the JDK
  * @param dialsTls whether this voter connects with TLS
  * @param acceptsPlaintext whether it also accepts connections without TLS
  */
-public record RaftTls(KeyManager keys, TrustManager trust, boolean dialsTls, boolean acceptsPlaintext) {
+public record RaftTls(
+        KeyManager keys, TrustManager trust, List<String> cipherSuites, boolean dialsTls, boolean acceptsPlaintext) {
     /** Short, because a resumed TLS session skips the certificate checks. */
     private static final int SESSION_SECONDS = 60;
 
     public Parameters parameters() throws SSLException {
         var parameters = new Parameters();
+        SslProvider provider = cipherSuites.isEmpty() ? SslContext.defaultServerProvider() : SslProvider.JDK;
         if (dialsTls) {
             // By default Ratis insists on OpenSSL, which does not load from a noexec temporary directory.
             GrpcConfigKeys.TLS.setConf(
@@ -48,10 +53,12 @@ public record RaftTls(KeyManager keys, TrustManager trust, boolean dialsTls, boo
                             .setKeyManager(keys)
                             .setTrustManager(trust)
                             .setMutualTls(true)
-                            .setSslProvider(SslContext.defaultServerProvider())
+                            .setSslProvider(provider)
+                            .setCipherSuites(cipherSuites.isEmpty() ? null : cipherSuites)
                             .build());
         }
-        SslContext context = GrpcSslContexts.configure(SslContextBuilder.forServer(keys))
+        SslContextBuilder server = GrpcSslContexts.configure(SslContextBuilder.forServer(keys), provider);
+        SslContext context = (cipherSuites.isEmpty() ? server : server.ciphers(cipherSuites))
                 .trustManager(trust)
                 .clientAuth(ClientAuth.REQUIRE)
                 .sessionTimeout(SESSION_SECONDS)

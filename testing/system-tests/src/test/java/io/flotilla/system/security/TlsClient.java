@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.TreeMap;
 import javax.net.ssl.HttpsURLConnection;
+import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 import org.apache.kafka.common.message.ResponseHeaderData;
@@ -118,6 +119,20 @@ record TlsClient(Path trusted, @Nullable Path identity) {
         socket.setSoTimeout((int) TIMEOUT.toMillis());
         socket.startHandshake();
         return socket;
+    }
+
+    /** Whether a handshake that offers only this cipher suite succeeds. */
+    boolean negotiates(String address, String suite) {
+        Endpoint endpoint = Endpoint.parse(address);
+        try (var socket = (SSLSocket) sockets().createSocket(endpoint.host(), endpoint.port())) {
+            var parameters = new SSLParameters(new String[] {suite});
+            parameters.setApplicationProtocols(new String[] {"h2"});
+            socket.setSSLParameters(parameters);
+            socket.setSoTimeout((int) TIMEOUT.toMillis());
+            return socket.getSession().getCipherSuite().equals(suite);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     /** Sends a Kafka request and returns its response. */
