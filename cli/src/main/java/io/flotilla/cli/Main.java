@@ -14,6 +14,7 @@ import io.flotilla.cli.group.QueuesCommand;
 import io.flotilla.cli.group.ShareGroupsCommand;
 import io.flotilla.cli.kv.KvCommand;
 import io.flotilla.cli.mirror.MirrorCommand;
+import io.flotilla.cli.mirror.TranslateOffsetsCommand;
 import io.flotilla.cli.node.BackupCommand;
 import io.flotilla.cli.node.ConfigCommand;
 import io.flotilla.cli.node.DumpLogCommand;
@@ -58,6 +59,7 @@ import picocli.CommandLine.HelpCommand;
             TransactionsCommand.class,
             KvCommand.class,
             MirrorCommand.class,
+            TranslateOffsetsCommand.class,
             GetOffsetsCommand.class,
             ProducerPerfTestCommand.class,
             ConsumerPerfTestCommand.class,

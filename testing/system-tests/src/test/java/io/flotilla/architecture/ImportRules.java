@@ -97,7 +97,7 @@ final class ImportRules {
             .whereLayer("testkit")
             .mayOnlyAccessLayers("model", "client", "server")
             .whereLayer("cli")
-            .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "server")
+            .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "mirror", "server")
             .whereLayer("tests")
             .mayNotBeAccessedByAnyLayer()
             .because("brokers, controllers and clients interact only over the network");

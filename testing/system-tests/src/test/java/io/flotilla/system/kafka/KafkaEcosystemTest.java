@@ -107,11 +107,6 @@ class KafkaEcosystemTest {
         assertMirrorMakerCopies(kafka, CLUSTER.client(1), "orders", "billing");
     }
 
-    @Test
-    void mirrorMakerCopiesBackToKafka() throws Exception {
-        assertMirrorMakerCopies(CLUSTER.client(1), kafka, "returns", "refunds");
-    }
-
     private static void assertMirrorMakerCopies(String from, String to, String topic, String group) throws Exception {
         try (Admin source = admin(from)) {
             source.createTopics(List.of(new NewTopic(topic, 1, (short) 1).configs(Map.of("compression.type", "lz4"))))

@@ -72,7 +72,8 @@ class SecureMirrorSourceTest {
     void mistakesAreExplainedAndARotatedPasswordNeedsNoRestart() throws Exception {
         var authority = new CertificateAuthority(folder.resolve("ca"));
         var client = new TlsClient(authority.ca(), null);
-        try (var source = newSource(authority.issueNode(1, "127.0.0.1", 1)).start();
+        try (var source = newSource(address, authority.issueNode(1, "127.0.0.1", 1))
+                        .start();
                 var target = InProcessCluster.ofNodes(1, Map.of("mirror.credentials.dir", folder.toString()))
                         .start();
                 var admin = new Admin(target.config(Map.of()));
@@ -113,7 +114,7 @@ class SecureMirrorSourceTest {
         }
     }
 
-    private InProcessCluster newSource(Path certificate) {
+    static InProcessCluster newSource(String address, Path certificate) {
         ClusterLayout layout = ClusterLayout.combined(1);
         return InProcessCluster.of(
                 layout,
