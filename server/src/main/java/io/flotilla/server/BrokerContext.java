@@ -21,6 +21,7 @@ import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.metrics.BrokerTraffic;
 import io.flotilla.server.security.NodeSecurity;
@@ -86,7 +87,11 @@ public final class BrokerContext {
         this.controller = new GrpcControllerClient(
                 channels, new ActiveController(voters), config.nodeId(), CONTROLLER_TIMEOUT_MS);
         this.peers = new GrpcPeerClient(channels, image, clock);
-        this.producerIds = new ProducerIds(ports.control(), controller, incarnation::epoch);
+        this.producerIds = new ProducerIds(
+                ports.control(),
+                controller,
+                incarnation::epoch,
+                () -> image.get().featureLevel() >= FeatureRange.DISTINCT_IDS);
         this.comparator = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
         this.forwarder = new GrpcControllerForwarder(
                 ports.control(),

@@ -272,7 +272,11 @@ final class ProduceHandler {
             if (header.isIdempotent()) {
                 pipelined = pipeline.add(topic, result.index(), header);
             }
-            var origin = new AppendRequest.KafkaOrigin(receivedBytes, valid, () -> !followsRetriableFailure());
+            var origin = new AppendRequest.KafkaOrigin(
+                    receivedBytes,
+                    valid,
+                    () -> !followsRetriableFailure(),
+                    !context.image().mirrors().isEmpty());
             api.produceKafka(request.build(), batch, origin, version < ENLIST_VERSION, caller, arrivedNanos, this);
         }
 

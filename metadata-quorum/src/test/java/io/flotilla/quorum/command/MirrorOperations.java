@@ -78,6 +78,16 @@ public record MirrorOperations(String name, String sourceClusterId) {
                 .setMissedTombstones(MarkMissedTombstones.newBuilder().addTopicIds(Ids.bytes(topic))));
     }
 
+    public Command.Builder follow(TopicId topic, int sourceEpoch) {
+        MirrorOperation.Builder operation = MirrorOperation.newBuilder();
+        operation
+                .getSourceEpochsBuilder()
+                .addTopicsBuilder()
+                .setTopicId(Ids.bytes(topic))
+                .setLeaderEpoch(sourceEpoch);
+        return command(operation);
+    }
+
     public Command.Builder delete(boolean force) {
         return command(MirrorOperation.newBuilder()
                 .setDelete(DeleteMirrorRequest.newBuilder().setForce(force)));

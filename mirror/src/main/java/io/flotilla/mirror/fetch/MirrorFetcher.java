@@ -43,6 +43,7 @@ final class MirrorFetcher {
 
     private final FetcherPorts ports;
     private final LeaderFinder leaders;
+    private final SourceEpochs sourceEpochs;
     private final ThrottledWarning warning;
     private final Map<Endpoint, BrokerFetcher> brokers = new LinkedHashMap<>();
 
@@ -61,6 +62,7 @@ final class MirrorFetcher {
         this.ports = ports;
         this.mirror = mirror;
         this.leaders = new LeaderFinder(ports);
+        this.sourceEpochs = new SourceEpochs(ports);
         this.warning = new ThrottledWarning(MirrorFetcher.class, ports.clock());
         this.refreshedAtNanos = ports.clock().nanos();
         this.throttledUntilNanos = refreshedAtNanos;
@@ -124,6 +126,7 @@ final class MirrorFetcher {
                 leaders.add(copy);
             }
         }
+        sourceEpochs.maybeReport(mirror, copies.values());
         if (findLeaders) {
             refreshedAtNanos = refresh ? nowNanos : refreshedAtNanos;
             leaders.send(mirror);

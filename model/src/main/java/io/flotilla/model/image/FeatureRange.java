@@ -140,6 +140,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: the old parts of a manifest are in the object store. */
     public static final int MANIFEST_PAGES = 16;
 
+    /** From this level on: producer ids start at a random point, and a promotion passes the source's leader epochs. */
+    public static final int DISTINCT_IDS = 16;
+
     /** From this level on: one topic can be restored from a checkpoint. */
     public static final int TOPIC_RESTORE = 16;
 

@@ -56,7 +56,7 @@ public record MetadataImage(
     /** The revisions that a recovery from a lost majority skips; more than are ever used between two recoveries. */
     public static final long REVISIONS_PER_RECOVERY = 1L << 32;
 
-    /** Leader and partition epochs that a recovery skips; 2,000 recoveries fit into an int. */
+    /** Leader and partition epochs that a recovery skips; 1,000 recoveries fit below {@link LeaderEpochs#PROMOTED}. */
     public static final int EPOCHS_PER_RECOVERY = 1 << 20;
 
     /** How many recoveries from a lost majority preceded this revision; -1 for revision -1. */

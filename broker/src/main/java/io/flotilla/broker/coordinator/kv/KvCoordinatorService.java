@@ -58,7 +58,8 @@ public final class KvCoordinatorService implements Coordinator {
                         expiredLeases,
                         this::onDeadlineChanged,
                         () -> ports.locator().featureLevel() >= FeatureRange.QUEUES),
-                change -> false);
+                change -> change.before().mirrors().size()
+                        < change.after().mirrors().size());
     }
 
     private void onDeadlineChanged() {

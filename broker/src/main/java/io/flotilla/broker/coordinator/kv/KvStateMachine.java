@@ -8,6 +8,7 @@ import io.flotilla.broker.coordinator.runtime.ShardLog;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.InternalTopic;
+import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.time.Clock;
@@ -74,6 +75,12 @@ final class KvStateMachine implements CoordinatorStateMachine {
 
     @Override
     public CoordinatorResult<?> onMetadata(MetadataImage image) {
+        if (!image.mirrors().isEmpty()
+                || image.topics().byName().values().stream()
+                        .anyMatch(topic -> LeaderEpochs.isPromoted(
+                                topic.partitions().get(0).leaderEpoch()))) {
+            core.useOwnRevisions(image.historyId());
+        }
         return CoordinatorResult.of(List.of(), image);
     }
 

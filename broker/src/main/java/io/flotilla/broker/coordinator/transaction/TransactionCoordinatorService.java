@@ -23,6 +23,7 @@ import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TransactionalProducerIds;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.TransactSequence;
@@ -230,7 +231,9 @@ public final class TransactionCoordinatorService implements Coordinator {
 
     private void withSpareIdIfNeeded(String id, ResultCallback<?> callback, LongConsumer request) {
         withState(id, callback, (shard, state) -> {
-            if (state.core.needsProducerId(id) || state.core.predates(id, generation)) {
+            if (state.core.needsProducerId(id)
+                    || state.core.predates(id, generation)
+                    || (locator.featureLevel() >= FeatureRange.DISTINCT_IDS && state.core.hasSharedProducerId(id))) {
                 withSpareId(id, callback, request);
             } else {
                 request.accept(TransactionCore.NO_ID);

@@ -4,10 +4,12 @@ import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.registration.ControllerClient.ProducerIdBlock;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.IdRange;
 import io.flotilla.model.retry.Backoff;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 
 /**
@@ -23,6 +25,7 @@ public final class ProducerIds {
     private final ControlLoop loop;
     private final ControllerClient controller;
     private final LongSupplier brokerEpoch;
+    private final BooleanSupplier distinctIds;
     private final Queue<CompletableFuture<Long>> waiting = new ArrayDeque<>();
     private final Backoff backoff = new Backoff(Backoff.FAST);
     /** Next id of the block; at most end. */
@@ -31,11 +34,16 @@ public final class ProducerIds {
     private long end;
     private boolean requestInFlight;
 
-    /** @param brokerEpoch this broker's epoch, or -1 before registration; thread-safe */
-    public ProducerIds(ControlLoop loop, ControllerClient controller, LongSupplier brokerEpoch) {
+    /**
+     * @param brokerEpoch this broker's epoch, or -1 before registration; thread-safe
+     * @param distinctIds whether the controller allocates from the cluster's {@link IdRange}; thread-safe
+     */
+    public ProducerIds(
+            ControlLoop loop, ControllerClient controller, LongSupplier brokerEpoch, BooleanSupplier distinctIds) {
         this.loop = loop;
         this.controller = controller;
         this.brokerEpoch = brokerEpoch;
+        this.distinctIds = distinctIds;
     }
 
     /**
@@ -59,6 +67,9 @@ public final class ProducerIds {
     }
 
     private void serve() {
+        if (IdRange.isShared(next) && distinctIds.getAsBoolean()) {
+            next = end; // the block is from before the upgrade
+        }
         while (!waiting.isEmpty() && next < end) {
             if (waiting.remove().complete(next)) {
                 next++;

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ProducerIdsTest {
     private final SimulatedLoop loop = new SimulatedLoop();
     private final ScriptedController controller = new ScriptedController();
-    private final ProducerIds ids = new ProducerIds(loop, controller, () -> 4);
+    private final ProducerIds ids = new ProducerIds(loop, controller, () -> 4, () -> false);
 
     @Test
     void idsComeFromABlockUntilItIsUsedUp() {

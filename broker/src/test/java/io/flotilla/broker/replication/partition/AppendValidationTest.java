@@ -100,7 +100,7 @@ class AppendValidationTest {
         ByteBuffer corrupt = compressed(500);
         corrupt.putLong(corrupt.limit() - Long.BYTES, -1);
         var wronglyValid = new AppendRequest.KafkaOrigin(
-                corrupt.remaining(), new KafkaBatchValidator.Valid(500, 0, 0, 0, false), () -> true);
+                corrupt.remaining(), new KafkaBatchValidator.Valid(500, 0, 0, 0, false), () -> true, false);
         RecordingCallback<AppendResult> first = new RecordingCallback<>();
         fixture.partition.append(
                 new AppendRequest(

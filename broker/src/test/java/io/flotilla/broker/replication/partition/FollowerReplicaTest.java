@@ -14,6 +14,7 @@ import io.flotilla.broker.replication.partition.request.DigestRange;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.Durability;
+import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRewrite;
@@ -277,6 +278,29 @@ class FollowerReplicaTest {
 
         assertThat(partition.log().logEnd()).isEqualTo(2);
         assertThat(partition.log().corruption()).isNull();
+    }
+
+    @Test
+    void promotionIsNoRecoveryButOneMayFollowIt() {
+        int promoted = LeaderEpochs.PROMOTED + 3;
+
+        assertThat(logEndAfterDiverging(3, promoted)).isEqualTo(1);
+        assertThat(logEndAfterDiverging(promoted, promoted + 1)).isEqualTo(1);
+        assertThat(logEndAfterDiverging(3, promoted + MetadataImage.EPOCHS_PER_RECOVERY))
+                .isEqualTo(2);
+        assertThat(logEndAfterDiverging(promoted, promoted + MetadataImage.EPOCHS_PER_RECOVERY))
+                .isEqualTo(2);
+    }
+
+    private static long logEndAfterDiverging(int recordEpoch, int leaderEpoch) {
+        return PartitionFixture.synced()
+                .follows(2, recordEpoch)
+                .receives(2, 0, TestBatches.stored(0, recordEpoch, 1))
+                .receives(2, 0, TestBatches.stored(1, recordEpoch, 2))
+                .follows(3, leaderEpoch)
+                .diverges(3, recordEpoch, 1)
+                .log()
+                .logEnd();
     }
 
     /** Offsets 0 and 1 are from before the recovery, offset 2 from after it. */

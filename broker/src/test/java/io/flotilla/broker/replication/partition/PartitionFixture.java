@@ -221,7 +221,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     /** From a Kafka client. */
     RecordingCallback<AppendResult> produceConverted(ByteBuffer batch, boolean mayStartAtAnySequence) {
         RecordingCallback<AppendResult> callback = new RecordingCallback<>();
-        var converted = new AppendRequest.KafkaOrigin(batch.remaining(), null, () -> mayStartAtAnySequence);
+        var converted = new AppendRequest.KafkaOrigin(batch.remaining(), null, () -> mayStartAtAnySequence, false);
         partition.append(
                 new AppendRequest(caller(1_000), Partition.ANY_EPOCH, Acks.ALL, batch, null, converted, null),
                 callback);

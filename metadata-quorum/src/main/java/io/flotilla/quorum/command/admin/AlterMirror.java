@@ -7,6 +7,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.model.image.PartitionState;
@@ -15,11 +16,13 @@ import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.MirrorMessages;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
+import io.flotilla.proto.internal.v1.FollowSourceEpochs;
 import io.flotilla.proto.internal.v1.MarkMissedTombstones;
 import io.flotilla.proto.internal.v1.MirrorOperation;
 import io.flotilla.proto.internal.v1.MirrorResult;
 import io.flotilla.proto.internal.v1.PromoteMirrorTopics;
 import io.flotilla.proto.internal.v1.PromotedMirrorTopic;
+import io.flotilla.proto.internal.v1.SourceEpoch;
 import io.flotilla.proto.internal.v1.StopMirrorPartitions;
 import io.flotilla.proto.internal.v1.StoppedMirrorPartition;
 import io.flotilla.proto.internal.v1.TopicDefaults;
@@ -90,6 +93,7 @@ final class AlterMirror {
                 stop(operation.getStop());
                 yield Optional.empty();
             }
+            case SOURCE_EPOCHS -> hasDistinctIds() ? follow(operation.getSourceEpochs()) : unsupported();
             case PROMOTE -> promote(mirror, operation.getPromote());
             case DELETE -> delete(operation.getDelete().getForce());
             case MISSED_TOMBSTONES -> keepsHistory() ? mark(operation.getMissedTombstones()) : unsupported();
@@ -244,7 +248,27 @@ final class AlterMirror {
     private void bumpLeaderEpochs(TopicImage topic) {
         draft.changePartitions(
                 topic,
-                (settings, state) -> Optional.of(draft.changeOf(settings, state).bumpLeaderEpoch()));
+                (settings, state) -> Optional.of(draft.changeOf(settings, state)
+                        .bumpLeaderEpoch()
+                        .raiseLeaderEpoch(hasDistinctIds() ? LeaderEpochs.PROMOTED + state.leaderEpoch() : 0)));
+    }
+
+    private boolean hasDistinctIds() {
+        return draft.image().featureLevel() >= FeatureRange.DISTINCT_IDS;
+    }
+
+    private Optional<FlotillaError> follow(FollowSourceEpochs request) {
+        RequestBounds.check(request.getTopicsCount(), MirrorRules.SYNCED_TOPICS_MAX);
+        for (SourceEpoch source : request.getTopicsList()) {
+            topic(source.getTopicId())
+                    .filter(TopicImage::isMirrored)
+                    .ifPresent(topic -> draft.changePartitions(
+                            topic,
+                            (settings, state) -> Optional.of(draft.changeOf(settings, state)
+                                    .raiseLeaderEpoch(
+                                            LeaderEpochs.ofCopy(state.leaderEpoch(), source.getLeaderEpoch())))));
+        }
+        return Optional.empty();
     }
 
     private void set(Mirror.Settings settings, boolean promoted) {

@@ -2,6 +2,8 @@ package io.flotilla.quorum.command.broker;
 
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.IdRange;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.AllocateProducerIdsRequest;
 import io.flotilla.proto.internal.v1.AllocateProducerIdsResponse;
@@ -24,6 +26,9 @@ public final class AllocateProducerIds {
             return Decision.reject(stale.get());
         }
         long first = Math.max(image.nextProducerId(), image.mayUseProducerIdZero() ? 0 : 1);
+        if (image.featureLevel() >= FeatureRange.DISTINCT_IDS) {
+            first = IdRange.own(first, image.historyId());
+        }
         Draft draft = new Draft(image);
         draft.add(new ProducerIdsReserved(first + BLOCK_SIZE));
         return draft.accept(CommandResult.newBuilder()

@@ -28,6 +28,7 @@ public final class PartitionChange {
     private int lastKnownLeader;
     private boolean newLeadership;
     private boolean newLeaderEpoch;
+    private int leaderEpochMin;
     private int excludedLeader = PartitionState.NO_LEADER;
     private boolean clearElr;
     private boolean forceEpochBump;
@@ -91,6 +92,12 @@ public final class PartitionChange {
     /** Starts a new leader epoch without an election, so that the leader stays. */
     public PartitionChange bumpLeaderEpoch() {
         newLeaderEpoch = true;
+        return this;
+    }
+
+    /** Raises the leader epoch to at least this one, even without a leader. */
+    public PartitionChange raiseLeaderEpoch(int epoch) {
+        leaderEpochMin = epoch;
         return this;
     }
 
@@ -171,7 +178,7 @@ public final class PartitionChange {
                         nextIsr,
                         nextElr,
                         leader,
-                        old.leaderEpoch() + (leadershipChanges ? 1 : 0),
+                        Math.max(leaderEpochMin, old.leaderEpoch() + (leadershipChanges ? 1 : 0)),
                         old.partitionEpoch(),
                         leader == PartitionState.NO_LEADER ? lastKnownLeader : PartitionState.NO_LEADER,
                         plan),

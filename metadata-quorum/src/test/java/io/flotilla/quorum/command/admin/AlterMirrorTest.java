@@ -7,6 +7,8 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.LeaderEpochs;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.model.image.PartitionState;
@@ -42,6 +44,19 @@ class AlterMirrorTest {
         assertThat(run(OLD.create()).getCreated()).isTrue();
         run(OLD.sync(source("orders", 2, Map.of("retention.ms", "1000"))));
         orders = topic("orders").id();
+    }
+
+    @Test
+    void promotionPassesTheLeaderEpochsOfAPromotedAndRestoredSource() {
+        int sourceEpoch = LeaderEpochs.PROMOTED + MetadataImage.EPOCHS_PER_RECOVERY + 7;
+        unchanged(OLD.follow(orders, LeaderEpochs.PROMOTED - 1));
+        run(OLD.follow(orders, sourceEpoch));
+        unchanged(OLD.follow(orders, sourceEpoch + 1));
+
+        run(OLD.promote(orders, -1, true));
+
+        assertThat(topic("orders").partitions()).allMatch(state -> state.leaderEpoch() > sourceEpoch + 1_000);
+        unchanged(OLD.follow(orders, Integer.MAX_VALUE));
     }
 
     @Test
@@ -251,7 +266,7 @@ class AlterMirrorTest {
         assertThat(state().promotedEndOffsetSum()).hasValue(7);
         assertThat(cluster.partition(orders).leader())
                 .isEqualTo(before.replicaIds().get(1));
-        assertThat(cluster.partition(orders).leaderEpoch()).isEqualTo(before.leaderEpoch() + 1);
+        assertThat(cluster.partition(orders).leaderEpoch()).isEqualTo(before.leaderEpoch() + LeaderEpochs.PROMOTED);
     }
 
     @Test
@@ -275,7 +290,7 @@ class AlterMirrorTest {
 
         assertThat(cluster.image().mirrors()).isEmpty();
         assertThat(topic("orders").mirror()).isEmpty();
-        assertThat(topic("orders").partitions()).allMatch(state -> state.leaderEpoch() == 1);
+        assertThat(topic("orders").partitions()).allMatch(state -> state.leaderEpoch() == LeaderEpochs.PROMOTED);
     }
 
     @Test

@@ -187,9 +187,9 @@ class ConfigsAndIdsTest {
         AllocateProducerIdsResponse first = allocate(1);
         AllocateProducerIdsResponse second = allocate(2);
 
-        assertThat(first.getFirstProducerId()).isEqualTo(1);
+        assertThat(first.getFirstProducerId()).isBetween(1L << 30, 1L << 31);
         assertThat(first.getCount()).isEqualTo(1000);
-        assertThat(second.getFirstProducerId()).isEqualTo(1001);
+        assertThat(second.getFirstProducerId()).isEqualTo(first.getFirstProducerId() + 1000);
         assertThat(cluster.image().mayUseProducerIdZero()).isFalse();
         assertThat(NewHistory.of(cluster.image(), "h2").mayUseProducerIdZero()).isFalse();
         cluster.refused(

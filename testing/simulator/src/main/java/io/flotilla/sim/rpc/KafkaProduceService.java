@@ -81,7 +81,7 @@ public final class KafkaProduceService {
                 api.produceKafka(
                         request,
                         valid == null ? converter.convert(batch) : KafkaBatch.wrap(batch, valid.uncompressedSize()),
-                        new AppendRequest.KafkaOrigin(batch.remaining(), valid, () -> false),
+                        new AppendRequest.KafkaOrigin(batch.remaining(), valid, () -> false, false),
                         verifyOnly,
                         caller,
                         path.clock().nanos(),

@@ -4,6 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.IdRange;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.AcquireLock;
@@ -97,6 +98,11 @@ public final class KvCore {
         epochRevision = (long) leaderEpoch << EPOCH_SHIFT;
         state.leases.byId.values().forEach(lease -> state.leases.restart(lease, nowNanos));
         return state.isComplete();
+    }
+
+    /** Skips the revisions, and so the lease ids and tokens, that clients may bring from another cluster. */
+    public void useOwnRevisions(String historyId) {
+        epochRevision = IdRange.own(epochRevision, historyId);
     }
 
     /** Runs a request that {@link KvLimits} has checked, without waiting. A FlotillaException means no change. */

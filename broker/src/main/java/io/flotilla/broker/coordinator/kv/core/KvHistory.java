@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.kv.core;
 
+import io.flotilla.model.id.IdRange;
 import io.flotilla.proto.internal.v1.KvChange;
 import io.flotilla.proto.internal.v1.PollChanges;
 import io.flotilla.proto.internal.v1.PolledChanges;
@@ -49,6 +50,15 @@ final class KvHistory {
 
     long start() {
         return start;
+    }
+
+    /** Whether {@link KvCore#useOwnRevisions} skipped it. A watch may start just before any change. */
+    boolean isSkipped(long revision) {
+        Map.Entry<Long, Entry> next = byRevision.higherEntry(revision);
+        return next != null
+                && !IdRange.isShared(next.getKey())
+                && revision > next.getValue().change().getPreviousRevision()
+                && revision < next.getKey() - 1;
     }
 
     /** Call it before the first change. */

@@ -95,6 +95,9 @@ final class KvState {
         } else if (wanted > revision) {
             throw KvLimits.invalid("revision " + wanted + " is ahead of the store's, " + revision
                     + "; use a revision that this cluster has returned");
+        } else if (history.isSkipped(wanted)) {
+            throw KvLimits.invalid(
+                    "the store never had revision " + wanted + "; use a revision that this cluster has returned");
         }
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
+import io.flotilla.model.id.IdRange;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.MetadataImage;
 
@@ -21,6 +22,11 @@ public record ProducerIdAndEpoch(long id, int epoch) {
      */
     public long generation() {
         return MetadataImage.recoveriesBefore(TransactionalProducerIds.allocatedId(id));
+    }
+
+    /** Whether another cluster may have given the same id to the same transactional id. */
+    boolean isShared() {
+        return IdRange.isShared(TransactionalProducerIds.allocatedId(id));
     }
 
     @Override

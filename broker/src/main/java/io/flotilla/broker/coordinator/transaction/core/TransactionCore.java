@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator.transaction.core;
 import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.IdRange;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.TransactSequence;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An input that must wait for the markers of the id's previous transaction fails with CONCURRENT_TRANSACTIONS. A
  * {@code spareId} is an unused producer id of this partition, for a new transactional id, an exhausted epoch, or a
- * producer id from before a metadata recovery.
+ * producer id from before a metadata recovery or below the cluster's {@link IdRange}.
  */
 public final class TransactionCore {
     /** Stands in for a spare producer id, unless {@link #needsProducerId}. */
@@ -147,9 +148,7 @@ public final class TransactionCore {
             return ids.reject(TransactionErrors.concurrent(id));
         }
         TransactionalIdState next = state.owner() == QuotaUsage.NO_OWNER ? state.withOwner(owner) : state;
-        if (bumps
-                || state.producer().epoch() > ProducerIdAndEpoch.EPOCH_MAX
-                || isOfLaterGeneration(spareId, state.producer())) {
+        if (bumps || state.producer().epoch() > ProducerIdAndEpoch.EPOCH_MAX || supersedes(spareId, state.producer())) {
             next = next.withProducer(nextEpoch(state.producer(), spareId), expected);
         }
         if (next.isEpochFresh()) {
@@ -219,14 +218,16 @@ public final class TransactionCore {
     }
 
     private static ProducerIdAndEpoch nextEpoch(ProducerIdAndEpoch producer, long spareId) {
-        return producer.isExhausted() || isOfLaterGeneration(spareId, producer)
+        return producer.isExhausted() || supersedes(spareId, producer)
                 ? new ProducerIdAndEpoch(spareId, 0)
                 : new ProducerIdAndEpoch(producer.id(), producer.epoch() + 1);
     }
 
     /** If so, the producer's next epoch may be in use, and the batches of its two users would count as duplicates. */
-    private static boolean isOfLaterGeneration(long spareId, ProducerIdAndEpoch producer) {
-        return spareId != NO_ID && new ProducerIdAndEpoch(spareId, 0).generation() > producer.generation();
+    private static boolean supersedes(long spareId, ProducerIdAndEpoch producer) {
+        var spare = new ProducerIdAndEpoch(spareId, 0);
+        return spareId != NO_ID
+                && (spare.generation() > producer.generation() || (producer.isShared() && !spare.isShared()));
     }
 
     // ---- transactions --------------------------------------------------------------------------------------------
@@ -506,6 +507,11 @@ public final class TransactionCore {
     public boolean predates(String id, long generation) {
         TransactionalIdState state = ids.get(id);
         return state != null && state.producer().generation() < generation;
+    }
+
+    public boolean hasSharedProducerId(String id) {
+        TransactionalIdState state = ids.get(id);
+        return state != null && state.producer().isShared();
     }
 
     public boolean hasOngoing(String id) {

@@ -26,6 +26,7 @@ import io.flotilla.broker.storage.truncation.LeaderResponse;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
@@ -331,8 +332,9 @@ public final class FollowerReplica implements ReplicaRole {
      */
     private void refuseTruncationAfterRecovery(long offset) {
         PartitionLog log = context.log();
-        int firstEpochSinceRecovery = leaderEpoch() - leaderEpoch() % MetadataImage.EPOCHS_PER_RECOVERY;
         long firstRemoved = Math.max(offset, log.logStart());
+        int firstEpochSinceRecovery = LeaderEpochs.recoveries(leaderEpoch()) * MetadataImage.EPOCHS_PER_RECOVERY
+                + (LeaderEpochs.isPromoted(log.epochs().epochAt(firstRemoved)) ? LeaderEpochs.PROMOTED : 0);
         if (firstRemoved < log.endOffsetForEpoch(firstEpochSinceRecovery - 1).endOffset()) {
             throw new CorruptLogException(
                     firstRemoved,

@@ -58,6 +58,8 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.id.IdRange;
+import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
@@ -188,8 +190,13 @@ public final class LeaderReplica implements ReplicaRole {
             return;
         }
         if (sequenceCheck instanceof SequenceCheckResult.Duplicate duplicate) {
-            callback.onConsumed();
-            delayAck(request, callback, result(duplicate.baseOffset(), duplicate.lastOffset(), -1, true));
+            AppendResult original = result(duplicate.baseOffset(), duplicate.lastOffset(), -1, true);
+            if (mayShareProducerId(request, batches.iterator().next())) {
+                delayAck(request, new SparseRetry(context, request, callback), original);
+            } else {
+                callback.onConsumed();
+                delayAck(request, callback, original);
+            }
             return;
         }
         RecordRules rules = recordRules(context.services().clock().wallMs());
@@ -207,6 +214,14 @@ public final class LeaderReplica implements ReplicaRole {
         } else {
             rejectAppend(request, callback, error);
         }
+    }
+
+    /** Whether a producer from a mirror's source may have the same id, so that only equal records prove a duplicate. */
+    private boolean mayShareProducerId(AppendRequest request, BatchView batch) {
+        AppendRequest.KafkaOrigin kafka = request.kafka();
+        return !batch.isTransactional()
+                && IdRange.isShared(batch.producerId())
+                && (LeaderEpochs.isPromoted(state.leaderEpoch()) || (kafka != null && kafka.clusterHasMirrors()));
     }
 
     private SequenceCheckResult checkSequence(AppendRequest request, BatchRegion batches) {
@@ -238,9 +253,9 @@ public final class LeaderReplica implements ReplicaRole {
         }
         // The id's generation is a lower bound, for a batch whose epoch has been deleted with it.
         int lastEpoch = context.log().epochs().epochAt(Collections.max(entry.baseOffsets()));
-        long generation = Math.max(
-                lastEpoch / MetadataImage.EPOCHS_PER_RECOVERY, MetadataImage.recoveriesBefore(gap.producerId()));
-        return generation < state.leaderEpoch() / MetadataImage.EPOCHS_PER_RECOVERY;
+        long generation =
+                Math.max(LeaderEpochs.recoveries(lastEpoch), MetadataImage.recoveriesBefore(gap.producerId()));
+        return generation < LeaderEpochs.recoveries(state.leaderEpoch());
     }
 
     private @Nullable FlotillaError checkNoOpenTransaction(BatchRegion batches) {
@@ -585,22 +600,33 @@ public final class LeaderReplica implements ReplicaRole {
         FlotillaError epoch = context.errors().checkLeaderEpoch(params.leaderEpoch(), state.leaderEpoch());
         if (epoch != null) {
             callback.onFailure(epoch);
-        } else if (params.requestedEpoch() < state.leaderEpoch()) {
+        } else if (localEpoch(params.requestedEpoch()) < state.leaderEpoch()) {
             respondWithEpochEnd(params, callback); // the end offset of an earlier epoch is final
         } else {
             confirmLogEnd(params.deadlineNanos(), callback, () -> respondWithEpochEnd(params, callback));
         }
     }
 
+    /** A client may have an epoch of a mirror's source. All of those end where the copied records do. */
+    private int localEpoch(int requested) {
+        if (requested < 0) {
+            return requested;
+        } else if (LeaderEpochs.isPromoted(state.leaderEpoch())) {
+            return Math.max(requested, LeaderEpochs.PROMOTED - 1);
+        }
+        return context.topicConfig().mirrored() ? state.leaderEpoch() : requested;
+    }
+
     private void respondWithEpochEnd(EpochEndParams params, ResultCallback<EpochEndResult> callback) {
-        EpochEnd end = context.log().endOffsetForEpoch(params.requestedEpoch());
+        int epoch = localEpoch(params.requestedEpoch());
+        EpochEnd end = context.log().endOffsetForEpoch(epoch);
         boolean remote = end.epoch() == EpochEnd.NO_EPOCH
                 && committed().logStart() < context.log().logStart();
         if (remote && context.tiered().isLoading()) {
             callback.onFailure(TieredLog.LOADING);
         } else {
-            callback.onResult(new EpochEndResult(
-                    remote ? context.tiered().endOffsetForEpoch(params.requestedEpoch()) : end, state.leaderEpoch()));
+            callback.onResult(
+                    new EpochEndResult(remote ? context.tiered().endOffsetForEpoch(epoch) : end, state.leaderEpoch()));
         }
     }
 

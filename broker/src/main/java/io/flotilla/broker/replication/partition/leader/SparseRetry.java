@@ -29,7 +29,8 @@ import java.util.concurrent.RejectedExecutionException;
 
 /**
  * Completes the retry of a batch with a {@link SparseSequence}: waits in {@link PendingAcks} until the part of the log
- * that may hold the original is committed, then finds and compares it on a reader thread.
+ * that may hold the original is committed, then finds and compares it on a reader thread. Also checks the duplicates of
+ * a producer id that two producers may hold.
  */
 final class SparseRetry implements AppendCallback {
     private static final int HEADERS_MAX = 100_000;
@@ -100,7 +101,7 @@ final class SparseRetry implements AppendCallback {
         callback.onConsumed();
         callback.onAcknowledged(new AppendResult(
                 stored.baseOffset(),
-                stored.lastOffset(),
+                request.sparse() == null ? committed.lastOffset() : stored.lastOffset(),
                 committed.leaderEpoch(),
                 -1,
                 committed.logStartOffset(),
@@ -161,6 +162,14 @@ final class SparseRetry implements AppendCallback {
         }
         long decompressedBytes = decompressedBytes(stored) + decompressedBytes(retry);
         if (!sameShape || !DecompressionLimit.run(decompressedBytes, () -> haveSameRecords(stored, retry))) {
+            if (request.sparse() == null) {
+                throw FlotillaError.notApplied(
+                                ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+                                "producer id " + retry.producerId()
+                                        + " has stored different records under this sequence, so a"
+                                        + " producer from another cluster has the same id; restart the producer")
+                        .exception();
+            }
             throw FlotillaError.notApplied(
                             ErrorCode.INVALID_REQUEST,
                             "the sequence was already used for different records, stored at offset "

@@ -38,9 +38,13 @@ public record AppendRequest(
      * @param validated set if the entry is Kafka-encoded, and is then trusted; null if the batch was converted
      * @param mayStartAtAnySequence whether it may skip sequences as the first batch of an unknown producer (KIP-360),
      *     or the first after a restore; evaluated on the loop, after the earlier requests were appended or rejected
+     * @param clusterHasMirrors if so, its producer id may be from another cluster
      */
     public record KafkaOrigin(
-            int receivedBytes, KafkaBatchValidator.@Nullable Valid validated, BooleanSupplier mayStartAtAnySequence) {}
+            int receivedBytes,
+            KafkaBatchValidator.@Nullable Valid validated,
+            BooleanSupplier mayStartAtAnySequence,
+            boolean clusterHasMirrors) {}
 
     /**
      * Allows gaps in the sequences. The batches are uncompressed, of one producer and ascending; acks is ALL.
