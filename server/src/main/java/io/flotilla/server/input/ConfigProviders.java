@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.regex.PatternSyntaxException;
 
 /**
@@ -36,10 +37,10 @@ final class ConfigProviders {
     }
 
     /** Blocks on file I/O. The message of a failure quotes nothing that a provider has read. */
-    String get(String name, String path, String key) throws IOException {
+    String get(String name, String path, String key, Consumer<String> warnings) throws IOException {
         String prefix = KEY + "." + name;
         return switch (text(prefix + ".class")) {
-            case PACKAGE + "FileConfigProvider" -> fromFile(allowedPath(prefix, path), key);
+            case PACKAGE + "FileConfigProvider" -> fromFile(allowedPath(prefix, path), key, warnings);
             case PACKAGE + "DirectoryConfigProvider" -> fromDirectory(allowedPath(prefix, path), key);
             case PACKAGE + "EnvVarConfigProvider" -> fromEnvironment(prefix, path, key);
             default ->
@@ -49,11 +50,14 @@ final class ConfigProviders {
         };
     }
 
-    private static String fromFile(Path path, String key) throws IOException {
+    private static String fromFile(Path path, String key, Consumer<String> warnings) throws IOException {
         PropertiesFile file = PropertiesFile.read(path);
         if (!file.problems().isEmpty()) {
             throw new InputFileException(path, file.problems().get(0));
         }
+        file.warnings().stream()
+                .filter(warning -> warning.startsWith("line " + file.lines().get(key) + ":"))
+                .forEach(warning -> warnings.accept(path + ": " + warning));
         return Optional.ofNullable(file.values().get(key))
                 .orElseThrow(() -> new IOException(path + " has no key " + key));
     }

@@ -72,7 +72,11 @@ public final class ResolvedProperties {
             return variable.group();
         }
         try {
-            String value = providers.get(name, Objects.requireNonNullElse(variable.group(2), ""), variable.group(3));
+            String value = providers.get(
+                    name,
+                    Objects.requireNonNullElse(variable.group(2), ""),
+                    variable.group(3),
+                    warning -> warnings.put(key, ErrorMessages.excerpt(key) + ": " + warning));
             if (!SECRET_KEY.matcher(key).matches()) {
                 Stream.concat(Stream.of(value.trim()), PARTS.splitToStream(value))
                         .filter(part -> part.length() >= PART_CHARS_MIN)
@@ -114,7 +118,7 @@ public final class ResolvedProperties {
         return Collections.unmodifiableMap(problems);
     }
 
-    /** By key, a warning about a variable whose provider is not declared. */
+    /** By key, a warning about a variable whose provider is not declared, or about its line in a provider's file. */
     public Map<String, String> warnings() {
         return Collections.unmodifiableMap(warnings);
     }

@@ -79,6 +79,17 @@ class ConfigProvidersTest {
         assertThat(config + " " + RestoredSettings.toSave(config)).doesNotContain(SECRET);
     }
 
+    @Test
+    void quotesInAProvidersFileGetAWarningWithoutTheValue() throws Exception {
+        Files.writeString(folder.resolve("quoted"), "store2=\"a\"\nstore=\"" + SECRET + "\"");
+
+        assertThat(load("ssl.keystore.password=${file:HERE/quoted:store}")
+                        .remarks()
+                        .toString())
+                .contains("quoted: line 2: store: the quotes are part of the value")
+                .doesNotContain(SECRET, "store2");
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             ${env:ABSENT}              | ABSENT is not set

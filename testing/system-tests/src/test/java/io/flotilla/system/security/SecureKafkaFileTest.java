@@ -13,6 +13,7 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.SignedJWT;
 import io.flotilla.client.Admin;
+import io.flotilla.client.NewTopic;
 import io.flotilla.server.EmbeddedServer;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.testkit.internal.Await;
@@ -28,6 +29,7 @@ import java.util.Map;
 import org.apache.kafka.clients.admin.AdminClient;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -84,6 +86,32 @@ class SecureKafkaFileTest {
         }
     }
 
+    @Test
+    void variablesAreResolvedInTheFileButNotInRequests() throws Exception {
+        var ca = new CertificateAuthority(folder.resolve("secrets"));
+        Map<String, String> token = tokenClient(new TlsClient(ca.ca(), null));
+        Files.writeString(folder.resolve("value"), "east");
+        String variable = "${dir:" + folder + ":value}";
+        NodeConfig config = config(ca, """
+                config.providers=dir
+                config.providers.dir.class=org.apache.kafka.common.config.provider.DirectoryConfigProvider
+                broker.rack=""" + variable);
+        assertThat(config.rack()).contains("east");
+
+        try (var node = EmbeddedServer.start(config);
+                var admin = new Admin(token)) {
+            Await.until(
+                    "the node has a quorum",
+                    TlsClient.TIMEOUT,
+                    () -> admin.listTopics().isEmpty());
+            var topic = new NewTopic("orders", 1, 1).withConfigs(Map.of("retention.ms", variable));
+
+            assertThatThrownBy(() -> admin.createTopics(List.of(topic)).get(0).orThrow())
+                    .hasMessageContaining(variable);
+            assertThat(node.fault()).isEmpty();
+        }
+    }
+
     /** A configuration with which both Kafka's client and Flotilla's read a token from a file. */
     private Map<String, String> tokenClient(TlsClient client) throws Exception {
         ECKey key = new ECKeyGenerator(Curve.P_256).keyID("test").generate();
@@ -103,7 +131,7 @@ class SecureKafkaFileTest {
         return config;
     }
 
-    private NodeConfig config(CertificateAuthority ca, String clientAuth) throws Exception {
+    private NodeConfig config(CertificateAuthority ca, String moreLines) throws Exception {
         String controller = "127.0.0.1:"
                 + ports.stream()
                         .skip(2)
@@ -129,7 +157,7 @@ class SecureKafkaFileTest {
                 "ssl.keystore.location=" + ca.issueNode(1, "127.0.0.1", 1),
                 "ssl.truststore.type=PEM",
                 "ssl.truststore.location=" + ca.ca(),
-                clientAuth);
+                moreLines);
         return NodeConfig.load(Files.writeString(folder.resolve("server.properties"), text, UTF_8), Map.of());
     }
 
