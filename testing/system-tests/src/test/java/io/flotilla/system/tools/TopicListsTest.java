@@ -2,13 +2,11 @@ package io.flotilla.system.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.cli.Main;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.system.support.InProcessCluster;
-import java.io.PrintWriter;
-import java.io.StringWriter;
+import io.flotilla.system.support.InProcessCommand;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -78,12 +76,9 @@ class TopicListsTest {
     }
 
     private static String run(int code, String command) {
-        var output = new StringWriter();
-        int actual = Main.commandLine()
-                .setOut(new PrintWriter(output))
-                .setErr(new PrintWriter(output))
-                .execute((command + " --bootstrap-server " + CLUSTER.address(1)).split(" "));
-        assertThat(actual).as(output.toString()).isEqualTo(code);
-        return output.toString();
+        String[] words = command.split(" ", 2);
+        InProcessCommand result = InProcessCommand.run(words[0], CLUSTER.address(1), words[1].split(" "));
+        assertThat(result.code()).as(result.output()).isEqualTo(code);
+        return result.output();
     }
 }
