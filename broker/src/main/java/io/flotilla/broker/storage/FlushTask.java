@@ -22,6 +22,7 @@ public final class FlushTask {
     private final IndexFiles.PendingWrite indexFiles;
     private final long folderChanges;
     private final boolean folderChanged;
+    private final long durableEndAtBegin;
 
     /** Offsets below are durable once this task has run. Truncations lower it, on the loop. */
     private volatile long end;
@@ -53,6 +54,7 @@ public final class FlushTask {
         this.indexFiles = indexFiles;
         this.folderChanges = folderChanges;
         this.folderChanged = folderChanged;
+        this.durableEndAtBegin = log.durableEnd();
         this.end = end;
         var active = segments.get(segments.size() - 1);
         this.tail = new SegmentRange(active, 0, active.sizeBytes());
@@ -149,7 +151,7 @@ public final class FlushTask {
             DirectoryHealth.runIfSpace(
                     () -> { // optional: without them, the next start replays the batches
                         indexFiles.write(storage);
-                        IndexFiles.deleteOldSnapshots(storage);
+                        IndexFiles.deleteOldSnapshots(storage, Math.min(durableEndAtBegin, end));
                     });
         } catch (LogTruncatedException overtaken) {
             // The files covered truncated offsets; a later flush writes new ones.

@@ -172,14 +172,16 @@ final class IndexFiles {
         storage.disk().syncDirectory(storage.folder());
     }
 
-    /** Deletes all but the newest snapshots. */
-    static void deleteOldSnapshots(LogStorage storage) {
-        var snapshots = storage.disk().list(storage.folder()).stream()
-                .filter(name ->
-                        LogFileNames.parseOffset(name, LogFileNames.PRODUCERS).isPresent())
-                .toList();
-        for (int i = 0; i < snapshots.size() - 1 - OLDER_SNAPSHOTS; i++) {
-            storage.disk().deleteIfExists(storage.path(snapshots.get(i)));
+    /**
+     * Deletes all but the newest snapshots. Recovery trusts none above the stored recovery point, which is at least
+     * {@code durableEnd}, so a snapshot stays until that has reached the next one.
+     */
+    static void deleteOldSnapshots(LogStorage storage, long durableEnd) {
+        long[] offsets = storage.disk().list(storage.folder()).stream()
+                .flatMapToLong(name -> LogFileNames.parseOffset(name, LogFileNames.PRODUCERS).stream())
+                .toArray();
+        for (int i = 0; i < offsets.length - 1 - OLDER_SNAPSHOTS && offsets[i + 1] <= durableEnd; i++) {
+            storage.disk().deleteIfExists(storage.path(LogFileNames.name(offsets[i], LogFileNames.PRODUCERS)));
         }
     }
 }

@@ -32,6 +32,21 @@ class LogRecoveryTest {
     }
 
     @Test
+    void producersBelowTheLogStartSurviveACrashBeforeAFlushHasStoredItsRecoveryPoint() {
+        world.append(0, Batches.from(7, 0, 0, 1));
+        world.log.truncateFullyAndStartAt(10, world.log.producers().encode());
+        world.sync();
+        LogOffsets stored = world.checkpointed;
+        for (int segment = 0; segment < 5; segment++) {
+            world.append(0, Batches.ofBytes(1_500));
+        }
+        world.sync();
+        world.checkpointed = stored;
+
+        assertThat(world.kill().producers().entry(7)).isNotNull();
+    }
+
+    @Test
     void tornTailIsTruncatedAtEveryByte() {
         int whole = 0;
         for (int cut = 0; cut < 216; cut++) {
