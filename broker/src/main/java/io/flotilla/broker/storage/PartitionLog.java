@@ -181,6 +181,11 @@ public final class PartitionLog {
         return config.retention();
     }
 
+    /** The broker's static retention, without the topic's overrides. Any thread. */
+    public RetentionPolicy defaultRetention() {
+        return storage.config().retention();
+    }
+
     /** The log start offset that retention calls for; unchanged for a compact-only or mirrored topic. Any thread. */
     public long retentionStartOffset(long highWatermark, long nowMs) {
         if (followsSource) {

@@ -48,7 +48,7 @@ public record ExpiryHold(Map<String, String> savedDefaults) {
     }
 
     /**
-     * The topic as its partitions see it: during a hold, with neither retention nor compaction. Local retention and the
+     * The topic as its logs see it: during a hold, with neither retention nor compaction. Local retention and the
      * deletion of a queue's finished jobs lose nothing, so they continue.
      */
     public static TopicImage applyTo(TopicImage topic, MetadataImage image) {

@@ -70,10 +70,7 @@ public final class ReplicaChanges {
     }
 
     private TopicSnapshot side(MetadataImage image, Optional<TopicImage> topic) {
-        return new TopicSnapshot(
-                image,
-                isRegistered(image),
-                topic.map(known -> ExpiryHold.applyTo(known.onBroker(ownDefaults(image)), image)));
+        return new TopicSnapshot(image, isRegistered(image), topic.map(known -> known.onBroker(ownDefaults(image))));
     }
 
     private Map<String, String> ownDefaults(MetadataImage image) {
@@ -92,7 +89,8 @@ public final class ReplicaChanges {
             this.brokers = image.brokers();
             this.registered = registered;
             this.topic = topic;
-            this.settings = topic.map(known -> known.settings().cappedBy(image));
+            this.settings = topic.map(
+                    known -> ExpiryHold.applyTo(known, image).settings().cappedBy(image));
             this.compression = topic.flatMap(known -> known.compression(image.featureLevel()));
         }
     }

@@ -31,7 +31,8 @@ public record TieredRetention(PartitionLog log, LogView view, TieredLog tiered, 
                 ? view.logStart()
                 : Math.max(
                         log.shareRetention().localStartForSpace(view, end),
-                        config.localRetention(log.retention()).startOf(view.extents(), view.sizeBytes(), end, nowMs));
+                        config.localRetention(log.defaultRetention())
+                                .startOf(view.extents(), view.sizeBytes(), end, nowMs));
     }
 
     /** The local log start offset, if the objects of all records below {@code end} are in the store. */
