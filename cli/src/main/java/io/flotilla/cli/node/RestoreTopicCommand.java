@@ -24,7 +24,7 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
-/** Restores one topic into a running cluster; see docs/operate/backup.md. */
+/** Restores one topic into a running cluster; see docs/operate/restore-topic.md. */
 @Command(
         name = "restore-topic",
         description = "Restore one topic into the running cluster, by default from the newest checkpoint that has it."

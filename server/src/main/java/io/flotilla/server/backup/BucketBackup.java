@@ -93,14 +93,7 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
     }
 
     List<String> keysIn(String folder) {
-        List<String> keys = new ArrayList<>();
-        List<ObjectStore.Entry> page;
-        do {
-            page = store.list(folder, keys.isEmpty() ? "" : keys.get(keys.size() - 1))
-                    .join();
-            page.forEach(entry -> keys.add(entry.key()));
-        } while (!page.isEmpty());
-        return keys;
+        return store.listAll(folder).join().stream().map(ObjectStore.Entry::key).toList();
     }
 
     /** By generation, oldest first. */
@@ -164,7 +157,7 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
         if (selector.contains("/")) {
             return List.of();
         }
-        Instant limit = selector.equals("latest") ? Instant.MAX : time(selector);
+        Instant limit = timeOf(selector).orElse(Instant.MAX);
         Map<ObjectKeys, String> lines = new LinkedHashMap<>();
         for (Entry entry : listOwn()) {
             if (!entry.keys().equals(chosen.keys())
@@ -258,7 +251,7 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
      */
     public Entry select(String selector) throws IOException {
         boolean isId = selector.contains("/");
-        Instant limit = isId || selector.equals("latest") ? Instant.MAX : time(selector);
+        Instant limit = timeOf(selector).orElse(Instant.MAX);
         Map<ObjectKeys, Entry> matches = new LinkedHashMap<>();
         Map<ObjectKeys, Entry> newest = new LinkedHashMap<>();
         for (Entry entry : isId ? list() : listOwn()) {
@@ -296,9 +289,13 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
         return match;
     }
 
-    private static Instant time(String text) throws IOException {
+    /** The time that a selector names; empty for an id or {@code latest}. */
+    public static Optional<Instant> timeOf(String text) throws IOException {
+        if (text.contains("/") || text.equals("latest")) {
+            return Optional.empty();
+        }
         try {
-            return OffsetDateTime.parse(text).toInstant();
+            return Optional.of(OffsetDateTime.parse(text).toInstant());
         } catch (DateTimeParseException e) {
             throw new IOException(
                     "checkpoint '" + ErrorMessages.excerpt(text)

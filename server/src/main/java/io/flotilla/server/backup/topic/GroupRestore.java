@@ -24,19 +24,14 @@ record GroupRestore(Admin admin, SavedTopic topic, ByteString topicId, Set<Strin
 
     /** Tries every group, and then throws if one has failed. */
     void run(SortedMap<String, List<SavedGroupState>> states) throws IOException {
-        SortedSet<String> groups = new TreeSet<>(states.keySet());
-        boolean ofQueue = Queues.isQueue(topic.image()) || Queues.isDeadLetterTopic(topic.image());
-        if (ofQueue) {
-            groups.add(topic.image().name());
-        }
         List<String> failures = new ArrayList<>();
-        for (String group : groups) {
+        for (String group : groupsOf(topic, states.keySet())) {
             if (skipped.contains(group)) {
                 notes.accept("Skipped group " + group + ": it may get finished records again, or miss unread ones.");
                 continue;
             }
             try {
-                if (ofQueue && group.equals(topic.image().name())) {
+                if (isOfQueue(topic) && group.equals(topic.image().name())) {
                     restoreConfigs(group);
                 }
                 restoreState(group, states.getOrDefault(group, List.of()));
@@ -48,6 +43,19 @@ record GroupRestore(Admin admin, SavedTopic topic, ByteString topicId, Set<Strin
             throw new IOException("cannot restore " + String.join("; ", failures)
                     + ". Remove the cause, or leave out a group with --skip-group");
         }
+    }
+
+    /** A queue's own group has configs to restore, even if it has no state. */
+    static SortedSet<String> groupsOf(SavedTopic topic, Set<String> withState) {
+        SortedSet<String> groups = new TreeSet<>(withState);
+        if (isOfQueue(topic)) {
+            groups.add(topic.image().name());
+        }
+        return groups;
+    }
+
+    private static boolean isOfQueue(SavedTopic topic) {
+        return Queues.isQueue(topic.image()) || Queues.isDeadLetterTopic(topic.image());
     }
 
     /** Deleting a queue deletes the configs of its groups. */

@@ -27,6 +27,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -87,6 +88,10 @@ final class SavedGroups {
                 group(name).redriven = redriven;
             }
         }
+    }
+
+    Set<String> names() {
+        return groups.keySet();
     }
 
     private Group group(String name) {

@@ -1,5 +1,6 @@
 package io.flotilla.server.backup.topic;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.remote.backup.Pins;
 import io.flotilla.client.Admin;
@@ -23,6 +24,8 @@ import io.flotilla.server.backup.BucketBackup.Loaded;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -63,8 +66,7 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
         }
     }
 
-    /** Returns once the topic is complete and writable. */
-    public void run(Request request) throws IOException, InterruptedException {
+    private void validate(Request request) throws IOException {
         for (String name : List.of(request.topic(), request.as())) {
             Optional<String> invalid = TopicName.validate(name)
                     .or(() -> InternalTopic.named(name)
@@ -74,6 +76,22 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                 throw new IOException(invalid.get());
             }
         }
+        String selector = request.checkpoint().orElse("latest");
+        Instant now = Instant.ofEpochMilli(clock.wallMs());
+        if (BucketBackup.timeOf(selector)
+                .filter(time -> time.truncatedTo(ChronoUnit.MILLIS).isAfter(now))
+                .isPresent()) {
+            throw new IOException("--checkpoint " + selector + " is in the future: it is now " + now
+                    + ". Check the date and the time zone, or give latest");
+        }
+        if (!request.keepsName() && !request.skippedGroups().isEmpty()) {
+            throw new IOException("with --as no group is restored, so leave out --skip-group");
+        }
+    }
+
+    /** Returns once the topic is complete and writable. */
+    public void run(Request request) throws IOException, InterruptedException {
+        validate(request);
         Topic existing = admin.restores().describe(request.as()).orElse(null);
         if (existing == null) {
             restore(
@@ -235,9 +253,10 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
         Map<Long, StoredTransaction> decided = topic.decidedTransactions();
         List<SavedPartition> partitions = topic.partitions(decided);
         var groups = new SavedGroups(topic, decided);
+        Set<String> skippedOfDeadLetters = checkSkippedGroups(request, topic, groups);
         ByteString id = begin(request, topic, partitions, resumed);
         if (request.keepsName() && Queues.isQueue(topic.image())) {
-            restoreDeadLetters(request, topic.checkpoint());
+            restoreDeadLetters(request, topic.checkpoint(), skippedOfDeadLetters);
         }
         var records = new RecordCopy(admin.restores(), id, partitions, clock, notes);
         records.run();
@@ -262,6 +281,32 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
             }
         }
         notes.accept("Restored topic " + request.as() + ", with " + partitions.size() + " partitions. It is writable.");
+    }
+
+    /** Throws if a skipped group is unknown. Returns those that a queue's dead-letter topic has. */
+    private Set<String> checkSkippedGroups(Request request, SavedTopic topic, SavedGroups groups) throws IOException {
+        if (request.skippedGroups().isEmpty()) {
+            return Set.of();
+        }
+        Set<String> ofDeadLetters = Set.of();
+        Optional<TopicImage> deadLetters = topic.checkpoint()
+                .image()
+                .topics()
+                .named(Queues.deadLetters(request.topic()))
+                .filter(Queues::isDeadLetterTopic);
+        if (Queues.isQueue(topic.image()) && deadLetters.isPresent()) {
+            var saved = new SavedTopic(bucket, topic.checkpoint(), deadLetters.get(), true);
+            ofDeadLetters = GroupRestore.groupsOf(saved, new SavedGroups(saved, saved.decidedTransactions()).names());
+        }
+        Set<String> known = Sets.union(GroupRestore.groupsOf(topic, groups.names()), ofDeadLetters);
+        Set<String> unknown = Sets.difference(request.skippedGroups(), known);
+        if (!unknown.isEmpty()) {
+            throw new IOException(
+                    "--skip-group names " + ErrorMessages.excerpt(unknown.toString()) + ", but in checkpoint "
+                            + topic.checkpoint().entry().id() + " topic '" + request.topic() + "' has the groups "
+                            + ErrorMessages.excerpt(known.toString()) + "; correct the name, or leave it out");
+        }
+        return Sets.intersection(request.skippedGroups(), ofDeadLetters);
     }
 
     /** Returns the id of the topic in the cluster. */
@@ -307,9 +352,10 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
     }
 
     /** Deleting a queue deletes its dead-letter topic too, without which its jobs cannot fail. */
-    private void restoreDeadLetters(Request queue, Loaded saved) throws IOException, InterruptedException {
+    private void restoreDeadLetters(Request queue, Loaded saved, Set<String> skippedGroups)
+            throws IOException, InterruptedException {
         String name = Queues.deadLetters(queue.topic());
-        var request = new Request(name, name, queue.checkpoint(), Map.of(), queue.skippedGroups());
+        var request = new Request(name, name, queue.checkpoint(), Map.of(), skippedGroups);
         if (saved.image().topics().named(name).filter(Queues::isDeadLetterTopic).isPresent()) {
             Optional<Topic> existing = admin.restores().describe(name);
             if (existing.isEmpty()) {

@@ -489,6 +489,40 @@ class TopicRestoreTest {
     }
 
     @Test
+    void futureTimeIsRefused() throws Exception {
+        create("plans", 1, Map.of());
+        site.awaitCheckpoint();
+
+        assertThat(fails(site.restore("plans", "--as", "plans-2", "--checkpoint", "2999-01-01T00:00Z")))
+                .contains("2999-01-01T00:00Z", "in the future");
+    }
+
+    @Test
+    void unknownSkippedGroupIsRefusedBeforeTheTopicIsCreated() throws Exception {
+        create("memos", 1, Map.of());
+        send("memos", "first");
+        commit("clerks", "memos", 1);
+        site.deleteAfterCheckpoint("memos");
+
+        assertThat(fails(site.restore("memos", "--skip-group", "clerk"))).contains("[clerk]", "[clerks]");
+        assertThat(fails(site.restore("memos", "--as", "memos-2", "--skip-group", "clerks")))
+                .contains("--as");
+        assertThat(site.cluster.admin().restores().describe("memos")).isEmpty();
+        assertThat(site.pins("memos")).isEmpty();
+    }
+
+    @Test
+    void groupsOfAQueueAndOfItsDeadLetterTopicCanBeSkipped() throws Exception {
+        var queues = site.cluster.admin().queues();
+        queues.createQueue("mails", 1, 1, Map.of());
+        site.awaitCheckpoint();
+        queues.deleteQueue("mails");
+
+        assertThat(succeeds(site.restore("mails", "--skip-group", "mails", "--skip-group", "mails.dlq")))
+                .contains("Skipped group mails:", "Skipped group mails.dlq:");
+    }
+
+    @Test
     void groupThatCannotBeRestoredKeepsTheTopicIncompleteUntilItIsSkipped() throws Exception {
         create("tasks", 1, Map.of());
         send("tasks", "first");
