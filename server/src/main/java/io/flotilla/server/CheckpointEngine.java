@@ -58,8 +58,7 @@ final class CheckpointEngine implements MetricGroup {
         // Only a broker with a store has the service, and it refuses a round of an unknown generation.
         var probe = CheckpointStepRequest.newBuilder().setGeneration("none").build();
         remote.lacksStore = broker -> router.send(new InFlightCalls.Target(broker, List.of()), probe, Router.TIMEOUT_MS)
-                .handle((response, failure) -> failure != null
-                        && StatusErrors.ofFailure(failure).message().startsWith("UNIMPLEMENTED"));
+                .handle((response, failure) -> failure != null && StatusErrors.isUnimplemented(failure));
         var ports = new CheckpointPorts(
                 base.config.nodeId(),
                 remote.ports,

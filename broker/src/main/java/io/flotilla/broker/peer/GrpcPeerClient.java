@@ -145,7 +145,7 @@ public record GrpcPeerClient(GrpcChannels channels, Supplier<MetadataImage> imag
             if (error.code() == ErrorCode.REQUEST_TIMED_OUT) { // also a failure to connect
                 channels.suspectLink(endpoint);
             }
-            result.completeExceptionally(error.exception());
+            result.completeExceptionally(StatusErrors.toException(error, failure));
         }
 
         @Override

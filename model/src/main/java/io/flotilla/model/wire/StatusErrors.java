@@ -18,6 +18,7 @@ import io.grpc.protobuf.StatusProto;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 
 /** Converts errors to and from gRPC statuses with google.rpc.ErrorInfo and RetryInfo details. */
 public final class StatusErrors {
@@ -94,6 +95,16 @@ public final class StatusErrors {
                         ? ErrorCode.REQUEST_TIMED_OUT
                         : ErrorCode.UNKNOWN_SERVER_ERROR;
         return FlotillaError.unknown(code, status.getCode() + describe(status));
+    }
+
+    /** Whether the peer lacks the method that was called. */
+    public static boolean isUnimplemented(Throwable failure) {
+        return Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED;
+    }
+
+    /** The exception for a failed call. No error code stands for {@link #isUnimplemented}, so that status is kept. */
+    public static FlotillaException toException(FlotillaError error, @Nullable Throwable failure) {
+        return failure != null && isUnimplemented(failure) ? new FlotillaException(error, failure) : error.exception();
     }
 
     /** Strips the CompletionExceptions in which the stages of a future wrap its failure. */

@@ -8,6 +8,7 @@ import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.backup.SavedManifests;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
+import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.broker.remote.tiering.RemoteObjectFormat;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.BatchCheck;
@@ -118,7 +119,7 @@ public final class CheckpointVerifier {
                 verifyObjects(partition, objects);
                 offset = objects.get(objects.size() - 1).getNextOffset();
             } catch (CompletionException e) {
-                if (!PageStore.isLost(e)) {
+                if (!ObjectStoreException.isLost(e)) {
                     throw e;
                 }
                 if (defects.size() < DEFECTS_MAX) {

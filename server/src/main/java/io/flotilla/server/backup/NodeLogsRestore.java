@@ -152,8 +152,7 @@ final class NodeLogsRestore implements LogRestore.Listener {
         try {
             return checkpoints.read(key).join();
         } catch (CompletionException e) {
-            if (e.getCause() instanceof ObjectStoreException store
-                    && store.kind() != ObjectStoreException.Kind.UNAVAILABLE) {
+            if (ObjectStoreException.isLost(e)) {
                 return Checkpoint.getDefaultInstance();
             }
             throw e;

@@ -37,7 +37,10 @@ class CheckpointChoiceTest {
     @BeforeEach
     void open(@TempDir Path root) {
         store = ObjectStoreClient.open(new RemoteConfig(
-                root.toUri(), Optional.empty(), Optional.empty(), new RemoteSettings(1024, 10, 10, 1 << 20, 0, 0)));
+                root.toUri(),
+                Optional.empty(),
+                Optional.empty(),
+                new RemoteSettings(1024, 10, 10, 1 << 20, 0, 0, RemoteSettings.Scrub.OFF)));
         bucket = new BucketBackup(store, "shop");
         original(10);
         original(20);

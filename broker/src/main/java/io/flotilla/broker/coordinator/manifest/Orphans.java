@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator.manifest;
 import io.flotilla.broker.coordinator.manifest.core.ManifestCore;
 import io.flotilla.broker.coordinator.manifest.core.ManifestEntry;
 import io.flotilla.broker.remote.store.ObjectKeys;
+import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ManifestPage;
 import io.flotilla.proto.internal.v1.RemoteObject;
@@ -44,7 +45,7 @@ public final class Orphans {
             read = read.thenCompose(earlier -> pages.read(range.id(), range.range()))
                     .thenAccept(objects -> keepNamed(each.getValue(), objects))
                     .exceptionally(failure -> {
-                        if (!PageStore.isLost(failure)) {
+                        if (!ObjectStoreException.isLost(failure)) {
                             throw new CompletionException(StatusErrors.unwrap(failure));
                         }
                         each.getValue().forEach(listed -> keys.remove(listed.key()));

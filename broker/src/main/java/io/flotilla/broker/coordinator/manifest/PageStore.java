@@ -84,16 +84,11 @@ public record PageStore(ObjectStore store, String clusterId) {
     /** The objects of a range, or nothing if its page is lost. */
     public CompletableFuture<Optional<List<RemoteObject>>> readUnlessLost(ManifestEntry entry) {
         return read(entry.id(), entry.range()).thenApply(Optional::of).exceptionally(failure -> {
-            if (isLost(failure)) {
+            if (ObjectStoreException.isLost(failure)) {
                 return Optional.empty();
             }
             throw new CompletionException(StatusErrors.unwrap(failure));
         });
-    }
-
-    public static boolean isLost(Throwable failure) {
-        return StatusErrors.unwrap(failure) instanceof ObjectStoreException e
-                && e.kind() != ObjectStoreException.Kind.UNAVAILABLE;
     }
 
     /** The verified bytes of the whole page. */
@@ -101,7 +96,7 @@ public record PageStore(ObjectStore store, String clusterId) {
         ManifestPage page = range.getPage();
         return store.get(key(id, page), 0, page.getSizeBytes(), in -> in.readNBytes(page.getSizeBytes()))
                 .handle((bytes, failure) -> {
-                    if (failure != null && !isLost(failure)) {
+                    if (failure != null && !ObjectStoreException.isLost(failure)) {
                         throw new CompletionException(StatusErrors.unwrap(failure));
                     }
                     if (failure != null) {

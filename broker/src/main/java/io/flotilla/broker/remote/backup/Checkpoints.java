@@ -89,16 +89,7 @@ public record Checkpoints(ObjectStore store, ObjectKeys keys) {
 
     /** Includes the expired and the superseded checkpoints. Oldest first. */
     public CompletableFuture<List<ObjectStore.Entry>> objects() {
-        return objects("", new ArrayList<>());
-    }
-
-    private CompletableFuture<List<ObjectStore.Entry>> objects(String after, List<ObjectStore.Entry> all) {
-        return store.list(keys.checkpoints(), after).thenCompose(page -> {
-            all.addAll(page);
-            return page.size() < PAGE
-                    ? CompletableFuture.completedFuture(all)
-                    : objects(page.get(page.size() - 1).key(), all);
-        });
+        return store.listAll(keys.checkpoints());
     }
 
     public CompletableFuture<?> write(CheckpointKey key, Checkpoint checkpoint) {

@@ -20,7 +20,6 @@ import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.MirrorBatchWriter;
-import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ObjectRange;
 import io.flotilla.proto.internal.v1.SavedBatches;
 import io.flotilla.proto.internal.v1.SavedLog;
@@ -143,9 +142,7 @@ public final class LogRestore {
     /** Completes with whether the read has succeeded. */
     private CompletableFuture<Boolean> orSalvage(CompletableFuture<?> read, Supplier<CompletableFuture<?>> salvage) {
         return read.thenApply(done -> true)
-                .exceptionallyCompose(failure -> listener.acceptsLoss()
-                                && StatusErrors.unwrap(failure) instanceof ObjectStoreException e
-                                && e.kind() != ObjectStoreException.Kind.UNAVAILABLE
+                .exceptionallyCompose(failure -> listener.acceptsLoss() && ObjectStoreException.isLost(failure)
                         ? salvage.get().thenApply(done -> false)
                         : CompletableFuture.failedFuture(failure));
     }

@@ -253,8 +253,7 @@ public record SavedLogs(ObjectStore store, ObjectKeys keys) {
 
     /** The failure, if an object is missing or corrupt. Throws any other. */
     static ObjectStoreException damage(Throwable failure) {
-        if (StatusErrors.unwrap(failure) instanceof ObjectStoreException e
-                && (e.kind() == ObjectStoreException.Kind.NOT_FOUND || e.kind() == ObjectStoreException.Kind.CORRUPT)) {
+        if (StatusErrors.unwrap(failure) instanceof ObjectStoreException e && ObjectStoreException.isLost(e)) {
             return e;
         }
         throw new CompletionException(StatusErrors.unwrap(failure));

@@ -1,5 +1,6 @@
 package io.flotilla.broker.remote.store;
 
+import io.flotilla.model.wire.StatusErrors;
 import org.jspecify.annotations.Nullable;
 
 /** A failed request to an {@link ObjectStore}. Its message names the object, and holds no credential. */
@@ -32,6 +33,11 @@ public final class ObjectStoreException extends RuntimeException {
     /** Of the kind {@link Kind#UNAVAILABLE}. */
     public static ObjectStoreException denied(String message, @Nullable Throwable cause) {
         return new ObjectStoreException(Kind.UNAVAILABLE, true, message, cause);
+    }
+
+    /** Whether an object is missing or corrupt, so that no retry helps. Accepts the wrapped failure of a future. */
+    public static boolean isLost(Throwable failure) {
+        return StatusErrors.unwrap(failure) instanceof ObjectStoreException e && e.kind != Kind.UNAVAILABLE;
     }
 
     /** Whether the credentials, a directory's permissions or a read-only file system forbid the request. */

@@ -33,17 +33,6 @@ public record RemoteSettings(
         public static final Scrub OFF = new Scrub(0, 0);
     }
 
-    /** Without scrubbing. */
-    public RemoteSettings(
-            int objectBytes,
-            long taskIntervalMs,
-            long sweepIntervalMs,
-            long cacheBytes,
-            long backupIntervalMs,
-            long backupRetentionMs) {
-        this(objectBytes, taskIntervalMs, sweepIntervalMs, cacheBytes, backupIntervalMs, backupRetentionMs, Scrub.OFF);
-    }
-
     public RemoteSettings(
             int objectBytes,
             long taskIntervalMs,

@@ -46,7 +46,7 @@ record ObjectVerifier(ObjectStore store, String key, PartitionId partition, Remo
                         .toList()))
                 .exceptionally(failure -> {
                     Throwable cause = StatusErrors.unwrap(failure);
-                    if (cause instanceof ObjectStoreException e && e.kind() != ObjectStoreException.Kind.UNAVAILABLE) {
+                    if (cause instanceof ObjectStoreException e && ObjectStoreException.isLost(e)) {
                         boolean missing = e.kind() == ObjectStoreException.Kind.NOT_FOUND;
                         return Optional.of(new Defect(
                                 missing ? "object " + store.uri(key) + " is missing" : "" + e.getMessage(), 0));

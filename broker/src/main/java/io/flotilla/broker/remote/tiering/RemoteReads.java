@@ -218,20 +218,14 @@ public final class RemoteReads implements RemoteReader {
      */
     private void onFailure(RemoteOffset at, CompletableFuture<?> result, Throwable cause) {
         String message = Objects.requireNonNullElseGet(cause.getMessage(), cause::toString);
-        if (isLoss(cause)) {
+        if (ObjectStoreException.isLost(cause)) {
             var unused = cache.footers
                     .objectAt(at)
-                    .whenComplete(
-                            (object, gone) -> fail(at, result, message, gone == null || isLoss(gone) ? BACKOFF_MS : 0));
+                    .whenComplete((object, gone) -> fail(
+                            at, result, message, gone == null || ObjectStoreException.isLost(gone) ? BACKOFF_MS : 0));
         } else {
             fail(at, result, message, 0);
         }
-    }
-
-    /** Of an object, or of the manifest's page that names it. */
-    private static boolean isLoss(Throwable failure) {
-        return StatusErrors.unwrap(failure) instanceof ObjectStoreException e
-                && e.kind() != ObjectStoreException.Kind.UNAVAILABLE;
     }
 
     /** Also logs the reason, because Kafka's protocol carries only the code. */

@@ -154,7 +154,8 @@ class ParkedCommitsTest {
     /** Its image has no partitions, so it needs no store and no manifests. */
     private CheckpointHandler handler() {
         MetadataImage image = Cluster.threeBrokers().withRemote(new RemoteGenerations("0-a", List.of(), List.of()));
-        var remote = new RemotePorts(null, new RemoteSettings(1 << 20, 1, 1, 1, 1, 1), loop, loop, null);
+        var remote = new RemotePorts(
+                null, new RemoteSettings(1 << 20, 1, 1, 1, 1, 1, RemoteSettings.Scrub.OFF), loop, loop, null);
         var ports = new CheckpointPorts(
                 1,
                 remote,

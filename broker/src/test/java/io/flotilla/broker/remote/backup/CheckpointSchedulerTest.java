@@ -460,7 +460,8 @@ class CheckpointSchedulerTest implements Clock {
     }
 
     private CheckpointPorts ports(int broker, long intervalMs) {
-        var settings = new RemoteSettings(1 << 20, 1_000, 1_000, 1 << 20, intervalMs, RETENTION_MS);
+        var settings =
+                new RemoteSettings(1 << 20, 1_000, 1_000, 1 << 20, intervalMs, RETENTION_MS, RemoteSettings.Scrub.OFF);
         return new CheckpointPorts(
                 broker,
                 new RemotePorts(store, settings, loop, loop, () -> null),

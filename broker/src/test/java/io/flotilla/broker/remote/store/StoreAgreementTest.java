@@ -211,7 +211,7 @@ class StoreAgreementTest {
     private void start(int id, MemoryStore store) {
         long epoch = image.revision() + 1;
         change(new MetadataRecord.BrokerSet(Cluster.broker(id, epoch)));
-        var settings = new RemoteSettings(1, INTERVAL_MS, 1, 1, 0, 0);
+        var settings = new RemoteSettings(1, INTERVAL_MS, 1, 1, 0, 0, RemoteSettings.Scrub.OFF);
         var remote = new RemotePorts(store, settings, loop, loop, () -> new SimulatedDisk("cache"));
         var versions = new StoreAgreement.Versions() {
             @Override

@@ -301,7 +301,11 @@ class RemoteReadsTest {
 
     private RemoteReads open(long cacheBytes, long freeBytesMin) {
         var ports = new RemotePorts(
-                history.store, new RemoteSettings(1 << 20, 1, 1, cacheBytes, 0, 0), loop, loop, () -> disk);
+                history.store,
+                new RemoteSettings(1 << 20, 1, 1, cacheBytes, 0, 0, RemoteSettings.Scrub.OFF),
+                loop,
+                loop,
+                () -> disk);
         return new RemoteReads(new RemoteReads.Ports(
                 "cluster",
                 ports,

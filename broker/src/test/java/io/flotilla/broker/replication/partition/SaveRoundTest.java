@@ -47,7 +47,11 @@ class SaveRoundTest {
     private final MemoryStore store = new MemoryStore();
     private final LogSaver saver = new LogSaver(
             new RemotePorts(
-                    store, new RemoteSettings(1 << 20, 1, 1, 1, 1, 1), timers, Runnable::run, broker.storage::disk),
+                    store,
+                    new RemoteSettings(1 << 20, 1, 1, 1, 1, 1, RemoteSettings.Scrub.OFF),
+                    timers,
+                    Runnable::run,
+                    broker.storage::disk),
             id -> Optional.of(broker.partition),
             timers,
             UUID::randomUUID);

@@ -92,6 +92,7 @@ public final class AdminCalls {
             Endpoint broker = only.orElseGet(() -> brokers.get(0));
             long leftMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(retry.remainingNanos(clock.nanos())));
             FlotillaError error;
+            StatusRuntimeException failure = null;
             try {
                 A response = attempt(method, request, broker, Math.min(leftMs, timeouts.attemptMs()));
                 Optional<FlotillaError> embedded = errorIn.apply(response);
@@ -100,12 +101,13 @@ public final class AdminCalls {
                 }
                 error = embedded.get();
             } catch (StatusRuntimeException e) {
+                failure = e;
                 error = StatusErrors.ofFailure(e);
                 channels.discardUnlessReady(broker);
             }
             retry.onFailure(error);
             if (!error.code().retriable()) {
-                throw retry.finalError(error).exception();
+                throw StatusErrors.toException(retry.finalError(error), failure);
             }
             if (only.isEmpty()) {
                 putLast(broker);

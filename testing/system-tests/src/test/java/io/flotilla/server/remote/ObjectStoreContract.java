@@ -35,7 +35,10 @@ abstract class ObjectStoreContract {
 
     static RemoteConfig config(URI uri, URI endpoint) {
         return new RemoteConfig(
-                uri, Optional.ofNullable(endpoint), Optional.of("us-east-1"), new RemoteSettings(1, 1, 1, 1, 1, 1));
+                uri,
+                Optional.ofNullable(endpoint),
+                Optional.of("us-east-1"),
+                new RemoteSettings(1, 1, 1, 1, 1, 1, RemoteSettings.Scrub.OFF));
     }
 
     static void assertFails(CompletableFuture<?> request, Kind kind, String... texts) {

@@ -216,7 +216,7 @@ class S3ResponsesTest {
                 URI.create("s3://bucket/prefix"),
                 Optional.of(URI.create("http://store.test:9000")),
                 Optional.of("us-east-1"),
-                new RemoteSettings(1, 1, 1, 1, 1, 1),
+                new RemoteSettings(1, 1, 1, 1, 1, 1, RemoteSettings.Scrub.OFF),
                 pathStyle,
                 ThrottledStore.Rates.UNLIMITED));
         server.removeContext("/bucket");

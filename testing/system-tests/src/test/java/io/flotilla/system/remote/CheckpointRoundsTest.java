@@ -74,7 +74,7 @@ class CheckpointRoundsTest {
 
         Path key =
                 bucket.relativize(RemoteFixture.objects(bucket, "checkpoints").get(0));
-        var settings = new RemoteSettings(1 << 20, 1, 1, 1, 1, 1);
+        var settings = new RemoteSettings(1 << 20, 1, 1, 1, 1, 1, RemoteSettings.Scrub.OFF);
         try (var store = ObjectStoreClient.open(
                 new RemoteConfig(bucket.toUri(), Optional.empty(), Optional.empty(), settings))) {
             var checkpoints = new Checkpoints(

@@ -75,7 +75,7 @@ public final class SeaweedFs implements BeforeAllCallback, AfterAllCallback {
                 URI.create("s3://" + BUCKET + "/flotilla"),
                 Optional.of(endpoint()),
                 Optional.of("us-east-1"),
-                new RemoteSettings(1, 1, 1, 1, 1, 1)));
+                new RemoteSettings(1, 1, 1, 1, 1, 1, RemoteSettings.Scrub.OFF)));
     }
 
     /** The keys of the first 1,000 tiered objects, in order. */
