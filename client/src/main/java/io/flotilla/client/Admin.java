@@ -10,6 +10,7 @@ import io.flotilla.client.internal.rpc.AdminCalls;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AdoptRemoteStorageRequest;
 import io.flotilla.proto.v1.AlterConfigsRequest;
@@ -354,21 +355,35 @@ public final class Admin implements AutoCloseable {
 
     /** A broker of version 0.4.0 reports no generation and no hold. */
     public RemoteStorageDescription describeRemoteStorage() {
-        var response = DescribeRemoteStorageResponse.getDefaultInstance();
-        try {
-            response = calls.call(
-                    AdminServiceGrpc.getDescribeRemoteStorageMethod(),
-                    DescribeRemoteStorageRequest.getDefaultInstance());
-        } catch (FlotillaException e) {
-            if (!e.error().message().contains("UNIMPLEMENTED")) {
-                throw e;
-            }
-        }
+        var response = remoteStorage(false);
         return new RemoteStorageDescription(
                 response.getGeneration(),
                 List.copyOf(response.getInheritedGenerationsList()),
                 response.getExpiryHeld(),
-                Map.copyOf(response.getSavedDefaultsMap()));
+                Map.copyOf(response.getSavedDefaultsMap()),
+                response.getHiddenTopics());
+    }
+
+    /** The pins that keep the objects of earlier generations from being deleted after their adoption. */
+    public List<RemoteStorageDescription.Pin> listBlockingPins() {
+        return remoteStorage(true).getBlockingPinsList().stream()
+                .map(pin -> new RemoteStorageDescription.Pin(pin.getCheckpoint(), pin.getName()))
+                .toList();
+    }
+
+    private DescribeRemoteStorageResponse remoteStorage(boolean includePins) {
+        try {
+            return calls.call(
+                    AdminServiceGrpc.getDescribeRemoteStorageMethod(),
+                    DescribeRemoteStorageRequest.newBuilder()
+                            .setIncludePins(includePins)
+                            .build());
+        } catch (FlotillaException e) {
+            if (StatusErrors.isUnimplemented(e)) {
+                return DescribeRemoteStorageResponse.getDefaultInstance();
+            }
+            throw e;
+        }
     }
 
     /** Ends a restore's expiry hold without adopting the original's objects. */

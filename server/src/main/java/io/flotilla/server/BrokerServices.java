@@ -157,7 +157,7 @@ final class BrokerServices {
                 base.security.authorizer(),
                 shares.admin::topicsOf,
                 shares::toCoordinator,
-                remote.map(engine -> engine.heartbeats::requireUnused));
+                remote.map(RemoteEngine::generationPorts));
     }
 
     private RestoreApi restoreApi(BrokerContext base) {

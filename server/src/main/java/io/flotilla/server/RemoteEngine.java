@@ -3,6 +3,7 @@ package io.flotilla.server;
 import io.flotilla.broker.coordinator.manifest.CurrentGeneration;
 import io.flotilla.broker.coordinator.manifest.Heartbeats;
 import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
+import io.flotilla.broker.remote.backup.Pins;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.store.StoreAgreement;
 import io.flotilla.broker.remote.store.ThrottledStore;
@@ -11,6 +12,7 @@ import io.flotilla.broker.remote.tiering.RemoteReads;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.replica.LogManager;
 import io.flotilla.broker.request.api.InternalTopicCreator;
+import io.flotilla.broker.request.api.admin.GenerationPorts;
 import io.flotilla.broker.request.network.ThrottledWarning;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.InternalTopic;
@@ -82,7 +84,10 @@ final class RemoteEngine {
         metrics.add(readings -> readings.gauge(
                 "remote_store_agreed",
                 "0 while this broker writes nothing, because another uses a different store or its own is outdated.",
-                agreement.permitsWrites() ? 1 : 0));
+                agreement.permitsWrites()
+                                || base.applied.image().brokerConfigs().isReadOnlyCopy()
+                        ? 1
+                        : 0));
         metrics.add(readings -> readings.counter(
                 "remote_upload_throttle_ms_total",
                 "Time by which the rate limits have delayed uploads.",
@@ -161,6 +166,11 @@ final class RemoteEngine {
                     "remote_read_errors_total", "Reads of remote storage that failed or timed out.", reads.errors());
         });
         return reads;
+    }
+
+    GenerationPorts generationPorts() {
+        return new GenerationPorts(
+                heartbeats::requireUnused, image -> Pins.blockingDeletion(context.ports.store(), image));
     }
 
     void start() {

@@ -45,23 +45,25 @@ final class AdoptCommand implements Callable<Integer> {
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
             RemoteStorageDescription storage = admin.describeRemoteStorage();
             if (storage.expiryHeld()) {
-                preview(admin, storage.savedDefaults());
+                preview(admin, storage);
             } else if (dryRun || expiryOnly) {
                 say("Expiry is not on hold.");
             }
+            List<RemoteStorageDescription.Pin> pins = expiryOnly ? List.of() : admin.listBlockingPins();
             if (dryRun) {
                 if (!expiryOnly && !storage.inherited().isEmpty()) {
                     say("Adopting would delete the checkpoints of the generations " + storage.inherited()
                             + ". Whether their clusters have stopped is checked only then.");
                 }
+                report(pins);
                 return 0;
             } else if (!expiryOnly) {
                 List<String> adopted = admin.adoptRemoteStorage();
                 say(adopted.isEmpty() ? "There is no earlier generation." : "Adopted the generations " + adopted + ".");
-                if (!adopted.isEmpty()) {
-                    say("The next sweeps delete their checkpoints, but none while flotilla backup list shows a pin of"
-                            + " yours on one.");
+                if (!adopted.isEmpty() && pins.isEmpty()) {
+                    say("The next sweeps delete their checkpoints.");
                 }
+                report(pins);
             } else if (storage.expiryHeld()) {
                 admin.resumeExpiry();
             }
@@ -72,16 +74,36 @@ final class AdoptCommand implements Callable<Integer> {
         }
     }
 
-    private void preview(Admin admin, Map<String, String> savedDefaults) throws CommandFailure {
+    private void report(List<RemoteStorageDescription.Pin> pins) {
+        if (!pins.isEmpty()) {
+            say("No object of a generation is deleted while it has a pin. To remove the pins:");
+        }
+        for (var pin : pins) {
+            say("  flotilla backup unpin --config FILE --checkpoint " + pin.checkpoint() + " --name " + pin.name());
+        }
+    }
+
+    private void requireForce(String cause, String remedy) throws CommandFailure {
+        String reason = "cannot find out which records would expire: " + cause;
+        if (!force || dryRun) {
+            throw new CommandFailure(reason + "; " + remedy + ", or adopt with --force");
+        }
+        say("Warning: " + reason);
+    }
+
+    private void preview(Admin admin, RemoteStorageDescription storage) throws CommandFailure {
+        if (storage.hiddenTopics() > 0) {
+            requireForce(
+                    "ACLs hide " + storage.hiddenTopics() + " of the topics from you",
+                    "use a principal with Describe and DescribeConfigs on all topics");
+            return;
+        }
+        Map<String, String> savedDefaults = storage.savedDefaults();
         ExpiryPreview preview;
         try {
             preview = new ExpiryPreview(admin, savedDefaults, new SystemClock().wallMs());
         } catch (FlotillaException e) {
-            String reason = "cannot find out which records would expire: " + e.getMessage();
-            if (!force || dryRun) {
-                throw new CommandFailure(reason + "; retry, or adopt with --force");
-            }
-            say("Warning: " + reason);
+            requireForce(String.valueOf(e.getMessage()), "retry");
             return;
         }
         say(preview.lines.isEmpty() ? "No record is due to expire." : "Retention will delete records of these topics:");

@@ -81,6 +81,10 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
         return Long.parseLong(of(MARKS).getOrDefault(RESTORED_MARK, "0"));
     }
 
+    public boolean isReadOnlyCopy() {
+        return of(MARKS).containsKey(READ_ONLY_MARK);
+    }
+
     /** The active controller's heap; 0 if it is unknown, or counts as a broker's. */
     public long controllerHeapBytes() {
         return Long.parseLong(of(STATIC_CONTROLLER).getOrDefault(CONTROLLER_HEAP, "0"));

@@ -3,7 +3,6 @@ package io.flotilla.broker.coordinator.manifest;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
-import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
@@ -89,8 +88,7 @@ public final class CurrentGeneration implements Supplier<Optional<ObjectKeys>> {
     private CompletionStage<?> begin(MetadataImage image) {
         int leader =
                 InternalTopic.REMOTE.in(image).orElseThrow().partitions().get(0).leader();
-        boolean readOnly =
-                image.brokerConfigs().of(BrokerConfigsImage.MARKS).containsKey(BrokerConfigsImage.READ_ONLY_MARK);
+        boolean readOnly = image.brokerConfigs().isReadOnlyCopy();
         if (!image.remote().current().isEmpty() || leader != brokerId || readOnly) {
             return CompletableFuture.completedFuture(null);
         }

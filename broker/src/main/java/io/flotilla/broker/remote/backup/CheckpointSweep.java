@@ -5,7 +5,6 @@ import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.model.error.Invariant;
-import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.HashSet;
 import java.util.List;
@@ -131,10 +130,8 @@ record CheckpointSweep(
         return objects.stream().map(ObjectStore.Entry::key).toList();
     }
 
-    /** An adoption ends the pins of this cluster's restore, and of the rehearsals before it. */
     private boolean outlivesAdoption(Pins.Pin pin) {
-        return pin.restore().orElse(Integer.MAX_VALUE)
-                > MetadataImage.recoveriesBefore(ports.image().get().revision());
+        return pin.outlivesAdoptionBy(ports.image().get());
     }
 
     /** Whether one of these checkpoints may name the object. A damaged one may name any up to its round. */
@@ -149,15 +146,14 @@ record CheckpointSweep(
                     .thenCompose(logs::objectNames)
                     .thenAccept(named::addAll)
                     .exceptionally(failure -> {
-                        if (!(StatusErrors.unwrap(failure) instanceof ObjectStoreException e)
-                                || e.kind() == ObjectStoreException.Kind.UNAVAILABLE) {
+                        if (!ObjectStoreException.isLost(failure)) {
                             throw new CompletionException(StatusErrors.unwrap(failure));
                         }
                         LOG.warn(
                                 "Keeping all objects up to checkpoint {}, which is {} but damaged: {}",
                                 key.number(),
                                 isPinned(key) ? "pinned" : "retained",
-                                e.getMessage());
+                                StatusErrors.unwrap(failure).getMessage());
                         keptBelow.accumulateAndGet(key.number() + 1, Math::max);
                         return null;
                     }));

@@ -2,10 +2,13 @@ package io.flotilla.broker.remote.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.common.collect.Iterables;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.v1.CheckpointPin;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -13,6 +16,7 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The pins of one generation: objects that keep a checkpoint from expiring. Thread-safe; no method blocks.
@@ -35,10 +39,38 @@ public record Pins(ObjectStore store, ObjectKeys keys) {
             Matcher name = RESTORE.matcher(owner);
             return name.matches() ? OptionalInt.of(Integer.parseInt(name.group(1))) : OptionalInt.empty();
         }
+
+        /** An adoption ends the pins of the cluster's own restore, and of the rehearsals before it. */
+        boolean outlivesAdoptionBy(MetadataImage cluster) {
+            return restore().orElse(Integer.MAX_VALUE) > MetadataImage.recoveriesBefore(cluster.revision());
+        }
     }
 
     public static String ownerOfRestore(int generation) {
         return "restore-" + generation;
+    }
+
+    /** The pins of the cluster's earlier generations that stop it from deleting them. */
+    public static CompletableFuture<List<CheckpointPin>> blockingDeletion(ObjectStore store, MetadataImage cluster) {
+        CompletableFuture<Stream<CheckpointPin>> all = CompletableFuture.completedFuture(Stream.empty());
+        for (String generation :
+                Iterables.concat(cluster.remote().adopted(), cluster.remote().inherited())) {
+            var pins = new Pins(store, new ObjectKeys(cluster.clusterId(), generation));
+            all = all.thenCombine(
+                    pins.list()
+                            .thenApply(listed -> listed.stream()
+                                    .filter(pin -> pin.outlivesAdoptionBy(cluster))
+                                    .map(pins::toMessage)),
+                    Stream::concat);
+        }
+        return all.thenApply(Stream::toList);
+    }
+
+    private CheckpointPin toMessage(Pin pin) {
+        return CheckpointPin.newBuilder()
+                .setCheckpoint(keys.generation() + "/" + pin.checkpoint())
+                .setName(pin.owner())
+                .build();
     }
 
     /** By checkpoint. */

@@ -43,11 +43,7 @@ final class AlterRemoteStorage {
         if ((operation.hasAdopt() || operation.hasResumeExpiry()) && ExpiryHold.isIn(draft.image())) {
             draft.add(new MetadataRecord.BrokerConfigSet(BrokerConfigsImage.MARKS, ExpiryHold.MARK, Optional.empty()));
         }
-        if (operation.hasAdopt()
-                && draft.image()
-                        .brokerConfigs()
-                        .of(BrokerConfigsImage.MARKS)
-                        .containsKey(BrokerConfigsImage.READ_ONLY_MARK)) {
+        if (operation.hasAdopt() && draft.image().brokerConfigs().isReadOnlyCopy()) {
             draft.add(new MetadataRecord.BrokerConfigSet(
                     BrokerConfigsImage.MARKS, BrokerConfigsImage.READ_ONLY_MARK, Optional.empty()));
         }

@@ -13,6 +13,7 @@ import io.flotilla.client.Producer;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.DirectoryS3;
 import io.flotilla.system.support.RemoteFixture;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.SeaweedFs;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
@@ -82,6 +83,8 @@ class RestoreFaultsTest extends RestoreFixture {
         assertThat(send(open(new Producer(copy.cluster().config(Map.of()))), "events", "new"))
                 .isEqualTo(events.size());
         assertThat(writes).isEmpty();
+        assertThat(Scrape.of(copy.cluster().layout().http(1)).value("flotilla_remote_store_agreed"))
+                .isEqualTo(1);
     }
 
     @Test

@@ -11,6 +11,10 @@ import io.flotilla.client.OffsetSpec;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.RemoteFixture;
 import io.flotilla.system.support.Scrape;
@@ -74,6 +78,74 @@ class RestoreSafetyTest extends RestoreFixture {
         succeeds(adopt(copy, "--force"));
         awaitEmpty(copy, BILLS);
         assertThat(held(copy)).isZero();
+    }
+
+    @Test
+    void adoptionRefusesWhileAclsHideATopicFromItsPreview() throws IOException {
+        loseClusterWithOldRecords();
+        Site copy = site(
+                1,
+                Map.of(
+                        "authorizer.class.name",
+                        "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+                        "allow.everyone.if.no.acl.found",
+                        "true"));
+        succeeds(copy.tool().onCheckpoint("restore", 1, "latest", "--settings", "skip"));
+        Admin admin = copy.cluster().start().admin();
+        var bills = new ResourcePattern(Resource.Type.TOPIC, false, "bills");
+        admin.security().createAcls(List.of(new Acl(bills, Acl.ANY_USER, Acl.ANY_HOST, AclOperation.ALL, false)));
+        Await.until(
+                "the topic is hidden", TIMEOUT, () -> !admin.describeTopics().containsKey("bills"));
+
+        assertThat(fails(adopt(copy))).contains("ACLs hide 1 of", "--force").doesNotContain("bills");
+        fails(adopt(copy, "--expiry-only"));
+        assertThat(held(copy)).isEqualTo(1);
+        assertThat(succeeds(adopt(copy, "--force")))
+                .contains("Warning", "ACLs hide 1 of")
+                .doesNotContain("No record is due");
+    }
+
+    @Test
+    void adoptionNamesThePinsThatBlockItsDeletions() throws IOException {
+        loseClusterWithOldRecords();
+        Site copy = site(1, Map.of());
+        succeeds(copy.tool().onCheckpoint("pin", 1, "latest", "--name", "audit"));
+        succeeds(copy.tool().onCheckpoint("restore", 1, "latest"));
+        copy.tool().reload(1);
+        copy.cluster().start();
+        String pin = "--checkpoint (0-\\S+) --name audit";
+
+        assertThat(succeeds(adopt(copy, "--dry-run"))).containsPattern(pin);
+        assertThat(succeeds(adopt(copy))).containsPattern(pin).doesNotContain("restore-1");
+        String checkpoint = succeeds(adopt(copy)).replaceFirst("(?s).*" + pin + ".*", "$1");
+        succeeds(copy.tool().onCheckpoint("unpin", 1, checkpoint, "--name", "audit"));
+        assertThat(succeeds(adopt(copy))).doesNotContain("unpin");
+        Await.until(
+                "the checkpoints are deleted",
+                TIMEOUT,
+                () -> objects("0-", "checkpoints").isEmpty());
+    }
+
+    @Test
+    void heldTopicsStillLeaveTheDiskAfterTheirOwnOrTheBrokersRetention() throws IOException {
+        loseClusterWithOldRecords();
+        Site copy = site(1, Map.of());
+        succeeds(copy.tool().onCheckpoint("restore", 1, "latest", "--settings", "skip"));
+        var cluster = copy.cluster().start();
+        RemoteFixture.createTieredTopic(
+                cluster, "own", 1, 1, Map.of("local.retention.bytes", "-2", "retention.ms", "1"));
+        RemoteFixture.createTieredTopic(cluster, "default", 1, 1, Map.of("local.retention.bytes", "-2"));
+        Producer producer = open(new Producer(cluster.config(Map.of())));
+        send(producer, "own", "kept");
+        producer.send(record("default", 0, 1_000, "kept")).join();
+
+        for (String topic : List.of("own", "default")) {
+            Await.until(
+                    topic + " is only in the bucket",
+                    TIMEOUT,
+                    () -> RemoteFixture.localStart(cluster, 1, topic, 0) > 0);
+            assertThat(read(cluster, topic, 0, 1)).containsExactly("kept");
+        }
     }
 
     @Test

@@ -106,7 +106,7 @@ public final class AdminApi {
 
     /**
      * @param shareTopics finds the topics that a share group has read
-     * @param requireUnused fails if another cluster uses the given generations; empty without remote storage
+     * @param store empty without remote storage
      */
     public AdminApi(
             ControllerForwarder controller,
@@ -121,13 +121,13 @@ public final class AdminApi {
             Authorizer authorizer,
             Function<String, CompletableFuture<Set<String>>> shareTopics,
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator,
-            Optional<Function<List<String>, CompletableFuture<?>>> requireUnused) {
+            Optional<GenerationPorts> store) {
         this.deadLetters = new DeadLetterConfigs(authorizer, clock, image, shareTopics);
         this.retainingGroups = new RetainingGroupChecks(authorizer, image);
         this.operations = new AdminOperations(
                 controller, revisions, peers, calls, image, configs, logLevels, loop, shareCoordinator);
         this.tiering = new TieringChecks(operations, image);
-        this.generations = new GenerationChecks(revisions, image, clock, requireUnused);
+        this.generations = new GenerationChecks(revisions, image, clock, store);
         this.authorizer = authorizer;
         this.security = new SecurityApi(operations, revisions, authorizer);
     }
@@ -344,7 +344,15 @@ public final class AdminApi {
 
     public CompletableFuture<DescribeRemoteStorageResponse> describeRemoteStorage(
             DescribeRemoteStorageRequest request, CallContext caller) {
-        return authorizer.ifAllowed(caller, ALTER, Resource.CLUSTER, () -> operations.describeRemoteStorage(caller));
+        return authorizer
+                .ifAllowed(
+                        caller,
+                        ALTER,
+                        Resource.CLUSTER,
+                        () -> operations.describeRemoteStorage(
+                                caller, topic -> authorizer.mayDescribeTopic(caller, topic)))
+                .thenCompose(
+                        request.getIncludePins() ? generations::withBlockingPins : CompletableFuture::completedFuture);
     }
 
     public CompletableFuture<ResumeExpiryResponse> resumeExpiry(ResumeExpiryRequest request, CallContext caller) {

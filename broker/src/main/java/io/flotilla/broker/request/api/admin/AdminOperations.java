@@ -74,6 +74,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -230,13 +231,18 @@ final class AdminOperations {
                         : CompletableFuture.completedFuture(ResumeExpiryResponse.getDefaultInstance()));
     }
 
-    CompletableFuture<DescribeRemoteStorageResponse> describeRemoteStorage(CallContext caller) {
+    CompletableFuture<DescribeRemoteStorageResponse> describeRemoteStorage(
+            CallContext caller, Predicate<String> visible) {
         return revisions.read(1, caller, image -> {
             var response = DescribeRemoteStorageResponse.newBuilder()
                     .setGeneration(image.remote().current())
                     .addAllInheritedGenerations(image.remote().inherited());
             ExpiryHold.of(image)
-                    .ifPresent(hold -> response.setExpiryHeld(true).putAllSavedDefaults(hold.savedDefaults()));
+                    .ifPresent(hold -> response.setExpiryHeld(true)
+                            .putAllSavedDefaults(hold.savedDefaults())
+                            .setHiddenTopics((int) image.topics().byName().keySet().stream()
+                                    .filter(topic -> InternalTopic.named(topic).isEmpty() && !visible.test(topic))
+                                    .count()));
             return response.build();
         });
     }

@@ -8,44 +8,59 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TieringRules;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.v1.DescribeRemoteStorageResponse;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
  * The preconditions of requests that depend on the object store, which the controller cannot read. Thread-safe.
  *
- * @param requireUnused empty if this broker has no store
+ * @param store empty if this broker has no store
  */
 record GenerationChecks(
-        RevisionWaiter revisions,
-        Supplier<MetadataImage> image,
-        Clock clock,
-        Optional<Function<List<String>, CompletableFuture<?>>> requireUnused) {
+        RevisionWaiter revisions, Supplier<MetadataImage> image, Clock clock, Optional<GenerationPorts> store) {
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(15);
     private static final CompletableFuture<?> DONE = CompletableFuture.completedFuture(null);
 
     CompletableFuture<?> checkAdoption(CallContext caller) {
         return revisions.await(1, caller).thenCompose(loaded -> {
             List<String> inherited = loaded.remote().inherited();
-            if (requireUnused.isEmpty() && !inherited.isEmpty()) {
+            if (store.isEmpty() && !inherited.isEmpty()) {
                 throw FlotillaError.notApplied(
                                 ErrorCode.POLICY_VIOLATION,
                                 "this broker needs remote.storage.uri to check that the earlier generations are unused")
                         .exception();
             }
-            return requireUnused.orElse(none -> DONE).apply(inherited);
+            return store.map(GenerationPorts::requireUnused)
+                    .orElse(none -> DONE)
+                    .apply(inherited);
         });
+    }
+
+    CompletableFuture<DescribeRemoteStorageResponse> withBlockingPins(DescribeRemoteStorageResponse response) {
+        return store.map(ports -> ports.blockingPins().apply(image.get()))
+                .orElseGet(() -> CompletableFuture.completedFuture(List.of()))
+                .handle((pins, failure) -> {
+                    if (failure != null) {
+                        throw FlotillaError.notApplied(
+                                        ErrorCode.POLICY_VIOLATION,
+                                        "cannot list the pins of the earlier generations: "
+                                                + StatusErrors.unwrap(failure).getMessage())
+                                .exception();
+                    }
+                    return response.toBuilder().addAllBlockingPins(pins).build();
+                });
     }
 
     /** Waits for a generation if any of the configs enable tiering. Leaves time for the controller to refuse them. */
     CompletableFuture<?> awaitIfTiered(Stream<Map<String, String>> configs, CallContext caller) {
-        if (requireUnused.isEmpty() || configs.noneMatch(TieringRules::isEnabled)) {
+        if (store.isEmpty() || configs.noneMatch(TieringRules::isEnabled)) {
             return DONE;
         }
         long nowNanos = clock.nanos();
