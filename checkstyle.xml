@@ -89,6 +89,6 @@
   <module name="SuppressionSingleFilter">
     <!-- The packages of PurityRules.PURE. ArchUnit cannot see synchronized blocks. -->
     <property name="id" value="pureLock"/>
-    <property name="files" value="^(?!.*/src/main/java/io/flotilla/(model|sim/disk|quorum/(log|command|placement|liveness)|broker/(replication/isr|storage/truncation|coordinator/[a-z]+/core))/)"/>
+    <property name="files" value="^(?!.*/src/main/java/io/flotilla/(model|sim/disk|mirror/compare|quorum/(log|command|placement|liveness)|broker/(replication/isr|storage/truncation|coordinator/[a-z]+/core))/)"/>
   </module>
 </module>

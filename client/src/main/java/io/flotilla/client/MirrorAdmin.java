@@ -62,7 +62,7 @@ public final class MirrorAdmin {
     /**
      * Makes mirrored topics writable, once they hold everything that the source has.
      *
-     * @param topics a pattern; empty for all topics
+     * @param topics a comma-separated list of patterns; empty for all topics
      * @param force promotes without contacting the source, and leaves behind what was not copied
      */
     public PromoteMirrorResponse promoteMirror(String name, String topics, boolean force) {
@@ -70,7 +70,12 @@ public final class MirrorAdmin {
                 .setName(name)
                 .setTopics(topics)
                 .setForce(force);
-        return calls.call(MirrorServiceGrpc.getPromoteMirrorMethod(), request.build());
+        return promoteMirror(request.build());
+    }
+
+    /** Promotes with further options, such as the differences to accept. */
+    public PromoteMirrorResponse promoteMirror(PromoteMirrorRequest request) {
+        return calls.call(MirrorServiceGrpc.getPromoteMirrorMethod(), request);
     }
 
     /**

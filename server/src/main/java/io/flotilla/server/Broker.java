@@ -29,7 +29,9 @@ import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.rpc.CatchUpInterceptor;
 import io.flotilla.broker.storage.disk.DiskProbe;
 import io.flotilla.broker.storage.scrub.ReplicaComparator;
-import io.flotilla.mirror.admin.MirrorApi;
+import io.flotilla.mirror.MirrorApi;
+import io.flotilla.mirror.admin.Scheduler;
+import io.flotilla.mirror.admin.SourceOpener;
 import io.flotilla.mirror.admin.TargetCluster;
 import io.flotilla.mirror.fetch.FetcherPorts;
 import io.flotilla.mirror.fetch.MirrorFetchers;
@@ -172,10 +174,12 @@ public final class Broker {
                 services.admin,
                 services.groups,
                 services.shares.admin,
-                base.security.authorizer());
+                base.security.authorizer(),
+                base.ports.uuids());
         // Not the fetchers' pool, which a backlog keeps full. A response is counted twice, for its decoded form.
         var memory = new MemoryPool(base.budget.limitBytes() / 32, bytes -> base.budget.addPooled(2 * bytes));
-        var api = new MirrorApi(target, base.ports.sources(), memory, base.ports.mirrorTasks(), fetchers::progress);
+        var scheduler = new Scheduler(base.clock, base.ports.mirrorLoop(), base.ports.mirrorTasks());
+        var api = new MirrorApi(target, new SourceOpener(base.ports.sources(), memory), scheduler, fetchers);
         base.applied.addListeners(api);
         base.coordinators.addService(MirrorServices.forPeers(api, base.admission::checkCluster, base.clock));
         return api;

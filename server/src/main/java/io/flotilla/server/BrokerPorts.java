@@ -53,7 +53,7 @@ import java.util.stream.IntStream;
  * @param messages holds produced and replicated batches until they are appended
  * @param fetched holds the batches of Read and Consume streams; separate, because a stalled client pins its slabs
  * @param mirrorLoop runs the fetchers of mirrors
- * @param mirrorTasks gives a thread to each mirror request, and to each mirror whose metadata is copied here
+ * @param mirrorTasks runs the steps of mirror requests and of copying metadata, each at once; those of a check block
  * @param requestInterceptor wraps the sender of follower requests, to observe them
  * @param eventInterceptor wraps the listener of partition events, to observe them
  * @param remote empty without {@code remote.storage.uri}

@@ -9,10 +9,13 @@ import io.flotilla.cli.common.Progress;
 import io.flotilla.client.Admin;
 import io.flotilla.client.MirrorAdmin;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.MirrorRules;
 import io.flotilla.proto.v1.MirrorDescription;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.proto.v1.MirrorTopic;
+import io.flotilla.proto.v1.PromoteMirrorRequest;
 import io.flotilla.server.input.ErrorMessages;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,8 +35,8 @@ import picocli.CommandLine.Spec;
         name = "mirror",
         description = {
             "Copy topics and group offsets from a Kafka or Flotilla cluster, keeping their offsets.",
-            "Patterns are regular expressions that match whole names. The source's credentials are in a file on the"
-                    + " brokers: see docs/operate/mirrors.md."
+            "A PATTERN is a comma-separated list of names, or of regular expressions that match whole names."
+                    + " The source's credentials are in a file on the brokers: see docs/operate/mirrors.md."
         },
         mixinStandardHelpOptions = true)
 public final class MirrorCommand implements Callable<Integer> {
@@ -76,7 +79,7 @@ public final class MirrorCommand implements Callable<Integer> {
 
         @Option(
                 names = "--promote",
-                description = "make the topics writable if everything is copied; stop the source's clients first")
+                description = "make the topics writable unless they differ from the source; stop its clients first")
         private boolean promote;
 
         @Option(names = "--delete", description = "delete a mirror, and keep its topics")
@@ -118,6 +121,12 @@ public final class MirrorCommand implements Callable<Integer> {
             description = "with --promote or --delete: make the topics writable as they are, without the source")
     private boolean force;
 
+    @Option(
+            names = "--accept",
+            paramLabel = "KIND[:NAME]",
+            description = "with --promote: a difference that it has named, and that need not fail it; repeatable")
+    private List<String> accepted = new ArrayList<>();
+
     @Override
     @SuppressWarnings("try") // Progress prints until it is closed
     public Integer call() throws Exception {
@@ -130,6 +139,9 @@ public final class MirrorCommand implements Callable<Integer> {
             throw new CommandFailure(ErrorMessages.escape(ErrorMessages.describe(e))); // it may quote the source
         }
         output.printLines(spec.commandLine().getOut(), report::lines, report::json);
+        if (report.failure().isPresent()) {
+            throw new CommandFailure(report.failure().get());
+        }
         return report.hasBlockingFindings() && (action.check || action.promote) ? 1 : 0;
     }
 
@@ -152,6 +164,7 @@ public final class MirrorCommand implements Callable<Integer> {
         // An unset shell variable must not promote every topic.
         require(!"".equals(topics), "--topics is empty; use '.*' for all topics");
         require(!force || action.promote || action.delete, "--force requires --promote or --delete");
+        require(accepted.isEmpty() || action.promote, "--accept requires --promote");
         require(throttle == null || throttle >= 0, "--throttle is " + throttle + "; use 0 for no limit");
     }
 
@@ -177,7 +190,13 @@ public final class MirrorCommand implements Callable<Integer> {
             return MirrorReport.described(
                     mirrors.describeMirrors(name, topics == null ? List.of() : matching(mirrors, topics)));
         } else if (action.promote) {
-            return MirrorReport.promoted(mirrors.promoteMirror(name, topics == null ? "" : topics, force));
+            return MirrorReport.promoted(mirrors.promoteMirror(PromoteMirrorRequest.newBuilder()
+                    .setName(name)
+                    .setTopics(topics == null ? "" : topics)
+                    .setForce(force)
+                    .addAllAccept(accepted)
+                    .setListDifferences(true)
+                    .build()));
         } else if (action.delete) {
             mirrors.deleteMirror(name, force);
             return MirrorReport.changed(name, "deleted");
@@ -200,7 +219,7 @@ public final class MirrorCommand implements Callable<Integer> {
     private List<String> matching(MirrorAdmin mirrors, String regex) throws CommandFailure {
         Pattern pattern;
         try {
-            pattern = Pattern.compile(regex);
+            pattern = Pattern.compile(String.join("|", MirrorRules.splitPatterns(regex)));
         } catch (PatternSyntaxException e) {
             throw new ParameterException(spec.commandLine(), "--topics: " + e.getMessage(), e);
         }

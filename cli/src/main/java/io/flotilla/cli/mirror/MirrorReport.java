@@ -3,6 +3,9 @@ package io.flotilla.cli.mirror;
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Message;
 import io.flotilla.cli.common.Table;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.Outcome;
+import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.CheckMirrorResponse;
 import io.flotilla.proto.v1.CreateMirrorResponse;
 import io.flotilla.proto.v1.MirrorDescription;
@@ -17,6 +20,7 @@ import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 
 /** The output of a mirror command. Text may come from the source, so its control characters are escaped. */
@@ -39,9 +43,7 @@ final class MirrorReport {
                         check.getGroups(),
                         check.getFindingsCount() + check.getOmittedFindings()));
         report.addFindings(check.getFindingsList());
-        if (check.getOmittedFindings() > 0) {
-            report.add(check.getOmittedFindings() + " more findings are omitted; narrow --topics to see them.");
-        }
+        report.addOmitted(check.getOmittedFindings());
         return report;
     }
 
@@ -85,7 +87,21 @@ final class MirrorReport {
         var report = new MirrorReport(response);
         report.addTopics(response.getTopicsList());
         report.addFindings(response.getFindingsList());
+        report.addOmitted(response.getOmittedFindings());
         return report;
+    }
+
+    /** Why a promotion has failed. Its findings have the details. */
+    Optional<String> failure() {
+        if (result instanceof PromoteMirrorResponse response && response.hasError()) {
+            FlotillaError error = Errors.ofMessage(response.getError());
+            return Optional.of(error.code()
+                    + (error.outcome() == Outcome.NOT_APPLIED
+                            ? ": not promoted"
+                            : ": the topics are promoted and writable, but the source differs")
+                    + "; see the blocking findings");
+        }
+        return Optional.empty();
     }
 
     static MirrorReport changed(String name, String change) {
@@ -132,6 +148,22 @@ final class MirrorReport {
                     (finding.getBlocking() ? "BLOCKING " : "WARNING ") + finding.getResource() + ": "
                             + finding.getProblem(),
                     "  Remedy: " + finding.getRemedy());
+            if (!finding.getDifference().isEmpty()) {
+                boolean accepted = result instanceof PromoteMirrorResponse && !finding.getBlocking();
+                lines.add(ErrorMessages.escape((accepted ? "  Accepted: " : "  To promote despite it: --accept ")
+                        + quoted(finding.getDifference())));
+            }
+        }
+    }
+
+    /** Users paste it into a shell, and the source's clients choose the ids of groups. */
+    private static String quoted(String word) {
+        return word.matches("[\\w.:-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+
+    private void addOmitted(int count) {
+        if (count > 0) {
+            add(count + " more findings are omitted; narrow --topics to see them.");
         }
     }
 
@@ -166,8 +198,9 @@ final class MirrorReport {
     private static Object toJson(Object value) {
         if (value instanceof Message message) {
             Map<String, Object> fields = new TreeMap<>();
-            message.getDescriptorForType()
-                    .getFields()
+            message.getDescriptorForType().getFields().stream()
+                    .filter(field ->
+                            !field.getName().equals("error") || !field.hasPresence() || message.hasField(field))
                     .forEach(field -> fields.put(field.getJsonName(), toJson(message.getField(field))));
             return fields;
         } else if (value instanceof List<?> list) {

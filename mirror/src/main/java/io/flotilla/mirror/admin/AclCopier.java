@@ -4,6 +4,9 @@ import com.google.common.base.Enums;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import com.google.protobuf.Message;
+import io.flotilla.mirror.compare.Difference;
+import io.flotilla.mirror.compare.Findings;
+import io.flotilla.mirror.compare.Selection;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
@@ -16,10 +19,12 @@ import io.flotilla.proto.internal.v1.SecurityOperation;
 import io.flotilla.proto.v1.CreateAclsRequest;
 import io.flotilla.proto.v1.DeleteAclsRequest;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclBinding;
@@ -50,12 +55,18 @@ public final class AclCopier {
                 entry.permissionType() == AclPermissionType.ALLOW);
     }
 
-    static void copy(TopicCopier pass) {
-        if (!pass.mirror().settings().copyAcls()) {
-            return;
+    static CompletableFuture<Void> copy(Pass pass) {
+        if (!pass.mirror().settings().copyAcls() || !pass.mode().applies()) {
+            return AsyncTask.done();
         }
         SecurityImage here = pass.local().image().security();
-        var bindings = pass.source().acls();
+        return pass.attempt(
+                Difference.ACLS.toString(),
+                "ACLs",
+                pass.source().acls().thenCompose(bindings -> copy(pass, here, bindings)));
+    }
+
+    private static CompletableFuture<Void> copy(Pass pass, SecurityImage here, Collection<AclBinding> bindings) {
         Set<Acl> there = convertAll(bindings, pass.findings());
         Selection selection = Selection.of(pass.mirror().settings());
         NavigableSet<String> mirrored = new TreeSet<>();
@@ -104,10 +115,10 @@ public final class AclCopier {
                                 "remove it with flotilla acls"));
         revoked.removeIf(acl -> covers(acl, promoted));
         // Restrictions go first, so that no step allows more than both the old and the new ACLs do.
-        write(pass, Iterables.filter(wanted, acl -> !acl.allow()), true);
-        write(pass, Iterables.filter(revoked, Acl::allow), false);
-        write(pass, Iterables.filter(wanted, Acl::allow), true);
-        write(pass, Iterables.filter(revoked, acl -> !acl.allow()), false);
+        return write(pass, Iterables.filter(wanted, acl -> !acl.allow()), true)
+                .thenCompose(done -> write(pass, Iterables.filter(revoked, Acl::allow), false))
+                .thenCompose(done -> write(pass, Iterables.filter(wanted, Acl::allow), true))
+                .thenCompose(done -> write(pass, Iterables.filter(revoked, acl -> !acl.allow()), false));
     }
 
     /** Removes each ALLOW that would grant more here, because a DENY that restricts it is not copied. */
@@ -123,7 +134,7 @@ public final class AclCopier {
             Predicate<Acl> restricted = acl -> acl.allow() && mayRestrict(deny, acl);
             String problem = "it is not copied without " + deny;
             for (Acl acl : Iterables.filter(wanted, restricted::test)) {
-                findings.note(describe(acl), problem, "add both with flotilla acls");
+                findings.difference(Difference.ACLS.toString(), describe(acl), problem, "add both with flotilla acls");
             }
             wanted.removeIf(restricted);
         }
@@ -151,7 +162,7 @@ public final class AclCopier {
                         || !principal.startsWith(Acl.USER));
     }
 
-    static Set<Acl> convertAll(Iterable<AclBinding> bindings, Findings findings) {
+    public static Set<Acl> convertAll(Iterable<AclBinding> bindings, Findings findings) {
         Set<Acl> acls = new TreeSet<>();
         for (AclBinding binding : bindings) {
             try {
@@ -181,13 +192,13 @@ public final class AclCopier {
                                 || selection.group(pattern.name())));
     }
 
-    static String describe(Acl acl) {
+    public static String describe(Acl acl) {
         return "ACL " + (acl.allow() ? "ALLOW " : "DENY ") + acl.principal() + " " + acl.operation() + " on "
                 + acl.pattern().type() + " " + acl.pattern().name();
     }
 
-    private static void write(TopicCopier pass, Iterable<Acl> acls, boolean create) {
-        for (List<Acl> some : Iterables.partition(acls, ACLS_PER_CALL)) {
+    private static CompletableFuture<Void> write(Pass pass, Iterable<Acl> acls, boolean create) {
+        return AsyncTask.forEach(Iterables.partition(acls, ACLS_PER_CALL), some -> {
             var bindings = some.stream().map(SecurityMessages::toMessage).toList();
             var change =
                     SecurityOperation.newBuilder().setCopiedFrom(pass.mirror().sourceClusterId());
@@ -198,11 +209,12 @@ public final class AclCopier {
                     ? CreateAclsRequest.newBuilder().addAllAcls(bindings).build()
                     : DeleteAclsRequest.newBuilder().addAllFilters(bindings).build();
             CallContext caller = pass.task().caller();
-            pass.task()
-                    .await(pass.local()
+            return pass.task()
+                    .call(pass.local()
                             .authorizer()
                             .audit()
-                            .change(caller, audited, pass.local().administer(operation, caller)));
-        }
+                            .change(caller, audited, pass.local().administer(operation, caller)))
+                    .thenAccept(result -> {});
+        });
     }
 }

@@ -1,140 +1,176 @@
 package io.flotilla.mirror.admin;
 
 import com.google.common.collect.Maps;
+import io.flotilla.mirror.compare.Findings;
+import io.flotilla.mirror.compare.NamePatterns;
+import io.flotilla.mirror.source.SourceAdmin;
 import io.flotilla.model.error.FlotillaException;
-import io.flotilla.model.image.BrokerRegistration;
-import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Mirror;
-import io.flotilla.proto.v1.MirrorFinding;
-import java.util.HashMap;
+import io.flotilla.model.retry.Backoff;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.MirrorProgressResponse;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
-import java.util.function.Function;
-import org.apache.kafka.clients.admin.Admin;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Copies the topics, configs, offsets and ACLs of the mirrors that the metadata assigns to this broker. Each mirror has
- * one thread, so a dead source delays no other. Two brokers may briefly copy the same mirror. Thread-safe.
+ * its own task, so a dead source delays no other. Two brokers may briefly copy the same mirror. Thread-safe.
  */
-final class MirrorSync {
+public final class MirrorSync {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorSync.class);
     private static final long INTERVAL_MS = 2_000;
-    private static final int PASSES_PER_RELEASE = 300;
+    private static final int PASSES_PER_FULL_SYNC = 30;
 
     private final TargetCluster local;
-    private final Function<String, Admin> sources;
-    private final Executor threads;
+    private final SourceOpener sources;
+    private final Scheduler scheduler;
+    private final Map<String, Worker> workers = new ConcurrentSkipListMap<>();
 
-    /** The findings of the last pass, for each mirror that has a thread. */
-    private final Map<String, Findings> running = new ConcurrentHashMap<>();
-
-    private volatile boolean stopped;
-
-    MirrorSync(TargetCluster local, Function<String, Admin> sources, Executor threads) {
+    public MirrorSync(TargetCluster local, SourceOpener sources, Scheduler scheduler) {
         this.local = local;
         this.sources = sources;
-        this.threads = threads;
+        this.scheduler = scheduler;
     }
 
-    static List<Integer> liveBrokers(MetadataImage image) {
-        return image.brokers().all().stream()
-                .filter(broker -> !broker.fenced())
-                .map(BrokerRegistration::brokerId)
-                .toList();
-    }
-
-    void startAssigned() {
+    /** Called on the metadata loop. */
+    public void startAssigned() {
+        workers.values().removeIf(worker -> !isAssigned(worker.mirror));
         for (Mirror mirror : local.image().mirrors().values()) {
-            if (isAssigned(mirror) && running.putIfAbsent(mirror.name(), new Findings()) == null) {
-                threads.execute(() -> run(mirror));
+            if (!workers.containsKey(mirror.name()) && isAssigned(mirror)) {
+                var worker = new Worker(mirror);
+                workers.put(mirror.name(), worker);
+                worker.runAfter(0);
             }
         }
     }
 
-    List<MirrorFinding> findings(String mirror) {
-        return running.getOrDefault(mirror, new Findings()).list();
+    /** Adds the results of the last pass, if this broker copies the mirror. */
+    public void report(String mirror, MirrorProgressResponse.Builder response) {
+        Worker worker = workers.get(mirror);
+        if (worker != null) {
+            response.addAllFindings(worker.findings.list()).setSyncTimeMs(worker.syncTimeMs);
+        }
     }
 
-    Map<String, Integer> blockedResources() {
-        return Maps.transformValues(running, Findings::blockingCount);
-    }
-
-    void stop() {
-        stopped = true;
-    }
-
-    boolean isStopped() {
-        return stopped;
+    public Map<String, Integer> blockedResources() {
+        return Maps.transformValues(workers, worker -> worker.findings.blockingCount());
     }
 
     /** False also once the mirror's settings have changed. */
     private boolean isAssigned(Mirror mirror) {
-        MetadataImage image = local.image();
-        List<Integer> live = liveBrokers(image);
-        return !stopped
-                && !mirror.promoted()
+        List<Integer> live = local.liveBrokers();
+        return !mirror.promoted()
                 && !mirror.settings().paused()
-                && mirror.equals(image.mirrors().get(mirror.name()))
+                && mirror.equals(local.image().mirrors().get(mirror.name()))
                 && !live.isEmpty()
                 && live.get(Math.floorMod(mirror.name().hashCode(), live.size())) == local.self();
     }
 
-    private void run(Mirror mirror) {
-        var task = new Task(local.peers().clock(), () -> !isAssigned(mirror));
-        try {
-            while (isAssigned(mirror)) {
-                copyUntilFailure(task, mirror);
-                task.sleep(INTERVAL_MS);
-            }
-        } catch (FlotillaException cancelled) {
-            LOG.debug("Stopped copying the metadata of mirror {}", mirror.name(), cancelled);
-        }
-        running.remove(mirror.name());
-        startAssigned();
-    }
+    /** Runs the passes of one mirror, until it is removed from {@link #workers}. */
+    private final class Worker {
+        private final Mirror mirror;
+        private final AsyncTask task;
+        private final Backoff backoff = new Backoff(new Backoff.Limits(500, INTERVAL_MS));
+        private TopicCopier topics = new TopicCopier();
+        private long passes;
 
-    private void copyUntilFailure(Task task, Mirror mirror) {
-        try (var source = new SourceCluster(sources, mirror.settings(), task)) {
-            Map<Integer, TopicCopier.Outcome> outcomes = new HashMap<>();
-            for (long number = 0; isAssigned(mirror); number++) {
-                long startMs = task.nowMs();
-                if (number % PASSES_PER_RELEASE == 0) {
-                    outcomes.clear(); // the defaults in the controller's file change without a revision
+        /** Replaced after a failure, because it keeps the credentials with which it was opened. */
+        private @Nullable SourceAdmin source;
+
+        /** Of the last pass; no longer modified. */
+        private volatile Findings findings = new Findings();
+
+        /** When the last complete pass began; 0 if there was none. */
+        private volatile long syncTimeMs;
+
+        Worker(Mirror mirror) {
+            this.mirror = mirror;
+            this.task = new AsyncTask(scheduler, this::isCancelled);
+        }
+
+        private boolean isCancelled() {
+            return scheduler.isStopped() || workers.get(mirror.name()) != this;
+        }
+
+        void runAfter(long delayNanos) {
+            long startNanos = task.nowNanos() + delayNanos;
+            var pass = task.delay(delayNanos)
+                    .thenCompose(due -> source != null
+                            ? CompletableFuture.completedFuture(source)
+                            : sources.open(task, mirror.settings()))
+                    .thenCompose(this::runPass);
+            var unused = pass.whenComplete((found, failure) -> {
+                if (isCancelled()) {
+                    closeSource();
+                } else if (failure != null) {
+                    onFailure(failure);
+                } else {
+                    publish(found);
+                    backoff.reset();
+                    // A large source is read half of the time.
+                    runAfter(Math.max(TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS), task.nowNanos() - startNanos));
                 }
-                source.requireSourceOf(mirror);
-                var pass = new TopicCopier(task, local, source, mirror, new Findings());
-                Set<String> topics = pass.copy(name -> true, outcomes).keySet();
-                pass.findings().attempt("ACLs", () -> AclCopier.copy(pass));
-                new OffsetCopier(pass, topics).copy(number % PASSES_PER_RELEASE == 0);
-                publish(mirror, pass.findings());
-                task.sleep(Math.max(INTERVAL_MS, task.nowMs() - startMs)); // a large source is read half of the time
-            }
-        } catch (RuntimeException e) { // no response of a source may stop this broker
-            LOG.debug("A pass of mirror {} failed", mirror.name(), e);
-            var findings = new Findings();
-            findings.blocking(
-                    "topics and offsets",
-                    e instanceof FlotillaException known ? known.error().message() : e.toString(),
-                    "the mirror retries");
-            publish(mirror, findings);
+            });
         }
-    }
 
-    private void publish(Mirror mirror, Findings findings) {
-        if (!isAssigned(mirror)) {
-            return;
+        private CompletableFuture<Findings> runPass(SourceAdmin opened) {
+            source = opened;
+            boolean full = ++passes % PASSES_PER_FULL_SYNC == 0;
+            if (full) {
+                topics = new TopicCopier(); // the defaults in the controller's file change without a revision
+            }
+            long startMs = scheduler.clock().wallMs();
+            var pass = new Pass(
+                    task,
+                    local,
+                    opened,
+                    mirror,
+                    NamePatterns.ALL,
+                    full ? Pass.Mode.FULL_SYNC : Pass.Mode.SYNC,
+                    new Findings());
+            return pass.run(topics).thenApply(done -> {
+                if (!pass.findings().isIncomplete()) {
+                    syncTimeMs = startMs;
+                }
+                return pass.findings();
+            });
         }
-        Findings before = Objects.requireNonNull(running.put(mirror.name(), findings));
-        if (findings.isBlocked() && !before.isBlocked()) {
-            LOG.warn("Mirror {} cannot copy {}", mirror.name(), findings.summary());
-        } else if (before.isBlocked() && !findings.isBlocked()) {
-            LOG.info("Mirror {} copies all topics and offsets again", mirror.name());
+
+        /** Keeps the known differences, for a forced promotion. */
+        private void onFailure(Throwable failure) {
+            LOG.debug("A pass of mirror {} failed", mirror.name(), failure);
+            closeSource();
+            Throwable cause = StatusErrors.unwrap(failure);
+            var found = new Findings();
+            found.blocking(
+                    "topics and offsets",
+                    cause instanceof FlotillaException known ? known.error().message() : cause.toString(),
+                    Findings.RETRIED);
+            findings.differences().forEach(found::add);
+            publish(found);
+            runAfter(backoff.nextNanos());
+        }
+
+        private void publish(Findings found) {
+            if (found.isBlocked() && !findings.isBlocked()) {
+                LOG.warn("Mirror {} cannot copy {}", mirror.name(), found.summary());
+            } else if (findings.isBlocked() && !found.isBlocked()) {
+                LOG.info("Mirror {} copies all topics and offsets again", mirror.name());
+            }
+            findings = found;
+        }
+
+        private void closeSource() {
+            if (source != null) {
+                source.close();
+                source = null;
+            }
         }
     }
 }

@@ -1,13 +1,15 @@
 package io.flotilla.mirror.admin;
 
-import com.google.common.collect.Iterables;
-import com.google.common.collect.Maps;
-import io.flotilla.model.id.TopicId;
-import io.flotilla.model.image.Mirror;
+import com.google.common.collect.Lists;
+import com.google.common.collect.Sets;
+import io.flotilla.mirror.compare.ConfigMapping;
+import io.flotilla.mirror.compare.Difference;
+import io.flotilla.mirror.compare.Findings;
+import io.flotilla.mirror.compare.Selection;
+import io.flotilla.mirror.compare.Source;
+import io.flotilla.mirror.compare.TopicComparison;
 import io.flotilla.model.image.MirrorRules;
-import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
-import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.MirrorOperation;
 import io.flotilla.proto.internal.v1.SyncMirrorTopics;
@@ -17,124 +19,131 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import org.apache.kafka.clients.admin.TopicDescription;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 
-/** One pass over the source's topics: creates new ones, and follows partition counts and configs. */
-record TopicCopier(Task task, TargetCluster local, SourceCluster source, Mirror mirror, Findings findings) {
+/** Creates the source's new topics, and follows partition counts and configs. Serves one pass at a time. */
+public final class TopicCopier {
+    /** The last outcome of each batch of topics, by its number. */
+    private final Map<Integer, Outcome> outcomes = new HashMap<>();
+
     /** The controller's response to a command, which a repeat at the same metadata revision would get too. */
-    record Outcome(long revision, SyncMirrorTopics command, List<MirrorFinding> rejected) {}
+    private record Outcome(long revision, SyncMirrorTopics command, List<MirrorFinding> rejected) {}
 
-    SortedMap<String, TopicDescription> copy(Predicate<String> scope) {
-        return copy(scope, new HashMap<>());
+    /** Returns the source's description of each topic in scope that has a copy now. */
+    public CompletableFuture<SortedMap<String, Source.Topic>> copy(Pass pass) {
+        var before = new TopicComparison(pass.mirror(), pass.local().image());
+        Map<String, TopicImage> copies = before.copies();
+        Predicate<String> unpromoted =
+                name -> !copies.containsKey(name) || copies.get(name).isMirrored();
+        Predicate<String> scope =
+                name -> pass.scope().matches(name) && (pass.mode().isPromotion() || unpromoted.test(name));
+        return pass.source()
+                .topicNames()
+                .thenCompose(names -> {
+                    Set<String> wanted = before.wanted(names);
+                    checkSelection(
+                            pass,
+                            names,
+                            wanted,
+                            Sets.union(copies.keySet(), pass.mirror().deletedTopics()));
+                    return pass.source().topics(wanted.stream().filter(scope).toList());
+                })
+                .thenCompose(wanted -> {
+                    var matched = before.match(wanted, scope, pass.findings());
+                    var batches = Lists.partition(
+                            matched.values().stream()
+                                    .filter(topic -> pass.mode().applies() && unpromoted.test(topic.name()))
+                                    .toList(),
+                            MirrorRules.SYNCED_TOPICS_MAX);
+                    return AsyncTask.forEach(
+                                    IntStream.range(0, batches.size()).boxed().toList(),
+                                    number -> copyBatch(pass, before, number, batches.get(number)))
+                            .thenApply(done -> new TopicComparison(
+                                            pass.mirror(), pass.local().image())
+                                    .copied(matched, pass.findings()));
+                });
     }
 
-    /**
-     * Returns the source's description of each topic in scope that is mirrored now.
-     *
-     * @param outcomes the last one of each batch of topics, by its number; kept between passes
-     */
-    SortedMap<String, TopicDescription> copy(Predicate<String> scope, Map<Integer, Outcome> outcomes) {
-        Selection selection = Selection.of(mirror.settings());
-        Map<String, TopicImage> known = local.topics(mirror);
-        SortedMap<String, TopicDescription> found = source.topics(
-                scope.and(name -> known.containsKey(name) ? known.get(name).isMirrored() : selection.topic(name)));
-        known.forEach((name, topic) -> {
-            if (topic.isMirrored() && scope.test(name) && !isCopyOf(topic, found.get(name))) {
-                findings.blocking(
-                        "topic " + name,
-                        found.remove(name) == null
-                                ? "the source has deleted it, or denies DESCRIBE on it"
-                                : "it was deleted and re-created in the source",
-                        "promote it with --force to keep the copy, or delete it here");
-            }
-        });
-        found.keySet().removeIf(this::isTaken);
-        int batch = 0;
-        for (List<String> names : Iterables.partition(found.keySet(), MirrorRules.SYNCED_TOPICS_MAX)) {
-            Map<String, Map<String, String>> changed = new TreeMap<>();
-            source.configs(ConfigResource.Type.TOPIC, names)
-                    .forEach((name, call) -> findings.attempt("topic " + name, () -> {
-                        Map<String, String> configs =
-                                ConfigMapping.topic(name, source.get(call), local.image(), findings);
-                        if (needsUpdate(known.get(name), Objects.requireNonNull(found.get(name)), configs)) {
-                            changed.put(name, configs);
-                        }
-                    }));
-            outcomes.compute(batch++, (number, last) -> changed.isEmpty() ? null : update(changed, last));
+    private static void checkSelection(Pass pass, Set<String> inSource, Set<String> wanted, Set<String> copied) {
+        if (pass.checksSelection()) {
+            Selection.of(pass.mirror().settings()).checkTopics(inSource, copied, pass.findings());
         }
-        Map<String, TopicImage> after = local.topics(mirror);
-        found.values().removeIf(topic -> !isCopyOf(after.get(topic.name()), topic));
-        return found;
-    }
-
-    static boolean isCopyOf(@Nullable TopicImage topic, @Nullable TopicDescription original) {
-        return topic != null
-                && original != null
-                && topic.mirror()
-                        .filter(state ->
-                                state.sourceId().isEmpty() || state.sourceId().equals(SourceCluster.id(original)))
-                        .isPresent();
-    }
-
-    /** The controller would reject the topic too, but only after its configs were read. */
-    private boolean isTaken(String name) {
-        boolean taken = local.image()
-                .topics()
-                .named(name)
-                .filter(topic -> !topic.mirror().map(TopicMirror::mirror).equals(Optional.of(mirror.name())))
-                .isPresent();
-        if (taken) {
-            findings.blocking(
-                    "topic " + name,
-                    "it already exists in this cluster",
-                    "delete it here, or exclude it from the mirror");
+        if (pass.mode().isPromotion()) {
+            Selection.noteUnselected("topics", Sets.difference(inSource, Sets.union(wanted, copied)), pass.findings());
         }
-        return taken;
     }
 
-    /** A topic with a stopped partition keeps its configs: it may hold the only copy of what the source has lost. */
-    private static boolean needsUpdate(
-            @Nullable TopicImage topic, TopicDescription original, Map<String, String> configs) {
-        if (topic == null) {
-            return true;
-        }
-        TopicMirror state = topic.mirror().orElseThrow();
-        Map<String, String> copied = Maps.filterKeys(
-                topic.configs(),
-                key -> TopicConfigKey.named(key).filter(MirrorRules::isCopied).isPresent());
-        return state.stopped().isEmpty()
-                && (original.partitions().size() > topic.partitions().size()
-                        || !state.sourceId().equals(SourceCluster.id(original))
-                        || !configs.equals(copied));
+    private CompletableFuture<Void> copyBatch(
+            Pass pass, TopicComparison comparison, int number, List<Source.Topic> topics) {
+        return pass.source()
+                .configs(ConfigResource.Type.TOPIC, Lists.transform(topics, Source.Topic::name))
+                .thenCompose(results -> {
+                    results.errors()
+                            .forEach((name, error) -> pass.findings()
+                                    .blocking(Difference.CONFIG.of(name), "topic " + name, error, Findings.RETRIED));
+                    Map<String, Map<String, String>> changed = new TreeMap<>();
+                    for (Source.Topic topic : topics) {
+                        Optional.ofNullable(results.values().get(topic.name()))
+                                .map(config ->
+                                        ConfigMapping.topic(topic.name(), config, comparison.image(), pass.findings()))
+                                .filter(configs -> comparison.needsUpdate(topic, configs))
+                                .ifPresent(configs -> changed.put(topic.name(), configs));
+                    }
+                    Outcome last = outcomes.remove(number);
+                    if (changed.isEmpty()) {
+                        return AsyncTask.done();
+                    }
+                    // The ids are read after the configs, so that a re-created topic's configs never reach the old
+                    // one's copy.
+                    return pass.source()
+                            .topics(changed.keySet())
+                            .thenCompose(originals -> update(pass, originals, changed, last))
+                            .thenAccept(outcome -> {
+                                outcomes.put(number, outcome);
+                                outcome.rejected()
+                                        .forEach(finding -> pass.findings().add(asDifference(finding)));
+                            });
+                });
     }
 
-    /** Reads the ids after the configs, so that the configs of a re-created topic never reach the old one's copy. */
-    private Outcome update(Map<String, Map<String, String>> configs, @Nullable Outcome last) {
+    private static CompletableFuture<Outcome> update(
+            Pass pass,
+            Map<String, Source.Topic> originals,
+            Map<String, Map<String, String>> configs,
+            @Nullable Outcome last) {
         var sync = SyncMirrorTopics.newBuilder();
-        source.describe(configs.keySet()).forEach((name, original) -> {
+        originals.forEach((name, original) -> {
             var topic = sync.addTopicsBuilder();
-            SourceCluster.id(original).map(Ids::bytes).ifPresent(topic::setSourceTopicId);
+            original.id().map(Ids::bytes).ifPresent(topic::setSourceTopicId);
             topic.getTopicBuilder()
                     .setName(name)
-                    .setPartitions(original.partitions().size())
+                    .setPartitions(original.partitionCount())
                     .putAllConfigs(Objects.requireNonNull(configs.get(name)));
         });
-        long revision = local.image().revision();
+        long revision = pass.local().image().revision();
         SyncMirrorTopics command = sync.build();
-        sync.getTopicsBuilderList().forEach(topic -> topic.setTopicId(Ids.bytes(new TopicId(UUID.randomUUID()))));
-        List<MirrorFinding> rejected = last != null
-                        && last.revision() == revision
-                        && last.command().equals(command)
-                ? last.rejected()
-                : local.change(task, mirror, MirrorOperation.newBuilder().setSync(sync))
-                        .getFindingsList();
-        rejected.forEach(findings::add);
-        return new Outcome(revision, command, rejected);
+        if (last != null && last.revision() == revision && last.command().equals(command)) {
+            return CompletableFuture.completedFuture(last);
+        }
+        sync.getTopicsBuilderList()
+                .forEach(topic -> topic.setTopicId(pass.local().newId()));
+        return pass.local()
+                .change(pass.task(), pass.mirror(), MirrorOperation.newBuilder().setSync(sync))
+                .thenApply(result -> new Outcome(revision, command, result.getFindingsList()));
+    }
+
+    /** Of what the controller rejects, only configs are not blocking. */
+    private static MirrorFinding asDifference(MirrorFinding rejected) {
+        Difference kind = rejected.getBlocking() ? Difference.TOPIC : Difference.CONFIG;
+        return rejected.toBuilder()
+                .setDifference(kind.of(rejected.getResource().replaceFirst("^topic ", "")))
+                .build();
     }
 }

@@ -1,6 +1,6 @@
 /**
- * Administers mirrors, and copies everything but records. Work blocks on a thread of its own, never on a loop. Knows
- * nothing of logs or batches.
+ * Reads both clusters, applies what their comparison decides, and promotes. Never blocks. Knows nothing of logs or
+ * batches.
  */
 @NullMarked
 package io.flotilla.mirror.admin;

@@ -2,7 +2,7 @@ package io.flotilla.mirror.fetch;
 
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.request.network.ThrottledWarning;
-import io.flotilla.mirror.admin.Selection;
+import io.flotilla.mirror.compare.Selection;
 import io.flotilla.mirror.source.Sources;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.Mirror;

@@ -1,7 +1,7 @@
 package io.flotilla.mirror.rpc;
 
 import io.flotilla.broker.request.rpc.ServiceBuilder;
-import io.flotilla.mirror.admin.MirrorApi;
+import io.flotilla.mirror.MirrorApi;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.MirrorPeerServiceGrpc;

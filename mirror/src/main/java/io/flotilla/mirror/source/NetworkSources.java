@@ -7,10 +7,12 @@ import io.flotilla.model.id.Endpoint;
 import java.io.IOException;
 import java.lang.reflect.Method;
 import java.net.InetSocketAddress;
+import java.sql.Connection;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import org.apache.kafka.clients.ApiVersions;
@@ -58,6 +60,14 @@ public final class NetworkSources implements Sources {
     @Override
     public Connection connect(String bootstrapServers, Endpoint broker, MemoryPool memory) {
         return new SourceConnection(() -> credentials.apply(Sources.parse(bootstrapServers)), broker, memory, threads);
+    }
+
+    @Override
+    public CompletableFuture<SourceAdmin> open(String bootstrapServers, MemoryPool memory, Task task) {
+        return CompletableFuture.supplyAsync(
+                () -> new KafkaSourceAdmin(
+                        new SourceCluster(bootstrapServers, admin(bootstrapServers, memory), task), threads),
+                threads);
     }
 
     /** Admin retries most failures until it times out, so a connection of our own finds their cause first. */

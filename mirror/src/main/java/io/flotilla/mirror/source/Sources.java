@@ -31,6 +31,9 @@ public interface Sources {
      */
     Admin admin(String bootstrapServers, MemoryPool memory);
 
+    /** Like {@link #admin}, without blocking. Its calls fail once the task is cancelled. */
+    CompletableFuture<SourceAdmin> open(String bootstrapServers, MemoryPool memory, Task task);
+
     /** Reads bootstrap servers. As in Kafka's clients, a prefix such as {@code SSL://} has no effect. */
     static List<Endpoint> parse(String bootstrapServers) {
         try {

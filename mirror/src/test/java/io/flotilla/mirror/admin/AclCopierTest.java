@@ -2,6 +2,7 @@ package io.flotilla.mirror.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.mirror.compare.Findings;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.SecurityImage;
 import java.util.ArrayList;

@@ -4,6 +4,8 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicName;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
@@ -70,6 +72,28 @@ public final class MirrorRules {
                 .or(() -> validateLength("the pattern of groups", settings.groups()))
                 .or(() -> validateLength("the list of source addresses", settings.sourceBootstrapServers()))
                 .or(() -> validateAddresses(settings.sourceBootstrapServers()));
+    }
+
+    /** Splits a list of patterns at its commas, except where they are escaped or in brackets. Omits empty items. */
+    public static List<String> splitPatterns(String list) {
+        List<String> items = new ArrayList<>();
+        int depth = 0;
+        int start = 0;
+        for (int i = 0; i < list.length(); i++) {
+            char next = list.charAt(i);
+            if (next == '\\') {
+                i++;
+            } else if ("([{".indexOf(next) >= 0) {
+                depth++;
+            } else if (")]}".indexOf(next) >= 0) {
+                depth--;
+            } else if (next == ',' && depth == 0) {
+                items.add(list.substring(start, i));
+                start = i + 1;
+            }
+        }
+        items.add(list.substring(start));
+        return items.stream().map(String::strip).filter(item -> !item.isEmpty()).toList();
     }
 
     public static Optional<FlotillaError> validateLength(String subject, String value) {

@@ -24,6 +24,7 @@ final class PurityRules {
     static final List<String> PURE = List.of(
             "io.flotilla.model",
             "io.flotilla.sim.disk",
+            "io.flotilla.mirror.compare",
             "io.flotilla.quorum.log",
             "io.flotilla.quorum.command",
             "io.flotilla.quorum.placement",
@@ -129,6 +130,7 @@ final class PurityRules {
                 || mayUnwrap(origin, type)
                 || mayCompress(origin.getPackageName(), packageName)
                 || mayHash(origin.getPackageName(), type)
+                || mayCompare(origin.getPackageName(), type)
                 || mayMatch(origin.getPackageName(), packageName);
     }
 
@@ -141,6 +143,7 @@ final class PurityRules {
                                 "io.flotilla.broker.coordinator.manifest.core",
                                 "io.flotilla.broker.coordinator.share.core",
                                 "io.flotilla.broker.coordinator.transaction.core",
+                                "io.flotilla.mirror.compare",
                                 "io.flotilla.model.wire")
                         .anyMatch(root -> isUnder(root, origin))
                 && (target.startsWith("io.flotilla.proto.") || target.startsWith("com.google.protobuf"));
@@ -184,6 +187,14 @@ final class PurityRules {
     /** Subscription patterns are matched with RE2, which is deterministic. */
     private static boolean mayMatch(String origin, String target) {
         return isUnder("io.flotilla.broker.coordinator.group.core", origin) && target.startsWith("com.google.re2j");
+    }
+
+    /** A mirror's comparisons use patterns, views of collections, and the values of Kafka's configs. */
+    private static boolean mayCompare(String origin, JavaClass target) {
+        return isUnder("io.flotilla.mirror.compare", origin)
+                && target.getName()
+                        .matches("com\\.google\\.(re2j|common\\.(base|collect))\\..*"
+                                + "|org\\.apache\\.kafka\\.clients\\.admin\\.Config(Entry.*)?");
     }
 
     private static boolean isUnseededRandom(JavaAccess<?> access) {

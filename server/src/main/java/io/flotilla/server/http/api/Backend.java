@@ -14,7 +14,7 @@ import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
 import io.flotilla.gateway.queue.QueueApi;
-import io.flotilla.mirror.admin.MirrorApi;
+import io.flotilla.mirror.MirrorApi;
 
 /** The parts of a running broker that the HTTP API calls. */
 public record Backend(

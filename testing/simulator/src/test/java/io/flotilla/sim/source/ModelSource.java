@@ -1,8 +1,10 @@
 package io.flotilla.sim.source;
 
 import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.mirror.source.SourceAdmin;
 import io.flotilla.mirror.source.SourceErrors;
 import io.flotilla.mirror.source.Sources;
+import io.flotilla.mirror.source.Task;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -10,6 +12,7 @@ import io.flotilla.sim.net.Links;
 import io.flotilla.sim.node.Environment;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
+import java.sql.Connection;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -80,6 +83,11 @@ public final class ModelSource {
             @Override
             public Connection connect(String bootstrapServers, Endpoint broker, MemoryPool memory) {
                 return new Session(process, memory);
+            }
+
+            @Override
+            public CompletableFuture<SourceAdmin> open(String bootstrapServers, MemoryPool memory, Task task) {
+                return CompletableFuture.failedFuture(SourceErrors.exception("the model source has no admin API"));
             }
 
             @Override

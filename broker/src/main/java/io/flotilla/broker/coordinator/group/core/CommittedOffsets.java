@@ -234,7 +234,8 @@ final class CommittedOffsets {
                         offset.offset(),
                         offset.leaderEpoch(),
                         offset.metadata(),
-                        offset.commitTimeMs()));
+                        offset.commitTimeMs(),
+                        offset.copied()));
             }
         }
         return fetched;

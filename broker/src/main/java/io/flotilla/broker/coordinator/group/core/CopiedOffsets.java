@@ -15,9 +15,9 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the offsets that a mirror copies. A copy may always advance an offset. It moves one back only if that is a
- * copy too, and has not changed since before the source was read. So neither a consumer that has moved to this cluster
- * nor a newer copy is rewound. Stateless.
+ * Stores the offsets that a mirror copies. A copy may always advance an offset. It moves one back, or deletes it, only
+ * if that is a copy too, and has not changed since before the source was read. So neither a consumer that has moved to
+ * this cluster nor a newer copy is rewound. Stateless.
  */
 final class CopiedOffsets {
     private CopiedOffsets() {}
@@ -42,7 +42,7 @@ final class CopiedOffsets {
                 StoredOffset next = old != null && copy.getOffset() < 0
                         ? new StoredOffset(old.offset(), old.leaderEpoch(), old.metadata(), nowMs, 0) // left to expire
                         : new StoredOffset(copy.getOffset(), OptionalInt.empty(), copy.getMetadata(), nowMs, 0, true);
-                builder.add(new StateChange.Offset(name, partition, next));
+                builder.add(new StateChange.Offset(name, partition, copy.getDelete() ? null : next));
             }
         }
         return Optional.empty();

@@ -152,7 +152,8 @@ public final class GroupMessages {
                 .setPartition(offset.partition())
                 .setOffset(offset.offset())
                 .setMetadata(offset.metadata())
-                .setCommitTimeMs(offset.commitTimeMs());
+                .setCommitTimeMs(offset.commitTimeMs())
+                .setCopied(offset.copied());
         offset.leaderEpoch().ifPresent(message::setLeaderEpoch);
         return message.build();
     }

@@ -45,7 +45,8 @@ class CommittedOffsetsTest {
                         42,
                         OptionalInt.of(4),
                         "mark",
-                        group.now().wallMs()));
+                        group.now().wallMs(),
+                        false));
         group.failOver();
         assertThat(fetched()).containsExactly(fetched);
     }

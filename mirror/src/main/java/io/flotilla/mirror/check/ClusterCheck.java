@@ -1,7 +1,11 @@
-package io.flotilla.mirror.admin;
+package io.flotilla.mirror.check;
 
 import com.google.common.base.Strings;
 import com.google.common.collect.Maps;
+import io.flotilla.mirror.admin.AclCopier;
+import io.flotilla.mirror.admin.TargetCluster;
+import io.flotilla.mirror.compare.Findings;
+import io.flotilla.mirror.source.SourceCluster;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.QuotaKey;
@@ -21,7 +25,7 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 
 /** Checks what the source's clients rely on besides topics and groups: broker configs, users, quotas, ACLs. Blocks. */
-record ClusterCheck(TargetCluster local, SourceCluster source, Findings findings) {
+public record ClusterCheck(TargetCluster local, SourceCluster source, Findings findings) {
     private static final String MECHANISMS = "sasl.enabled.mechanisms";
     private static final String SET_HERE = "set it on the brokers here; 'flotilla config check' reads Kafka's file";
 
@@ -65,7 +69,7 @@ record ClusterCheck(TargetCluster local, SourceCluster source, Findings findings
     /** Applies to a broker config that is set, if the patterns match its key and an element of its value. */
     private record Rule(String key, String element, String problem, String remedy) {}
 
-    void run(boolean copyAcls) {
+    public void run(boolean copyAcls) {
         findings.check("broker configs", () -> {
             List<String> ids = source.get(source.admin().describeCluster().nodes()).stream()
                     .map(Node::idString)

@@ -1,4 +1,4 @@
-package io.flotilla.mirror.admin;
+package io.flotilla.mirror.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,71 +1,115 @@
-package io.flotilla.mirror.admin;
+package io.flotilla.mirror.compare;
 
-import io.flotilla.broker.peer.CompletableFutures;
+import com.google.common.collect.Iterables;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicMirror;
+import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.MirrorMessages;
-import io.flotilla.proto.internal.v1.MirrorPeerServiceGrpc;
-import io.flotilla.proto.internal.v1.MirrorProgressRequest;
+import io.flotilla.proto.internal.v1.MirrorLog;
 import io.flotilla.proto.internal.v1.MirrorProgressResponse;
 import io.flotilla.proto.v1.MirrorDescription;
 import io.flotilla.proto.v1.MirrorFinding;
 import io.flotilla.proto.v1.MirrorPartition;
 import io.flotilla.proto.v1.MirrorState;
 import io.flotilla.proto.v1.MirrorTopic;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.apache.kafka.common.TopicPartition;
 
-/** What the live brokers have reported about a mirror. Immutable once it is collected. */
-final class Progress {
-    private static final long TIMEOUT_MS = 4_000;
-
+/** This cluster's description of a mirror: its metadata, and what the live brokers have reported. Immutable. */
+public final class Progress {
     private final Mirror mirror;
     private final Map<String, TopicImage> topics;
-    private final Map<TopicPartition, MirrorPartition> partitions = new HashMap<>();
-    private final Set<Integer> responded = new HashSet<>();
-    private List<MirrorFinding> findings = List.of();
+    private final Map<PartitionName, MirrorPartition> partitions = new TreeMap<>();
+    private final Map<PartitionId, MirrorLog> logs = new TreeMap<>();
+    private final Set<Integer> responded;
+    private final List<MirrorFinding> findings = new ArrayList<>();
+    private final long syncTimeMs;
 
-    private Progress(Mirror mirror, Map<String, TopicImage> topics) {
+    /** @param responses by broker id */
+    public Progress(Mirror mirror, Map<String, TopicImage> topics, Map<Integer, MirrorProgressResponse> responses) {
         this.mirror = mirror;
         this.topics = topics;
+        this.responded = new TreeSet<>(responses.keySet());
+        this.syncTimeMs = responses.values().stream()
+                .mapToLong(MirrorProgressResponse::getSyncTimeMs)
+                .max()
+                .orElse(0);
+        responses.values().forEach(this::add);
     }
 
-    /** Each broker responds once its metadata is as recent as this broker's. Never fails. */
-    static CompletableFuture<Progress> collect(TargetCluster local, Mirror mirror) {
-        var progress = new Progress(mirror, local.topics(mirror));
-        var request = MirrorProgressRequest.newBuilder()
-                .setMirror(mirror.name())
-                .setMinRevision(local.image().revision())
-                .build();
-        var method = local.peers().method(MirrorPeerServiceGrpc.getMirrorProgressMethod());
-        return CompletableFutures.allAsList(MirrorSync.liveBrokers(local.image()).stream()
-                        .map(broker -> method.call(broker, request, TIMEOUT_MS)
-                                .thenAccept(response -> progress.add(broker, response))
-                                .exceptionally(failure -> null))
-                        .toList())
-                .thenApply(done -> progress);
-    }
-
-    private synchronized void add(int broker, MirrorProgressResponse response) {
-        responded.add(broker);
-        if (response.getFindingsCount() > 0) {
-            findings = response.getFindingsList();
-        }
+    private void add(MirrorProgressResponse response) {
+        findings.addAll(response.getFindingsList());
+        response.getLogsList()
+                .forEach(log -> logs.put(new PartitionId(Ids.topic(log.getTopicId()), log.getPartition()), log));
         response.getTopicsList()
                 .forEach(topic -> topic.getPartitionsList()
                         .forEach(partition -> partitions.put(
-                                new TopicPartition(topic.getName(), partition.getPartition()), partition)));
+                                new PartitionName(topic.getName(), partition.getPartition()), partition)));
+    }
+
+    /** By name, including the promoted ones. */
+    public Map<String, TopicImage> topics() {
+        return topics;
+    }
+
+    /** Those of the last pass over the source. */
+    public List<MirrorFinding> findings() {
+        return findings;
+    }
+
+    /** When the last complete pass began; 0 if unknown. */
+    public long syncTimeMs() {
+        return syncTimeMs;
+    }
+
+    boolean isCopying(PartitionName partition) {
+        return state(partition)
+                .filter(state -> !state.promoted() && !state.stopped().containsKey(partition.number()))
+                .isPresent();
+    }
+
+    boolean isPromoted(PartitionName partition) {
+        return state(partition).filter(TopicMirror::promoted).isPresent();
+    }
+
+    private Optional<TopicMirror> state(PartitionName partition) {
+        return Optional.ofNullable(topics.get(partition.topic()))
+                .filter(topic -> topic.partition(partition.number()).isPresent())
+                .flatMap(TopicImage::mirror);
+    }
+
+    Optional<MirrorLog> log(PartitionName partition) {
+        return Optional.ofNullable(topics.get(partition.topic()))
+                .map(topic -> logs.get(new PartitionId(topic.id(), partition.number())));
+    }
+
+    /** The offset up to which the partition is copied; -1 if unknown. */
+    public long end(PartitionName partition) {
+        TopicMirror state = state(partition).orElse(null);
+        long reported = log(partition).map(MirrorLog::getCopiedEndOffset).orElse(-1L);
+        if (state == null || reported >= 0) {
+            return Math.max(0, reported);
+        } else if (!state.promoted()) {
+            return partitions.containsKey(partition) ? partitions.get(partition).getEndOffset() : -1;
+        }
+        List<Long> stored = state.promotedEndOffsets();
+        return stored.isEmpty() ? -1 : Iterables.get(stored, partition.number(), 0L);
     }
 
     /** @param detailed the topics that list their partitions without an error too */
-    MirrorDescription describe(Set<String> detailed) {
+    public MirrorDescription describe(Set<String> detailed) {
+        var all = new Findings();
+        topics.values().forEach(topic -> LogComparison.checkTombstones(topic, all));
+        findings.forEach(all::add);
         List<MirrorTopic> described = topics.values().stream()
                 .map(topic -> topic(topic, detailed.contains(topic.name())))
                 .toList();
@@ -77,11 +121,11 @@ final class Progress {
                         mirror.promoted(),
                         described.stream().map(MirrorTopic::getState).toList()))
                 .addAllTopics(described)
-                .addAllFindings(findings)
+                .addAllFindings(all.list())
                 .build();
     }
 
-    MirrorTopic topic(TopicImage topic, boolean detailed) {
+    public MirrorTopic topic(TopicImage topic, boolean detailed) {
         List<MirrorPartition> all = IntStream.range(
                         0, topic.isMirrored() ? topic.partitions().size() : 0)
                 .mapToObj(number -> partition(topic, number))
@@ -110,7 +154,7 @@ final class Progress {
     }
 
     MirrorPartition partition(TopicImage topic, int number) {
-        MirrorPartition reported = partitions.get(new TopicPartition(topic.name(), number));
+        MirrorPartition reported = partitions.get(new PartitionName(topic.name(), number));
         var partition = reported != null
                 ? reported.toBuilder()
                 : MirrorPartition.newBuilder()

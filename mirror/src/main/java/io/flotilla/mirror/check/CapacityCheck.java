@@ -1,5 +1,10 @@
-package io.flotilla.mirror.admin;
+package io.flotilla.mirror.check;
 
+import io.flotilla.mirror.admin.TargetCluster;
+import io.flotilla.mirror.compare.Findings;
+import io.flotilla.mirror.compare.TopicComparison;
+import io.flotilla.mirror.source.SourceCluster;
+import io.flotilla.mirror.source.Task;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
@@ -51,7 +56,7 @@ final class CapacityCheck {
                     batch.clear();
                 }
                 batch.add(topic);
-            } else if (!existing.isMirrored() || !TopicCopier.isCopyOf(existing, topic)) {
+            } else if (!existing.isMirrored() || !TopicComparison.isCopyOf(existing, SourceCluster.topic(topic))) {
                 findings.blocking(
                         "topic " + topic.name(),
                         "it already exists in this cluster",

@@ -1,4 +1,4 @@
-package io.flotilla.mirror.admin;
+package io.flotilla.mirror.source;
 
 import com.google.common.util.concurrent.Futures;
 import io.flotilla.model.call.CallContext;
@@ -8,7 +8,6 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.Objects;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -21,16 +20,16 @@ import java.util.function.Function;
  * Blocks one thread until a result arrives or its work is cancelled. It polls, because an interrupt would close any
  * file channel that the thread is using.
  */
-record Task(Clock clock, BooleanSupplier cancelled) {
+public record Task(Clock clock, BooleanSupplier cancelled) {
     private static final long POLL_MS = 50;
-    private static final long TIMEOUT_MS = 15_000;
+    public static final long TIMEOUT_MS = 15_000;
 
     /** Waits for a call within this cluster, and throws its error. */
-    <T> T await(CompletionStage<T> call) {
+    public <T> T await(CompletionStage<T> call) {
         return await(call.toCompletableFuture(), StatusErrors::ofFailure);
     }
 
-    <T> T await(Future<T> call, Function<Throwable, FlotillaError> translate) {
+    public <T> T await(Future<T> call, Function<Throwable, FlotillaError> translate) {
         try {
             if (!poll(call, TIMEOUT_MS)) {
                 throw translate
@@ -43,16 +42,12 @@ record Task(Clock clock, BooleanSupplier cancelled) {
         }
     }
 
-    void sleep(long ms) {
-        poll(new CompletableFuture<>(), ms);
-    }
-
-    long nowMs() {
+    private long nowMs() {
         return TimeUnit.NANOSECONDS.toMillis(clock.nanos());
     }
 
     /** The context of one call within this cluster. */
-    CallContext caller() {
+    public CallContext caller() {
         checkCancelled();
         return CallContext.internal("mirror").until(clock.nanos() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MS));
     }
@@ -72,13 +67,13 @@ record Task(Clock clock, BooleanSupplier cancelled) {
         return call.isDone();
     }
 
-    private void checkCancelled() {
+    public void checkCancelled() {
         if (cancelled.getAsBoolean() || Thread.currentThread().isInterrupted()) {
             throw timedOut("the deadline has passed, or the broker is stopping");
         }
     }
 
-    private static FlotillaException timedOut(String message) {
+    public static FlotillaException timedOut(String message) {
         return FlotillaError.unknown(ErrorCode.REQUEST_TIMED_OUT, message).exception();
     }
 }

@@ -1,10 +1,12 @@
-package io.flotilla.mirror.admin;
+package io.flotilla.mirror.compare;
 
+import com.google.common.collect.ImmutableMap;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
+import java.util.EnumSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -16,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /** Decides which of the source's configs are set here. Has no side effects but findings. */
 public final class ConfigMapping {
     /** These decide which records a topic holds, so they are set even if the source uses its default. */
-    private static final Set<TopicConfigKey> ALWAYS_SET = Set.of(
+    private static final Set<TopicConfigKey> ALWAYS_SET = EnumSet.of(
             TopicConfigKey.CLEANUP_POLICY,
             TopicConfigKey.RETENTION_MS,
             TopicConfigKey.RETENTION_BYTES,
@@ -26,7 +28,7 @@ public final class ConfigMapping {
             TopicConfigKey.MESSAGE_TIMESTAMP_TYPE);
 
     /** Replace a missing or invalid value, where this cluster's default could delete records. */
-    private static final Map<String, String> KEEP_RECORDS = Map.of(
+    private static final Map<String, String> KEEP_RECORDS = ImmutableMap.of(
             TopicConfigKey.CLEANUP_POLICY.key(),
             "",
             TopicConfigKey.RETENTION_MS.key(),
@@ -50,8 +52,11 @@ public final class ConfigMapping {
                     String value = key.validValues().type().normalize(entry.value());
                     TopicConfigKey.validate(image.featureLevel(), key.key(), value, configs)
                             .ifPresentOrElse(
-                                    problem -> findings.note(
-                                            resource, problem, "it is not copied; change it in the source"),
+                                    problem -> findings.difference(
+                                            ALWAYS_SET.contains(key) ? Difference.CONFIG.of(name) : "",
+                                            resource,
+                                            problem,
+                                            "it is not copied; change it in the source"),
                                     () -> configs.put(key.key(), value));
                 }
             } else if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG
@@ -77,7 +82,7 @@ public final class ConfigMapping {
     }
 
     /** The overrides of a share group. The source must not direct dead letters to a topic outside the mirror. */
-    static Map<String, String> shareGroup(String group, Config source, Set<String> mirrored, Findings findings) {
+    public static Map<String, String> shareGroup(String group, Config source, Set<String> mirrored, Findings findings) {
         Map<String, String> configs = new TreeMap<>();
         for (ConfigEntry entry : source.entries()) {
             String value = entry.value();
@@ -87,15 +92,19 @@ public final class ConfigMapping {
             if (entry.name().equals(GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.key())
                     && !value.isEmpty()
                     && !mirrored.contains(value)) {
-                findings.note(
+                findings.difference(
+                        Difference.CONFIG.of(group),
                         "group " + group,
                         "its dead-letter topic " + value + " is not mirrored, so failed records would be dropped",
                         "add that topic to the mirror");
             } else {
                 GroupConfigKey.validate(entry.name(), Optional.of(value))
                         .ifPresentOrElse(
-                                problem -> findings.note(
-                                        "group " + group, problem, "it is not copied; change it in the source"),
+                                problem -> findings.difference(
+                                        Difference.CONFIG.of(group),
+                                        "group " + group,
+                                        problem,
+                                        "it is not copied; change it in the source"),
                                 () -> configs.put(entry.name(), value));
             }
         }

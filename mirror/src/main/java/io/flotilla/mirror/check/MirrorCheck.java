@@ -1,9 +1,19 @@
-package io.flotilla.mirror.admin;
+package io.flotilla.mirror.check;
 
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import com.google.common.primitives.Longs;
+import io.flotilla.mirror.admin.AsyncTask;
+import io.flotilla.mirror.admin.Pass;
+import io.flotilla.mirror.admin.TargetCluster;
+import io.flotilla.mirror.admin.TopicCopier;
+import io.flotilla.mirror.compare.ConfigMapping;
+import io.flotilla.mirror.compare.Findings;
+import io.flotilla.mirror.compare.Selection;
+import io.flotilla.mirror.compare.Source;
+import io.flotilla.mirror.source.KafkaSourceAdmin;
+import io.flotilla.mirror.source.SourceCluster;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.Mirror;
@@ -31,31 +41,20 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
 
 /** One CheckMirror request: lists what in the source would not work here. Changes neither cluster. Blocks. */
-record MirrorCheck(Task task, TargetCluster local, SourceCluster source, Mirror.Settings settings, Findings findings) {
+public record MirrorCheck(
+        AsyncTask task, TargetCluster local, SourceCluster source, Mirror.Settings settings, Findings findings) {
     private static final int RESOURCES_PER_CALL = 100;
 
-    CheckMirrorResponse run() {
+    public CheckMirrorResponse run(Source.Cluster cluster) {
         Selection selection = Selection.of(settings);
-        SortedSet<String> allTopics =
-                new TreeSet<>(source.get(source.admin().listTopics().names()));
-        Map<String, TopicDescription> topics = source.topics(selection::topic);
+        SortedSet<String> allTopics = source.topicNames();
+        Map<String, TopicDescription> topics = source.describe(Sets.filter(allTopics, selection::topic));
         List<GroupListing> groups = new ArrayList<>();
         require("the source's groups", () -> groups.addAll(source.groups(selection::group)));
-        String advice = "a pattern must match whole names, such as 'orders.*', and the mirror's user needs DESCRIBE";
-        if (topics.isEmpty()) {
-            findings.blocking(
-                    "--topics " + settings.topics(),
-                    "it selects none of the source's " + allTopics.size() + " topics",
-                    advice);
-        }
-        if (!settings.excludeTopics().isEmpty() && allTopics.stream().noneMatch(selection.excludedTopics()::matches)) {
-            findings.note("--exclude-topics " + settings.excludeTopics(), "it matches no topic", advice);
-        }
-        if (groups.isEmpty() && !settings.groups().isEmpty()) {
-            findings.note("--groups " + settings.groups(), "it matches no group, so no offsets are copied", advice);
-        }
+        selection.checkTopics(allTopics, Set.of(), findings);
+        selection.checkGroups(groups.stream().map(GroupListing::groupId).collect(Collectors.toSet()), findings);
         new ClusterCheck(local, source, findings).run(settings.copyAcls());
-        new CapacityCheck(task, local, source, findings).run(topics.values());
+        new CapacityCheck(task.blocking(), local, source, findings).run(topics.values());
         Iterables.partition(topics.keySet(), RESOURCES_PER_CALL).forEach(this::checkTopics);
         List<TopicDescription> online =
                 topics.values().stream().filter(MirrorCheck::isOnline).toList();
@@ -64,16 +63,29 @@ record MirrorCheck(Task task, TargetCluster local, SourceCluster source, Mirror.
             checkTransactions(online, ends);
             checkRetention(ends.keySet());
         });
-        source.checkListsAllGroups(settings, findings);
+        selection.checkListsAllGroups(cluster, findings);
         Iterables.partition(groups, RESOURCES_PER_CALL).forEach(some -> checkGroups(some, topics.keySet(), allTopics));
+        local.image().mirrors().values().stream()
+                .filter(mirror -> !mirror.promoted() && mirror.sourceClusterId().equals(cluster.id()))
+                .forEach(mirror -> findings.check("mirror " + mirror.name(), () -> checkCopies(mirror, selection)));
         return CheckMirrorResponse.newBuilder()
-                .setSourceClusterId(source.clusterId())
+                .setSourceClusterId(cluster.id())
                 .setTopics(topics.size())
                 .setPartitions(CapacityCheck.partitionCount(topics.values()))
                 .setGroups(groups.size())
                 .addAllFindings(findings.list())
                 .setOmittedFindings(findings.omitted())
                 .build();
+    }
+
+    /** Reports how the copies that exist already differ from the source. */
+    private void checkCopies(Mirror mirror, Selection selection) {
+        var admin = new KafkaSourceAdmin(source, task.scheduler().threads());
+        var pass = new Pass(task, local, admin, mirror, selection.topics(), Pass.Mode.CHECK, new Findings());
+        task.blocking()
+                .await(pass.run(new TopicCopier()).thenApply(done -> pass.findings()))
+                .differences()
+                .forEach(findings::add);
     }
 
     private void checkTopics(List<String> names) {

@@ -1,7 +1,8 @@
-package io.flotilla.mirror.admin;
+package io.flotilla.mirror.check;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.mirror.compare.Findings;
 import io.flotilla.proto.v1.MirrorFinding;
 import java.util.List;
 import org.apache.kafka.clients.admin.ConfigEntry;

@@ -1,0 +1,41 @@
+package io.flotilla.mirror.admin;
+
+import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.mirror.source.SourceAdmin;
+import io.flotilla.mirror.source.SourceCluster;
+import io.flotilla.mirror.source.Sources;
+import io.flotilla.model.image.Mirror;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Opens the sources of mirrors for their descriptions. Thread-safe.
+ *
+ * @param memory for their responses
+ */
+public record SourceOpener(Sources sources, MemoryPool memory) {
+    /** The caller closes it. */
+    CompletableFuture<SourceAdmin> open(AsyncTask task, Mirror.Settings settings) {
+        return sources.open(settings.sourceBootstrapServers(), memory, task.blocking());
+    }
+
+    /** Closes the source once the work is complete. */
+    public <T> CompletableFuture<T> use(
+            AsyncTask task, Mirror.Settings settings, Function<SourceAdmin, CompletableFuture<T>> work) {
+        CompletableFuture<SourceAdmin> opened = open(task, settings);
+        return opened.thenCompose(source -> opened.thenCompose(work).whenComplete((result, failure) -> source.close()));
+    }
+
+    /** Like {@link #use}, for work that blocks its thread. */
+    public <T> CompletableFuture<T> useBlocking(
+            AsyncTask task, Mirror.Settings settings, Function<SourceCluster, T> work) {
+        String address = settings.sourceBootstrapServers();
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try (var source = new SourceCluster(address, sources.admin(address, memory), task.blocking())) {
+                        return work.apply(source);
+                    }
+                },
+                task.scheduler().threads());
+    }
+}

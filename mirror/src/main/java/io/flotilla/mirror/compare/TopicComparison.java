@@ -1,0 +1,126 @@
+package io.flotilla.mirror.compare;
+
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Mirror;
+import io.flotilla.model.image.MirrorRules;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicMirror;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** Compares the source's topics with those in this cluster's metadata. */
+public record TopicComparison(Mirror mirror, MetadataImage image) {
+    public static boolean isCopyOf(@Nullable TopicImage topic, Source.@Nullable Topic original) {
+        return topic != null
+                && original != null
+                && topic.mirror()
+                        .filter(state ->
+                                state.sourceId().isEmpty() || state.sourceId().equals(original.id()))
+                        .isPresent();
+    }
+
+    /** The mirror's topics by name, including the promoted ones. */
+    public SortedMap<String, TopicImage> copies() {
+        return new TreeMap<>(Maps.filterValues(image.topics().byName(), this::owns));
+    }
+
+    private boolean owns(TopicImage topic) {
+        return topic.mirror()
+                .filter(state -> state.mirror().equals(mirror.name()))
+                .isPresent();
+    }
+
+    /** Those of the source's topics that have a copy, or should get one. */
+    public SortedSet<String> wanted(Set<String> inSource) {
+        Selection selection = Selection.of(mirror.settings());
+        return new TreeSet<>(Sets.filter(
+                inSource,
+                name -> image.topics().named(name).filter(this::owns).isPresent()
+                        || (selection.topic(name) && !mirror.deletedTopics().contains(name))));
+    }
+
+    /** Returns the wanted topics whose copies exist or can be created, and reports the others. */
+    public SortedMap<String, Source.Topic> match(
+            Map<String, Source.Topic> wanted, Predicate<String> scope, Findings findings) {
+        SortedMap<String, Source.Topic> matched = new TreeMap<>(wanted);
+        copies().forEach((name, topic) -> {
+            if (!scope.test(name) || isCopyOf(topic, wanted.get(name))) {
+                return;
+            }
+            String problem = matched.remove(name) == null
+                    ? "the source has deleted it, or denies DESCRIBE on it"
+                    : "it was deleted and re-created in the source";
+            if (topic.isMirrored()) {
+                findings.blocking(
+                        Difference.STOPPED.of(name),
+                        "topic " + name,
+                        problem,
+                        "delete it here, unless you want to keep the copy");
+            } else if (wanted.containsKey(name)) {
+                findings.difference(
+                        Difference.STOPPED.of(name),
+                        "topic " + name,
+                        problem,
+                        "check that no client still uses it there");
+            } else {
+                findings.note("topic " + name, problem, "none, if you deleted it; it cannot be compared");
+            }
+        });
+        for (String name : wanted.keySet()) {
+            if (image.topics().named(name).filter(topic -> !owns(topic)).isPresent()) {
+                matched.remove(name);
+                findings.blocking(
+                        Difference.TOPIC.of(name),
+                        "topic " + name,
+                        "it already exists in this cluster",
+                        "delete it here, or exclude it from the mirror");
+            }
+        }
+        return matched;
+    }
+
+    /** A topic with a stopped partition keeps its configs: it may hold the only copy of what the source has lost. */
+    public boolean needsUpdate(Source.Topic original, Map<String, String> configs) {
+        TopicImage topic = image.topics().named(original.name()).orElse(null);
+        if (topic == null) {
+            return true;
+        }
+        TopicMirror state = topic.mirror().orElseThrow();
+        Map<String, String> copied = Maps.filterKeys(
+                topic.configs(),
+                key -> TopicConfigKey.named(key).filter(MirrorRules::isCopied).isPresent());
+        return state.stopped().isEmpty()
+                && (original.partitionCount() > topic.partitions().size()
+                        || !state.sourceId().equals(original.id())
+                        || !configs.equals(copied));
+    }
+
+    /** After the updates: returns the matched topics that have a copy, and reports the others. */
+    public SortedMap<String, Source.Topic> copied(Map<String, Source.Topic> matched, Findings findings) {
+        Map<String, TopicImage> copies = copies();
+        SortedMap<String, Source.Topic> copied = new TreeMap<>();
+        matched.forEach((name, original) -> {
+            if (isCopyOf(copies.get(name), original)) {
+                copied.put(name, original);
+            } else {
+                findings.difference(
+                        Difference.TOPIC.of(name),
+                        "topic " + name,
+                        "it is only in the source",
+                        mirror.promoted()
+                                ? "stop its producers, copy it with --alter --topics, and promote again"
+                                : "wait until it is copied, or exclude it");
+            }
+        });
+        return copied;
+    }
+}
