@@ -5,6 +5,7 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.flotilla.mirror.compare.ConfigMapping;
 import io.flotilla.mirror.compare.Difference;
+import io.flotilla.mirror.compare.Findings;
 import io.flotilla.mirror.compare.GroupComparison;
 import io.flotilla.mirror.compare.PartitionName;
 import io.flotilla.mirror.compare.Selection;
@@ -16,9 +17,12 @@ import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.CopiedOffset;
+import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.ConfigResourceType;
 import io.flotilla.proto.v1.DescribeShareGroupRequest;
+import io.flotilla.proto.v1.ListedShareGroup;
+import io.flotilla.proto.v1.SharePartitionDescription;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,7 +35,7 @@ import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.common.config.ConfigResource;
 import org.jspecify.annotations.Nullable;
 
-/** One pass over the source's share groups: copies their start offsets and configs. */
+/** One pass over the source's share groups: copies their configs, and their states or start offsets. */
 final class ShareGroupCopier {
     private final Pass pass;
     private final ShareGroupComparison comparison;
@@ -40,7 +44,7 @@ final class ShareGroupCopier {
 
     ShareGroupCopier(Pass pass, GroupComparison groups) {
         this.pass = pass;
-        this.comparison = new ShareGroupComparison(groups);
+        this.comparison = new ShareGroupComparison(groups, pass.findings());
         this.selection = Selection.of(pass.mirror().settings());
         Maps.filterKeys(groups.progress().topics(), groups.topics()::contains)
                 .values()
@@ -59,48 +63,101 @@ final class ShareGroupCopier {
     CompletableFuture<Void> copy(Map<String, Source.Group> listed) {
         Set<String> groups = Sets.union(Sets.filter(listed.keySet(), this::isSelected), queueGroups);
         return AsyncTask.forEach(
-                Iterables.partition(groups, OffsetCopier.GROUPS_PER_CALL),
-                batch -> pass.source()
-                        .startOffsets(batch.stream().filter(listed::containsKey).toList())
-                        .thenCompose(starts -> pass.source()
+                        Iterables.partition(groups, OffsetCopier.GROUPS_PER_CALL),
+                        batch -> pass.source()
                                 .configs(ConfigResource.Type.GROUP, batch)
                                 .thenCompose(configs -> AsyncTask.forEach(
-                                        batch,
-                                        id -> pass.attempt(
-                                                Difference.JOBS.of(id),
-                                                "group " + id,
-                                                copyGroup(id, listed.get(id), starts, configs))))));
+                                        batch, id -> attempt(id, copyGroup(id, listed.get(id), configs)))))
+                .thenCompose(done -> followDeletions(groups));
+    }
+
+    private CompletableFuture<Void> attempt(String id, CompletableFuture<Void> step) {
+        return pass.attempt(Difference.JOBS.of(id), "group " + id, step);
     }
 
     private CompletableFuture<Void> copyGroup(
-            String id,
-            Source.@Nullable Group listed,
-            Source.Results<Map<PartitionName, Long>> starts,
-            Source.Results<Config> configs) {
-        Map<PartitionName, Long> source = starts.values().getOrDefault(id, Map.of());
-        if (!starts.errors().containsKey(id)
-                && !queueGroups.contains(id)
-                && source.keySet().stream().noneMatch(comparison.groups()::covers)) {
+            String id, Source.@Nullable Group listed, Source.Results<Config> configs) {
+        var states = new ShareStateCopier(pass, comparison, id);
+        return states.readHeads().thenCompose(source -> {
+            if (source.isEmpty()) {
+                return copyStarts(id, listed, configs);
+            }
+            return prepare(id, listed, comparison.heads(source.get()).keySet(), configs)
+                    .thenCompose(done -> states.copy(source.get()))
+                    .thenCompose(done -> describe(id))
+                    .thenAccept(
+                            here -> comparison.checkCopy(id, here, pass.mode().isPromotion()));
+        });
+    }
+
+    private CompletableFuture<Void> copyStarts(
+            String id, Source.@Nullable Group listed, Source.Results<Config> configs) {
+        return pass.source().startOffsets(List.of(id)).thenCompose(starts -> {
+            Map<PartitionName, Source.ShareStart> source = require(starts, id);
+            return prepare(id, listed, source.keySet(), configs)
+                    .thenCompose(done -> describe(id))
+                    .thenCompose(here -> {
+                        List<CopiedOffset> changes = comparison.compareStarts(
+                                id, Maps.transformValues(here, SharePartitionDescription::getStartOffset), source);
+                        return pass.mode().applies() && !changes.isEmpty()
+                                ? OffsetWriter.store(pass, Map.of(id, changes), true)
+                                : AsyncTask.done();
+                    });
+        });
+    }
+
+    /** Checks the members and copies the configs, if the group reads any of the topics in the source. */
+    private CompletableFuture<Void> prepare(
+            String id, Source.@Nullable Group listed, Set<PartitionName> read, Source.Results<Config> configs) {
+        if (!queueGroups.contains(id) && read.stream().noneMatch(comparison.groups()::covers)) {
             return AsyncTask.done();
         }
-        String error = starts.errors().getOrDefault(id, configs.errors().get(id));
-        if (error != null) {
-            return CompletableFuture.failedFuture(SourceErrors.exception(error));
-        }
+        Config config = require(configs, id);
         if (listed != null && pass.mode().isPromotion()) {
-            comparison.checkStopped(listed, pass.findings());
+            comparison.checkStopped(listed);
         }
-        return startOffsets(id).thenCompose(here -> {
-            List<CopiedOffset> changes = comparison.compare(id, here, source, pass.findings());
-            if (!pass.mode().applies()) {
-                return AsyncTask.done();
-            }
-            return (isInUse(id, here.keySet())
-                            ? AsyncTask.done()
-                            : configure(
-                                    id, Objects.requireNonNull(configs.values().get(id))))
-                    .thenCompose(done -> OffsetWriter.store(pass, Map.of(id, changes), true));
-        });
+        return pass.mode().applies()
+                ? describe(id)
+                        .thenCompose(here -> isInUse(id, here.keySet()) ? AsyncTask.done() : configure(id, config))
+                : AsyncTask.done();
+    }
+
+    private static <T> T require(Source.Results<T> results, String id) {
+        String error = results.errors().get(id);
+        if (error != null) {
+            throw SourceErrors.exception(error);
+        }
+        return Objects.requireNonNull(results.values().get(id));
+    }
+
+    /** Compares the copied groups that the source no longer lists. */
+    private CompletableFuture<Void> followDeletions(Set<String> compared) {
+        if (!ShareStateCopier.isEnabled(pass)
+                || pass.mode() == Pass.Mode.SYNC
+                || !pass.mode().applies()) {
+            return AsyncTask.done();
+        }
+        return pass.task()
+                .call(pass.local().shares().list(pass.task().caller()))
+                .thenCompose(here -> {
+                    here.getErrorsList()
+                            .forEach(error -> pass.findings()
+                                    .blocking("this cluster's groups", error.getMessage(), Findings.RETRIED));
+                    return AsyncTask.forEach(
+                            here.getGroupsList().stream()
+                                    .map(ListedShareGroup::getGroup)
+                                    .filter(id -> isSelected(id) && !compared.contains(id))
+                                    .toList(),
+                            id -> attempt(id, copyUnlisted(new ShareStateCopier(pass, comparison, id))));
+                });
+    }
+
+    private CompletableFuture<Void> copyUnlisted(ShareStateCopier states) {
+        return states.readHere()
+                .thenCompose(here -> comparison.heads(here).values().stream().anyMatch(ShareHead::hasOrigin)
+                        ? states.readHeads()
+                                .thenCompose(source -> source.map(states::copy).orElseGet(AsyncTask::done))
+                        : AsyncTask.done());
     }
 
     /** A group that is in use here keeps its configs. */
@@ -111,21 +168,20 @@ final class ShareGroupCopier {
                                 && Queues.retainingGroups(topic.configs()).contains(group));
     }
 
-    private CompletableFuture<Map<PartitionName, Long>> startOffsets(String group) {
+    private CompletableFuture<Map<PartitionName, SharePartitionDescription>> describe(String group) {
         var request = DescribeShareGroupRequest.newBuilder().setGroup(group).build();
         return pass.task()
                 .call(pass.local().shares().describeStored(request, pass.task().caller()))
                 .handle((response, failure) -> {
-                    Map<PartitionName, Long> offsets = new TreeMap<>();
+                    Map<PartitionName, SharePartitionDescription> partitions = new TreeMap<>();
                     if (failure == null) {
                         response.getPartitionsList()
-                                .forEach(each -> offsets.put(
-                                        new PartitionName(each.getTopic(), each.getPartition()),
-                                        each.getStartOffset()));
+                                .forEach(each ->
+                                        partitions.put(new PartitionName(each.getTopic(), each.getPartition()), each));
                     } else if (StatusErrors.ofFailure(failure).code() != ErrorCode.GROUP_ID_NOT_FOUND) {
                         throw StatusErrors.ofFailure(failure).exception();
                     }
-                    return offsets;
+                    return partitions;
                 });
     }
 

@@ -32,7 +32,7 @@ public record SourceOpener(Sources sources, MemoryPool memory) {
         String address = settings.sourceBootstrapServers();
         return CompletableFuture.supplyAsync(
                 () -> {
-                    try (var source = new SourceCluster(address, sources.admin(address, memory), task.blocking())) {
+                    try (var source = new SourceCluster(sources, address, memory, task.blocking())) {
                         return work.apply(source);
                     }
                 },

@@ -11,12 +11,15 @@ import io.flotilla.mirror.admin.TopicCopier;
 import io.flotilla.mirror.compare.ConfigMapping;
 import io.flotilla.mirror.compare.Findings;
 import io.flotilla.mirror.compare.Selection;
+import io.flotilla.mirror.compare.ShareGroupComparison;
 import io.flotilla.mirror.compare.Source;
 import io.flotilla.mirror.source.KafkaSourceAdmin;
 import io.flotilla.mirror.source.SourceCluster;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.Mirror;
+import io.flotilla.proto.internal.v1.ExportShareState;
 import io.flotilla.proto.v1.CheckMirrorResponse;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -163,6 +166,17 @@ public record MirrorCheck(
         });
     }
 
+    private void checkShareGroup(String group) {
+        var request = ExportShareState.newBuilder().setGroup(group).build();
+        if (local.image().featureLevel() < FeatureRange.MIRRORED_SHARE_STATE
+                || source.shareState(source.cluster().id(), request).isEmpty()) {
+            findings.note(
+                    "group " + group,
+                    "of a share group, acknowledgements beyond the start offsets are not copied",
+                    ShareGroupComparison.DRAIN);
+        }
+    }
+
     private void checkGroups(List<GroupListing> groups, Set<String> selected, SortedSet<String> allTopics) {
         List<String> consumers = new ArrayList<>();
         for (GroupListing group : groups) {
@@ -174,10 +188,7 @@ public record MirrorCheck(
                         "its id is longer than " + GroupConfigKey.GROUP_BYTES_MAX + " bytes",
                         "exclude it with --groups");
             } else if (type == GroupType.SHARE) {
-                findings.note(
-                        resource,
-                        "of a share group, acknowledgements beyond the start offsets are not copied",
-                        "let it finish its records before the promotion, or they are delivered again");
+                require(resource, () -> checkShareGroup(group.groupId()));
             } else {
                 consumers.add(group.groupId());
             }

@@ -50,6 +50,9 @@ public final class Source {
     /** @param hasMembers empty before Kafka 2.6 */
     public record Group(String id, GroupType type, Optional<Boolean> hasMembers) {}
 
+    /** @param unfinished the records from the start offset on; empty if the source does not count them */
+    public record ShareStart(long offset, Optional<Long> unfinished) {}
+
     /** What was read of each resource, or why it could not be read. */
     public record Results<T>(SortedMap<String, T> values, SortedMap<String, String> errors) {
         public Results() {

@@ -6,6 +6,8 @@ import io.flotilla.mirror.compare.GroupOffsets;
 import io.flotilla.mirror.compare.PartitionName;
 import io.flotilla.mirror.compare.Source;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.proto.internal.v1.ExportShareState;
+import io.flotilla.proto.internal.v1.ExportedShareState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -165,20 +167,26 @@ public record KafkaSourceAdmin(SourceCluster source, Executor threads) implement
     }
 
     @Override
-    public CompletableFuture<Source.Results<Map<PartitionName, Long>>> startOffsets(Collection<String> groups) {
+    public CompletableFuture<Source.Results<Map<PartitionName, Source.ShareStart>>> startOffsets(
+            Collection<String> groups) {
         return call(() -> {
             var result =
                     source.admin().listShareGroupOffsets(Maps.toMap(groups, id -> new ListShareGroupOffsetsSpec()));
             return each(groups, id -> {
-                Map<PartitionName, Long> offsets = new TreeMap<>();
+                Map<PartitionName, Source.ShareStart> offsets = new TreeMap<>();
                 source.get(result.partitionsToOffsetInfo(id)).forEach((partition, start) -> {
                     if (start != null && start.startOffset() >= 0) {
-                        offsets.put(name(partition), start.startOffset());
+                        offsets.put(name(partition), new Source.ShareStart(start.startOffset(), start.lag()));
                     }
                 });
                 return offsets;
             });
         });
+    }
+
+    @Override
+    public CompletableFuture<Optional<ExportedShareState>> shareState(String clusterId, ExportShareState request) {
+        return call(() -> source.shareState(clusterId, request));
     }
 
     @Override

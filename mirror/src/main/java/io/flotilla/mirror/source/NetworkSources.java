@@ -65,9 +65,7 @@ public final class NetworkSources implements Sources {
     @Override
     public CompletableFuture<SourceAdmin> open(String bootstrapServers, MemoryPool memory, Task task) {
         return CompletableFuture.supplyAsync(
-                () -> new KafkaSourceAdmin(
-                        new SourceCluster(bootstrapServers, admin(bootstrapServers, memory), task), threads),
-                threads);
+                () -> new KafkaSourceAdmin(new SourceCluster(this, bootstrapServers, memory, task), threads), threads);
     }
 
     /** Admin retries most failures until it times out, so a connection of our own finds their cause first. */

@@ -3,8 +3,11 @@ package io.flotilla.mirror.source;
 import io.flotilla.mirror.compare.GroupOffsets;
 import io.flotilla.mirror.compare.PartitionName;
 import io.flotilla.mirror.compare.Source;
+import io.flotilla.proto.internal.v1.ExportShareState;
+import io.flotilla.proto.internal.v1.ExportedShareState;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
@@ -36,7 +39,10 @@ public interface SourceAdmin {
     CompletableFuture<Source.Results<GroupOffsets>> offsets(Collection<Source.Group> groups, boolean withActivity);
 
     /** The start offsets of share groups. */
-    CompletableFuture<Source.Results<Map<PartitionName, Long>>> startOffsets(Collection<String> groups);
+    CompletableFuture<Source.Results<Map<PartitionName, Source.ShareStart>>> startOffsets(Collection<String> groups);
+
+    /** Empty unless the source is Flotilla at feature level 16 or later. Fails if it is another cluster. */
+    CompletableFuture<Optional<ExportedShareState>> shareState(String clusterId, ExportShareState request);
 
     CompletableFuture<Collection<AclBinding>> acls();
 

@@ -4,6 +4,7 @@ import com.google.common.base.Strings;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
+import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.mirror.compare.Source;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -11,6 +12,8 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.ExportShareState;
+import io.flotilla.proto.internal.v1.ExportedShareState;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -52,11 +55,16 @@ public final class SourceCluster implements AutoCloseable {
     private final String address;
     private final Admin admin;
     private final Task task;
+    private final ShareStateReader shareStates;
 
-    public SourceCluster(String address, Admin admin, Task task) {
+    public SourceCluster(Sources sources, String address, MemoryPool memory, Task task) {
         this.address = address;
-        this.admin = admin;
+        this.admin = sources.admin(address, memory);
         this.task = task;
+        this.shareStates = new ShareStateReader(
+                () -> cluster().brokers(),
+                broker -> sources.connect(address, broker, memory),
+                call -> task.await(call, this::translate));
     }
 
     public Admin admin() {
@@ -151,6 +159,11 @@ public final class SourceCluster implements AutoCloseable {
         return offsets;
     }
 
+    /** See {@link SourceAdmin#shareState}. */
+    public Optional<ExportedShareState> shareState(String clusterId, ExportShareState request) {
+        return shareStates.read(clusterId, request);
+    }
+
     public static Source.Topic topic(TopicDescription topic) {
         return new Source.Topic(topic.name(), id(topic), topic.partitions().size());
     }
@@ -163,6 +176,7 @@ public final class SourceCluster implements AutoCloseable {
 
     @Override
     public void close() {
+        shareStates.close();
         admin.close(Duration.ZERO);
     }
 }

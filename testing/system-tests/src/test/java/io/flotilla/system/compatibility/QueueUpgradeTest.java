@@ -3,11 +3,15 @@ package io.flotilla.system.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.client.Admin;
 import io.flotilla.client.QueueAdmin;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.v1.AcknowledgeRequest;
+import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.Acknowledgement;
+import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.StubClient;
 import io.grpc.StatusRuntimeException;
 import java.nio.file.Path;
@@ -56,6 +60,50 @@ class QueueUpgradeTest {
                             .getResults(0)
                             .hasError())
                     .isFalse();
+        }
+    }
+
+    @Test
+    void promotionFromLevel15NamesTheFinishedJobsThatWouldRunAgain(@TempDir Path home) throws Exception {
+        ReleasedData.tar("-xzf", "src/test/resources/released/fc2caed/" + ReleasedData.ARCHIVE, "-C", home.toString());
+        try (var data = new ReleasedData(home, Map.of());
+                var standby = InProcessCluster.ofNodes(1).start();
+                var admin = new Admin(standby.config(Map.of()))) {
+            data.awaitReady();
+            data.admin().upgradeFeatures(FeatureRange.QUEUES);
+            data.admin().queues().createQueue("jobs", 1, 1, Map.of());
+            data.send("jobs", "open");
+            data.send("jobs", "finished");
+            String address = data.config(Map.of()).get("bootstrap.servers");
+            try (var worker = new StubClient(address)) {
+                var receive = ReceiveRequest.newBuilder()
+                        .setGroup("jobs")
+                        .addTopics("jobs")
+                        .setMaxRecords(2)
+                        .setWaitMs(20_000);
+                var accept = AcknowledgeRequest.newBuilder().setGroup("jobs");
+                accept.addAcknowledgementsBuilder()
+                        .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT)
+                        .setReceipt(worker.streams()
+                                .receive(receive.build())
+                                .getRecords(1)
+                                .getReceipt());
+                worker.streams().acknowledge(accept.build());
+            }
+            var settings = MirrorSettings.newBuilder()
+                    .setSourceBootstrapServers(address)
+                    .setTopics("jobs.*")
+                    .setGroups("jobs")
+                    .build();
+            assertThat(admin.mirrors().checkMirror(settings).toString()).contains("beyond the start offsets");
+            admin.mirrors().createMirror("old", settings);
+
+            assertThatThrownBy(() -> admin.mirrors().promoteMirror("old", "", false))
+                    .hasMessageContainingAll("up to 1 finished jobs run again", "--accept jobs:jobs");
+
+            data.admin().queues().purgeQueue("jobs");
+            admin.mirrors().promoteMirror("old", "", false);
+            assertThat(admin.queues().describeQueue("jobs").depth()).hasValue(0);
         }
     }
 

@@ -125,9 +125,30 @@ class MirrorFindingsTest {
                     settings("jobs"),
                     "WARNING user alice: its password is not copied",
                     "WARNING quota producer_byte_rate of {user=alice}: it is not copied",
-                    "WARNING group jobs: of a share group",
                     "WARNING partition jobs-0: the copy waits for an open transaction at offset 1");
+            assertThat(check(settings("jobs"))).doesNotContain("group jobs: of a share group");
         }
+    }
+
+    @Test
+    void jobStatesNeedTheRightsOfTheirTopicAndGroup() {
+        source.queues().createQueue("secret", 1, 1, Map.of());
+        deny(Resource.topic("secret"), AclOperation.READ);
+        deny(Resource.group("secret.dlq"), AclOperation.DESCRIBE);
+
+        mirrors.createMirror("secret", settings("secret").build());
+
+        Await.untilNoneMissing(TIMEOUT, () -> {
+            var findings = describe("secret").getFindingsList();
+            return findings.stream()
+                                    .filter(each -> each.getProblem().contains("did not return its job states"))
+                                    .count()
+                            == 2
+                    ? ""
+                    : "found only " + findings;
+        });
+        mirrors.deleteMirror("secret", true);
+        target.deleteTopics(List.of("secret", "secret.dlq"));
     }
 
     @Test
