@@ -1,6 +1,5 @@
 package io.flotilla.mirror.admin;
 
-import com.google.common.collect.Iterables;
 import io.flotilla.mirror.compare.PartitionName;
 import io.flotilla.mirror.compare.ShareGroupComparison;
 import io.flotilla.mirror.compare.ShareGroupComparison.Change;
@@ -69,7 +68,8 @@ record ShareStateCopier(Pass pass, ShareGroupComparison comparison, String group
                 .thenCompose(response -> {
                     ExportedShareState state = response.orElseThrow(
                             () -> SourceErrors.exception("the source no longer returns job states"));
-                    ShareSlice slice = Iterables.getFirst(state.getSlicesList(), ShareSlice.getDefaultInstance());
+                    ShareSlice slice =
+                            state.getSlicesCount() == 0 ? ShareSlice.getDefaultInstance() : state.getSlices(0);
                     var request = ImportShareState.newBuilder()
                             .setSlice(slice.toBuilder()
                                     .setFrom(change.here().toBuilder().setOffset(offset)))

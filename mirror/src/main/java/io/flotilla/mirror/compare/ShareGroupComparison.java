@@ -27,9 +27,9 @@ import java.util.TreeMap;
  * can copy that, and otherwise by its start offsets.
  */
 public final class ShareGroupComparison {
-    public static final String DRAIN =
-            "let the group finish its records before the promotion; their states are copied only between Flotilla clusters at feature level "
-                    + FeatureRange.MIRRORED_SHARE_STATE;
+    public static final String DRAIN = "let the group finish its records before the promotion; their states are"
+            + " copied only between Flotilla clusters at feature level "
+            + FeatureRange.MIRRORED_SHARE_STATE;
 
     private static final String STOP_WORKERS = "stop its workers in the source";
     private static final ShareHead NONE = ShareHead.getDefaultInstance();
