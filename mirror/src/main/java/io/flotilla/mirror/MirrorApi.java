@@ -163,6 +163,12 @@ public final class MirrorApi implements MetadataListener {
             Mirror mirror = local.mirror(request.getName());
             Mirror.Settings settings = validated(mirror.settings(), changes);
             requireAuthorizer(changes);
+            if (mirror.promoted() && (changes.hasTopics() || changes.hasExcludeTopics())) {
+                TargetCluster.reject(FeatureRange.check(
+                        "altering the topics of a promoted mirror needs",
+                        FeatureRange.MIRROR_HISTORY,
+                        local.image().featureLevel()));
+            }
             CompletableFuture<Void> checked = moved
                     ? sources.use(task, settings, SourceAdmin::cluster)
                             .thenAccept(cluster -> cluster.requireSourceOf(mirror, settings.sourceBootstrapServers()))

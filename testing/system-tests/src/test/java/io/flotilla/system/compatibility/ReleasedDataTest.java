@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -99,6 +100,15 @@ class ReleasedDataTest {
             assertThat(new ReleasedCoordinators(data).state())
                     .isEqualTo(Files.readAllLines(fixture.resolve(ReleasedCoordinators.STATE)));
             ReleasedMirror.assertPaused(data);
+        }
+    }
+
+    @Test
+    void promotedMirrorTakesMoreTopicsOnlyAfterAFeatureUpgrade() throws IOException {
+        unpack("4f48bef");
+        try (var data = new ReleasedData(home, Map.of())) {
+            data.awaitReady();
+            ReleasedMirror.assertReopensOnlyAfterAFeatureUpgrade(data);
         }
     }
 

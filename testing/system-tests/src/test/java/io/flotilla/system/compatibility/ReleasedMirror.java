@@ -1,6 +1,7 @@
 package io.flotilla.system.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.proto.v1.MirrorDescription;
 import io.flotilla.proto.v1.MirrorSettings;
@@ -65,6 +66,17 @@ final class ReleasedMirror {
             data.admin().mirrors().promoteMirror(NAME, TOPIC, false);
             data.admin().mirrors().deleteMirror(NAME, false);
         }
+    }
+
+    static void assertReopensOnlyAfterAFeatureUpgrade(ReleasedData data) {
+        var mirrors = data.admin().mirrors();
+        var more = MirrorSettings.newBuilder().setTopics(".*").build();
+        mirrors.promoteMirror(NAME, "", true);
+        assertThatThrownBy(() -> mirrors.alterMirror(NAME, more)).hasMessageContaining("needs feature level 16");
+
+        data.admin().upgradeFeatures(0);
+        mirrors.alterMirror(NAME, more);
+        assertThat(describe(data).getState()).isEqualTo(MirrorState.MIRROR_STATE_PAUSED);
     }
 
     private static ReleasedData source(Path home) {

@@ -1,6 +1,7 @@
 package io.flotilla.system.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.common.collect.Iterables;
 import io.flotilla.client.Admin;
@@ -11,6 +12,9 @@ import io.flotilla.client.OffsetSpec;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.proto.internal.v1.MirrorLog;
+import io.flotilla.proto.internal.v1.MirrorPeerServiceGrpc;
+import io.flotilla.proto.internal.v1.MirrorProgressRequest;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
@@ -24,6 +28,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.assertj.core.groups.Tuple;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -91,6 +96,7 @@ class MirrorRecordsTest {
         awaitRetentionSweeps("swept");
         assertThat(start("kept-bytes")).isZero();
         assertThat(start("kept-ms")).isZero();
+        awaitLogs(tuple(0L, 3L, 4L), tuple(0L, 1L, 1L));
 
         setPaused(false);
         deleteInSource("kept-bytes", 1);
@@ -114,8 +120,28 @@ class MirrorRecordsTest {
 
         deleteInSource("tiered", 1);
         awaitStart("tiered", 1);
+        awaitLogs(tuple(1L, 3L, 4L));
         here.mirrors().promoteMirror(MIRROR, "", true);
         awaitStart("tiered", 3);
+    }
+
+    @Test
+    void promotedLogTellsWhereItsCopiedRecordsEndUntilTheyAreDeleted() {
+        create("ends", Map.of("segment.bytes", SEGMENT_BYTES, "file.delete.delay.ms", "0"));
+        mirror("ends");
+        copyLargeRecords("ends", 2);
+        here.mirrors().promoteMirror(MIRROR, "", true);
+        write(target, "ends", "local", LARGE);
+        write(target, "ends", "local", LARGE);
+        awaitLogs(tuple(0L, 0L, 2L));
+
+        Await.until("the topic is tiered", TIMEOUT, () -> configure(here, "ends", "remote.storage.enable", "true"));
+        assertThat(configure(here, "ends", "local.retention.bytes", "1")).isTrue();
+        Await.until("segments are deleted", TIMEOUT, () -> RemoteFixture.localStart(target, 1, "ends", 0) == 3);
+        awaitLogs(tuple(0L, 0L, 2L));
+
+        here.deleteRecords(Map.of(new TopicPartition("ends", 0), 3L));
+        awaitLogs(tuple(3L, 3L, -1L));
     }
 
     @Test
@@ -359,6 +385,26 @@ class MirrorRecordsTest {
                 topic + " is copied",
                 TIMEOUT,
                 () -> here.describeTopics().containsKey(topic) && offset(here, topic, OffsetSpec.latest()) == end);
+    }
+
+    /** Each log's start offset, retained offset and copied end offset. */
+    private void awaitLogs(Tuple... expected) {
+        var request = MirrorProgressRequest.newBuilder()
+                .setClusterId(here.describeCluster().clusterId())
+                .setMirror(MIRROR)
+                .setWithLogs(true)
+                .build();
+        try (var stub = new StubClient(target.layout().internal(1))) {
+            var peer = MirrorPeerServiceGrpc.newBlockingStub(stub.channel());
+            Awaitility.await()
+                    .atMost(TIMEOUT)
+                    .untilAsserted(() -> assertThat(peer.mirrorProgress(request).getLogsList())
+                            .extracting(
+                                    MirrorLog::getStartOffset,
+                                    MirrorLog::getRetainedOffset,
+                                    MirrorLog::getCopiedEndOffset)
+                            .containsExactlyInAnyOrder(expected));
+        }
     }
 
     private void awaitStart(String topic, long start) {
