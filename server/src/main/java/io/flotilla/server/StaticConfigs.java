@@ -27,6 +27,9 @@ final class StaticConfigs implements MetadataListener {
     private static final List<String> LOCAL = List.of(
             BrokerConfigKey.MESSAGE_MAX_BYTES.key(),
             BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_TYPE.key(),
+            BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS.key(),
+            BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS.key(),
+            BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS.key(),
             BrokerConfigKey.LOG_LOCAL_RETENTION_MS.key(),
             BrokerConfigKey.LOG_LOCAL_RETENTION_BYTES.key(),
             BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES.key());

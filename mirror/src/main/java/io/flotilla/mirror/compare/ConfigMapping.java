@@ -6,7 +6,9 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
+import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -27,6 +29,12 @@ public final class ConfigMapping {
             TopicConfigKey.MAX_MESSAGE_BYTES,
             TopicConfigKey.MESSAGE_TIMESTAMP_TYPE);
 
+    /** Set if this cluster's default is a limit, which could reject a producer that the source accepts. */
+    private static final Set<TopicConfigKey> TIMESTAMP_BOUNDS = EnumSet.of(
+            TopicConfigKey.MESSAGE_TIMESTAMP_BEFORE_MAX_MS,
+            TopicConfigKey.MESSAGE_TIMESTAMP_AFTER_MAX_MS,
+            TopicConfigKey.MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS);
+
     /** Replace a missing or invalid value, where this cluster's default could delete records. */
     private static final Map<String, String> KEEP_RECORDS = ImmutableMap.of(
             TopicConfigKey.CLEANUP_POLICY.key(),
@@ -42,18 +50,30 @@ public final class ConfigMapping {
     public static Map<String, String> topic(String name, Config source, MetadataImage image, Findings findings) {
         Map<String, String> configs = new TreeMap<>(KEEP_RECORDS);
         String resource = "topic " + name;
-        for (ConfigEntry entry : source.entries()) {
+        Set<TopicConfigKey> required = EnumSet.copyOf(ALWAYS_SET);
+        List<ConfigEntry> entries = new ArrayList<>(source.entries());
+        for (TopicConfigKey bound : TIMESTAMP_BOUNDS) {
+            if (!bound.valueIn(image.topics().defaults()).equals(bound.defaultValue())) {
+                required.add(bound);
+                if (source.get(bound.key()) == null) { // its version has no such limit
+                    entries.add(new ConfigEntry(bound.key(), bound.defaultValue()));
+                }
+            }
+        }
+        for (ConfigEntry entry : entries) {
             TopicConfigKey key = TopicConfigKey.named(entry.name()).orElse(null);
             if (entry.value() == null || entry.isSensitive()) {
                 continue;
             }
             if (key != null && MirrorRules.isCopied(key)) {
-                if (ALWAYS_SET.contains(key) || !entry.isDefault()) {
+                if (required.contains(key) || !entry.isDefault()) {
                     String value = key.validValues().type().normalize(entry.value());
                     TopicConfigKey.validate(image.featureLevel(), key.key(), value, configs)
                             .ifPresentOrElse(
                                     problem -> findings.difference(
-                                            ALWAYS_SET.contains(key) ? Difference.CONFIG.of(name) : "",
+                                            required.contains(key) || TIMESTAMP_BOUNDS.contains(key)
+                                                    ? Difference.CONFIG.of(name)
+                                                    : "",
                                             resource,
                                             problem,
                                             "it is not copied; change it in the source"),

@@ -2,9 +2,12 @@ package io.flotilla.mirror.compare;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -38,6 +41,24 @@ class ConfigMappingTest {
         assertThat(findings.list())
                 .hasSize(reported)
                 .allMatch(finding -> finding.getProblem().contains(key));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"9223372036854775807, DEFAULT_CONFIG, ", "5, STATIC_BROKER_CONFIG, 5", "5, DYNAMIC_TOPIC_CONFIG, 5"})
+    void timestampBoundOfAnOldSourceReplacesThisClustersDefault(String value, ConfigSource source, String expected) {
+        String difference = "message.timestamp.difference.max.ms";
+        String after = "message.timestamp.after.max.ms";
+        var image = MetadataImage.EMPTY
+                .withFeatureLevel(FeatureRange.TIMESTAMP_DIFFERENCE)
+                .withBrokerConfigs(
+                        BrokerConfigsImage.EMPTY.with(BrokerConfigsImage.ALL, "log." + after, Optional.of("1")));
+
+        Map<String, String> configs = ConfigMapping.topic("orders", config(difference, value, source), image, findings);
+
+        assertThat(configs.get(difference)).isEqualTo(expected);
+        assertThat(configs)
+                .containsEntry(after, "" + Long.MAX_VALUE)
+                .doesNotContainKey("message.timestamp.before.max.ms");
     }
 
     @Test

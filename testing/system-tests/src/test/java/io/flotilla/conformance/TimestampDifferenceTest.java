@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
@@ -50,6 +51,34 @@ class TimestampDifferenceTest {
             set(admin, ConfigResource.Type.BROKER, "", "log." + KEY, 4);
             awaitAccepted(producer, "inherits", -3, -1, 1, 3);
         }
+    }
+
+    @Test
+    void mirroredTopicAcceptsWhatItsSourceDid() throws Exception {
+        try (var source = InProcessCluster.ofNodes(1).start();
+                var admin = Admin.create(Map.of("bootstrap.servers", source.address(1)));
+                var producer = new KafkaProducer<>(
+                        Map.of("bootstrap.servers", CLUSTER.address(1), "enable.idempotence", false),
+                        new StringSerializer(),
+                        new StringSerializer())) {
+            admin.createTopics(List.of(
+                            new NewTopic("old-unlimited", 1, (short) 1),
+                            new NewTopic("old-limited", 1, (short) 1).configs(Map.of(KEY, "" + 4 * HOUR_MS))))
+                    .all()
+                    .get();
+            assertThat(mirrorFailure("--create --topics old-.* --source-bootstrap-server " + source.address(1)))
+                    .isEmpty();
+            Await.untilNoneMissing(Duration.ofSeconds(60), () -> mirrorFailure("--promote"));
+
+            awaitAccepted(producer, "old-limited", -3, -1, 1, 3);
+            awaitAccepted(producer, "old-unlimited", -5, -3, -1, 1, 3, 5);
+        }
+    }
+
+    private static String mirrorFailure(String options) {
+        InProcessCommand result =
+                InProcessCommand.run("mirror", CLUSTER.address(1), ("--name old " + options).split(" "));
+        return result.code() == 0 ? "" : result.output();
     }
 
     private static void set(Admin admin, ConfigResource.Type type, String name, String key, int hours)
