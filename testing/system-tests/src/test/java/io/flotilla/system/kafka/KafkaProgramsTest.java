@@ -39,7 +39,7 @@ class KafkaProgramsTest {
     private static final int RECORDS = 20;
 
     /** The clients with idempotent producers. Each writes to a single partition, whose log must equal its input. */
-    private static final List<String> IDEMPOTENT = List.of("aiokafka", "confluent-kafka", "java-4.3", "kafkajs");
+    private static final List<String> IDEMPOTENT = List.of("aiokafka", "confluent-kafka", "java-4.4", "kafkajs");
 
     private static final Pattern NOT_ENOUGH_REPLICAS = Pattern.compile("in-sync replicas|NotEnoughReplicas");
 
@@ -92,8 +92,8 @@ class KafkaProgramsTest {
                 "confluent-kafka",
                         "target/python-confluent-kafka/bin/python" + sources + "with_confluent_kafka.py $0 $1",
                 "java-3.9", java.formatted("target/kafka/old/*:") + "classic",
-                "java-4.3", java.formatted("") + "classic",
-                "java-4.3-kip-848", java.formatted("") + "consumer",
+                "java-4.4", java.formatted("") + "classic",
+                "java-4.4-kip-848", java.formatted("") + "consumer",
                 "kafka-python", "/usr/bin/python3" + sources + "kafka_python.py $0 $1",
                 "kafkajs", "node" + sources + "kafkajs.cjs $0 $1",
                 "kcat",

@@ -47,7 +47,7 @@ class KafkaTransactionProgramsTest {
     static List<Arguments> clients() {
         return List.of(
                 Arguments.of("java-3.9", JAVA.formatted("target/kafka/old/*:")),
-                Arguments.of("java-4.3", JAVA.formatted("")),
+                Arguments.of("java-4.4", JAVA.formatted("")),
                 Arguments.of(
                         "confluent-kafka",
                         "target/python-confluent-kafka/bin/python" + SOURCES + "transactions_confluent_kafka.py"),

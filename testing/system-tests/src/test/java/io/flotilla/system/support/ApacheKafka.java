@@ -18,8 +18,10 @@ public final class ApacheKafka {
 
     /** @param command a main class and its arguments, in the shell's syntax */
     public static ClientProcess start(Path folder, String command) throws IOException {
+        // Connect has its own version of Kafka's jars: see clients/apache-kafka-connect/pom.xml.
+        String first = command.contains("org.apache.kafka.connect.") ? "target/kafka/connect/*:" : "";
         return new ClientProcess(
-                "java -Xmx512m -XX:+UseSerialGC -cp 'target/kafka/lib/*' " + command,
+                "java -Xmx512m -XX:+UseSerialGC -cp '" + first + "target/kafka/lib/*' " + command,
                 Files.createTempFile(folder, "kafka", ".out"));
     }
 
