@@ -244,6 +244,12 @@ remove_unchecked_classes() {
 # runs_class NAME: whether the full suite has this long test class.
 runs_class() { [[ -z $shard || $plan == *.$1* ]]; }
 
+# fetch_zookeeper_kafka VERSION: into target/kafka/MAJOR.MINOR.
+fetch_zookeeper_kafka() {
+  mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-kafka-zookeeper/pom.xml \
+    dependency:copy-dependencies -Dkafka.version="$1" -DoutputDirectory="$PWD/target/kafka/${1%.*}"
+}
+
 fetch_flink() {
   mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-flink/pom.xml \
     dependency:copy-dependencies -DoutputDirectory="$PWD/target/flink"
@@ -275,6 +281,8 @@ install_tools() {
 
 fetch_peers() {
   fetch_kafka || return
+  if $kafka && runs_class OldestKafkaMirrorTest; then fetch_zookeeper_kafka 2.1.1 || return; fi
+  if $kafka && runs_class KafkaPromotionInventoryTest; then fetch_zookeeper_kafka 2.8.2 || return; fi
   if $kafka && runs_class FlinkExactlyOnceTest; then fetch_flink; fi
 }
 

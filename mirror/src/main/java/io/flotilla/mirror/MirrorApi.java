@@ -94,7 +94,7 @@ public final class MirrorApi implements MetadataListener {
             return sources.useBlocking(
                     task,
                     settings,
-                    source -> new MirrorCheck(task, local, source, settings, new Findings())
+                    source -> new MirrorCheck(task, local, sources, source, settings, new Findings())
                             .run(requireOther(source.cluster(), settings)));
         });
     }
@@ -207,7 +207,7 @@ public final class MirrorApi implements MetadataListener {
     private CompletableFuture<Findings> clusterNotes(AsyncTask task, Mirror.Settings settings) {
         return sources.useBlocking(task, settings, source -> {
             var notes = new Findings();
-            new ClusterCheck(local, source, notes).run(settings.copyAcls());
+            new ClusterCheck(task.blocking(), local, source, notes).run(settings);
             return notes;
         });
     }

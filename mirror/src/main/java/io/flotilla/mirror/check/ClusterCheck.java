@@ -1,22 +1,38 @@
 package io.flotilla.mirror.check;
 
 import com.google.common.base.Strings;
+import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.flotilla.mirror.admin.AclCopier;
 import io.flotilla.mirror.admin.TargetCluster;
 import io.flotilla.mirror.compare.Findings;
+import io.flotilla.mirror.compare.Selection;
 import io.flotilla.mirror.source.SourceCluster;
+import io.flotilla.mirror.source.Task;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.Mirror;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.Resource;
+import io.flotilla.proto.v1.ConfigResourceType;
+import io.flotilla.proto.v1.DescribeConfigsRequest;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.ListConfigResourcesOptions;
+import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.common.GroupType;
+import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
@@ -24,8 +40,10 @@ import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 
-/** Checks what the source's clients rely on besides topics and groups: broker configs, users, quotas, ACLs. Blocks. */
-public record ClusterCheck(TargetCluster local, SourceCluster source, Findings findings) {
+/** Checks what the source's clients rely on besides records and offsets: configs, keys, users, quotas, ACLs. Blocks. */
+public record ClusterCheck(Task task, TargetCluster local, SourceCluster source, Findings findings) {
+    private static final int GROUPS_PER_CALL = 100;
+    private static final String KEYS = "key-value store";
     private static final String MECHANISMS = "sasl.enabled.mechanisms";
     private static final String SET_HERE = "set it on the brokers here; 'flotilla config check' reads Kafka's file";
 
@@ -60,8 +78,7 @@ public record ClusterCheck(TargetCluster local, SourceCluster source, Findings f
                     "add disk space for them, or set remote.storage.enable=true on the mirrored topics"),
             new Rule(
                     "ssl.principal.mapping.rules|sasl.kerberos.principal.to.local.rules|super.users"
-                            + "|allow.everyone.if.no.acl.found|offsets.retention.minutes|transaction.max.timeout.ms"
-                            + "|offset.metadata.max.bytes",
+                            + "|allow.everyone.if.no.acl.found",
                     ".*",
                     "broker configs are not copied",
                     SET_HERE));
@@ -69,28 +86,117 @@ public record ClusterCheck(TargetCluster local, SourceCluster source, Findings f
     /** Applies to a broker config that is set, if the patterns match its key and an element of its value. */
     private record Rule(String key, String element, String problem, String remedy) {}
 
-    public void run(boolean copyAcls) {
-        findings.check("broker configs", () -> {
-            List<String> ids = source.get(source.admin().describeCluster().nodes()).stream()
-                    .map(Node::idString)
-                    .toList();
-            source.configs(ConfigResource.Type.BROKER, ids).values().stream()
-                    .flatMap(call -> source.get(call).entries().stream())
-                    .distinct()
-                    .forEach(entry -> checkConfig(entry, findings));
-        });
-        findings.check("SCRAM users", this::checkUsers);
-        findings.check(
+    public void run(Mirror.Settings settings) {
+        findings.check("broker configs", this::checkBrokers);
+        findings.check("group configs", () -> checkGroupConfigs(Selection.of(settings)));
+        findings.check(KEYS, this::checkKeys);
+        checkIfDescribed(
+                "SCRAM users",
+                "2.7",
+                source.admin().describeUserScramCredentials().users(),
+                this::checkUsers);
+        checkIfDescribed(
                 "quotas",
-                () -> source.get(source.admin()
-                                .describeClientQuotas(ClientQuotaFilter.all())
-                                .entities())
-                        .forEach((entity, values) ->
-                                values.forEach((key, value) -> checkQuota(entity.entries(), key, value))));
-        checkAcls(copyAcls);
+                "2.6",
+                source.admin().describeClientQuotas(ClientQuotaFilter.all()).entities(),
+                quotas -> quotas.forEach(
+                        (entity, values) -> values.forEach((key, value) -> checkQuota(entity.entries(), key, value))));
+        checkAcls(settings.copyAcls());
     }
 
-    static void checkConfig(ConfigEntry entry, Findings findings) {
+    private <T> void checkIfDescribed(String resource, String since, KafkaFuture<T> call, Consumer<T> check) {
+        Runnable tooOld = () -> findings.note(
+                resource,
+                "not checked: they are not copied, and Kafka before " + since + " cannot list them",
+                "list them with 'kafka-configs.sh --zookeeper HOST:PORT --describe', and create them here");
+        findings.check(resource, () -> source.getIfSupported(call).ifPresentOrElse(check, tooOld));
+    }
+
+    private void checkBrokers() {
+        Map<String, String> here = localConfigs();
+        List<String> ids = source.get(source.admin().describeCluster().nodes()).stream()
+                .map(Node::idString)
+                .toList();
+        checkBrokerIds(ids);
+        boolean isFlotilla = false;
+        for (var call : source.configs(ConfigResource.Type.BROKER, ids).values()) {
+            Config config = source.get(call);
+            BrokerDefaults.compare(config, here, findings);
+            config.entries().forEach(entry -> checkConfig(entry, here, findings));
+            isFlotilla |= config.get("log.durability") != null;
+        }
+        if (isFlotilla) { // fails if ACLs hide the store from checkKeys
+            findings.check(KEYS, () -> source.describe(List.of(InternalTopics.KV)));
+        }
+    }
+
+    private void checkBrokerIds(List<String> ids) {
+        List<String> shared = local.image().brokers().all().stream()
+                .map(broker -> Integer.toString(broker.brokerId()))
+                .filter(ids::contains)
+                .toList();
+        if (!shared.isEmpty()) {
+            findings.note(
+                    "broker ids",
+                    "both clusters use " + String.join(", ", shared)
+                            + ", so a running librdkafka consumer may keep the old address of its coordinator",
+                    "restart such consumers when you move them, or give the brokers here other ids");
+        }
+    }
+
+    private Map<String, String> localConfigs() {
+        var request = DescribeConfigsRequest.newBuilder();
+        request.addResourcesBuilder()
+                .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER)
+                .setName(Integer.toString(local.self()));
+        Map<String, String> configs = new TreeMap<>();
+        task.await(local.admin().describeConfigs(request.build(), task.caller()))
+                .getResults(0)
+                .getEntriesList()
+                .forEach(entry -> configs.put(entry.getKey(), entry.getValue()));
+        return configs;
+    }
+
+    /** Kafka 4.0 has group configs, but cannot list the groups that have any. */
+    private void checkGroupConfigs(Selection selection) {
+        var listing =
+                source.admin().listConfigResources(Set.of(ConfigResource.Type.GROUP), new ListConfigResourcesOptions());
+        Stream<String> groups = source.getIfSupported(listing.all())
+                .map(all -> all.stream().map(ConfigResource::name).filter(selection::group))
+                .orElseGet(() -> source.groups(selection::group).stream()
+                        .filter(group -> group.type().equals(Optional.of(GroupType.CONSUMER)))
+                        .map(GroupListing::groupId));
+        for (List<String> some : Lists.partition(groups.toList(), GROUPS_PER_CALL)) {
+            source.configs(ConfigResource.Type.GROUP, some)
+                    .forEach((id, call) -> source.get(call).entries().forEach(entry -> checkGroupConfig(id, entry)));
+        }
+    }
+
+    /** The mirror copies only the configs of share groups. */
+    private void checkGroupConfig(String group, ConfigEntry entry) {
+        if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG
+                && entry.name().startsWith("consumer.")
+                && !Objects.equals(
+                        entry.value(), local.image().groupOverrides(group).get(entry.name()))) {
+            findings.note(
+                    "group " + group,
+                    entry.name() + "=" + entry.value() + " is not copied",
+                    "set it with 'flotilla configs'");
+        }
+    }
+
+    /** Kafka's protocol shows the store's topic, which its first client creates, but not its keys. */
+    private void checkKeys() {
+        var topics = source.admin().listTopics(new ListTopicsOptions().listInternal(true));
+        if (source.get(topics.names()).contains(InternalTopics.KV)) {
+            findings.note(
+                    KEYS,
+                    "its keys, leases and locks are not copied",
+                    "list the source's keys with 'flotilla kv', and write them here");
+        }
+    }
+
+    static void checkConfig(ConfigEntry entry, Map<String, String> here, Findings findings) {
         if (entry.isDefault()) {
             return;
         }
@@ -101,7 +207,8 @@ public record ClusterCheck(TargetCluster local, SourceCluster source, Findings f
                     .map(String::strip)
                     .filter(element -> key.matches(rule.key()) && element.matches(rule.element()))
                     .toList();
-            if (!matching.isEmpty()) {
+            boolean remedied = rule.remedy().equals(SET_HERE) && value.equals(here.get(entry.name()));
+            if (!matching.isEmpty() && !remedied) {
                 findings.note(
                         "broker config " + entry.name() + (value.isEmpty() ? "" : "=" + String.join(",", matching)),
                         rule.problem(),
@@ -110,9 +217,8 @@ public record ClusterCheck(TargetCluster local, SourceCluster source, Findings f
         }
     }
 
-    private void checkUsers() {
-        Set<String> users = new TreeSet<>(
-                source.get(source.admin().describeUserScramCredentials().users()));
+    private void checkUsers(List<String> names) {
+        Set<String> users = new TreeSet<>(names);
         local.image().security().credentials().keySet().forEach(user -> users.remove(user.name()));
         users.forEach(
                 user -> findings.note("user " + user, "its password is not copied", "create it with 'flotilla users'"));

@@ -6,6 +6,7 @@ import com.google.common.collect.Sets;
 import com.google.common.primitives.Longs;
 import io.flotilla.mirror.admin.AsyncTask;
 import io.flotilla.mirror.admin.Pass;
+import io.flotilla.mirror.admin.SourceOpener;
 import io.flotilla.mirror.admin.TargetCluster;
 import io.flotilla.mirror.admin.TopicCopier;
 import io.flotilla.mirror.compare.ConfigMapping;
@@ -15,7 +16,9 @@ import io.flotilla.mirror.compare.ShareGroupComparison;
 import io.flotilla.mirror.compare.Source;
 import io.flotilla.mirror.source.KafkaSourceAdmin;
 import io.flotilla.mirror.source.SourceCluster;
+import io.flotilla.mirror.source.Sources;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.Mirror;
@@ -45,7 +48,12 @@ import org.apache.kafka.common.config.ConfigResource;
 
 /** One CheckMirror request: lists what in the source would not work here. Changes neither cluster. Blocks. */
 public record MirrorCheck(
-        AsyncTask task, TargetCluster local, SourceCluster source, Mirror.Settings settings, Findings findings) {
+        AsyncTask task,
+        TargetCluster local,
+        SourceOpener opener,
+        SourceCluster source,
+        Mirror.Settings settings,
+        Findings findings) {
     private static final int RESOURCES_PER_CALL = 100;
 
     public CheckMirrorResponse run(Source.Cluster cluster) {
@@ -56,15 +64,22 @@ public record MirrorCheck(
         require("the source's groups", () -> groups.addAll(source.groups(selection::group)));
         selection.checkTopics(allTopics, Set.of(), findings);
         selection.checkGroups(groups.stream().map(GroupListing::groupId).collect(Collectors.toSet()), findings);
-        new ClusterCheck(local, source, findings).run(settings.copyAcls());
+        new ClusterCheck(task.blocking(), local, source, findings).run(settings);
         new CapacityCheck(task.blocking(), local, source, findings).run(topics.values());
         Iterables.partition(topics.keySet(), RESOURCES_PER_CALL).forEach(this::checkTopics);
+        topics.values().forEach(this::checkTopic);
         List<TopicDescription> online =
                 topics.values().stream().filter(MirrorCheck::isOnline).toList();
         findings.check("offsets", () -> {
             Map<TopicPartition, Long> ends = source.ends(online, IsolationLevel.READ_UNCOMMITTED);
             checkTransactions(online, ends);
-            checkRetention(ends.keySet());
+            var starts = source.offsets(ends.keySet(), OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED);
+            checkRetention(starts);
+            new FormatCheck(task.blocking(), source, this::connect, findings)
+                    .run(
+                            online,
+                            Maps.filterEntries(
+                                    starts, start -> start.getValue() < ends.getOrDefault(start.getKey(), 0L)));
         });
         selection.checkListsAllGroups(cluster, findings);
         Iterables.partition(groups, RESOURCES_PER_CALL).forEach(some -> checkGroups(some, topics.keySet(), allTopics));
@@ -96,17 +111,25 @@ public record MirrorCheck(
                 source.admin().describeTopics(names, new DescribeTopicsOptions().includeAuthorizedOperations(true));
         described
                 .topicNameValues()
-                .forEach((name, call) -> findings.check("topic " + name, () -> checkTopic(source.get(call))));
+                .forEach((name, call) -> findings.check(
+                        "topic " + name, () -> source.getIfSupported(call).ifPresent(this::checkReadable)));
         source.configs(ConfigResource.Type.TOPIC, names)
                 .forEach((name, call) -> require("topic " + name, () -> checkConfigs(name, source.get(call))));
     }
 
-    private void checkTopic(TopicDescription topic) {
-        String resource = "topic " + topic.name();
+    private Sources.Connection connect(Endpoint broker) {
+        return opener.sources().connect(settings.sourceBootstrapServers(), broker, opener.memory());
+    }
+
+    private void checkReadable(TopicDescription topic) {
         if (topic.authorizedOperations() != null
                 && !topic.authorizedOperations().contains(AclOperation.READ)) {
-            findings.blocking(resource, "the mirror's user may not read it", "allow it READ in the source");
+            FormatCheck.reportUnreadable(topic.name(), findings);
         }
+    }
+
+    private void checkTopic(TopicDescription topic) {
+        String resource = "topic " + topic.name();
         if (!isOnline(topic)) {
             findings.blocking(resource, "a partition has no leader in the source", "start one of its replicas");
         }
@@ -141,8 +164,7 @@ public record MirrorCheck(
                         "exclude it, and copy it with MirrorMaker 2"));
     }
 
-    private void checkRetention(Set<TopicPartition> partitions) {
-        var starts = source.offsets(partitions, OffsetSpec.earliest(), IsolationLevel.READ_UNCOMMITTED);
+    private void checkRetention(Map<TopicPartition, Long> starts) {
         Set<String> expiring = new TreeSet<>();
         Maps.filterValues(starts, start -> start > 0).keySet().forEach(partition -> expiring.add(partition.topic()));
         if (!expiring.isEmpty()) {

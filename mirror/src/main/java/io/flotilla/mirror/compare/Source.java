@@ -14,7 +14,7 @@ import java.util.TreeMap;
 public final class Source {
     private Source() {}
 
-    /** @param listsAllGroups whether the mirror's user may describe the cluster; empty before Kafka 2.3 */
+    /** @param listsAllGroups whether the mirror's user may describe the cluster; empty if the source does not tell */
     public record Cluster(String id, List<Endpoint> brokers, Optional<Boolean> listsAllGroups) {
         /** Throws a FlotillaException if another cluster has taken over the address. */
         public void requireSourceOf(Mirror mirror, String address) {

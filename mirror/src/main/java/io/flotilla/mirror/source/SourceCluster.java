@@ -27,6 +27,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.function.Predicate;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
@@ -39,10 +40,17 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AccessControlEntryFilter;
+import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.AuthorizationException;
+import org.apache.kafka.common.errors.SecurityDisabledException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.errors.UnsupportedVersionException;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePatternFilter;
+import org.apache.kafka.common.resource.ResourceType;
 
 /** Reads a mirror's source. Methods block, and throw a FlotillaException. Its opener closes it. */
 public final class SourceCluster implements AutoCloseable {
@@ -71,7 +79,7 @@ public final class SourceCluster implements AutoCloseable {
         return admin;
     }
 
-    public <T> T get(KafkaFuture<T> call) {
+    public <T> T get(Future<T> call) {
         return task.await(call, this::translate);
     }
 
@@ -84,8 +92,7 @@ public final class SourceCluster implements AutoCloseable {
 
     public Source.Cluster cluster() {
         var cluster = admin.describeCluster();
-        var allowed = getUnless(
-                UnsupportedVersionException.class, // before Kafka 2.3
+        var allowed = getIfSupported( // before Kafka 2.3
                 admin.describeCluster(new DescribeClusterOptions().includeAuthorizedOperations(true))
                         .authorizedOperations());
         return new Source.Cluster(
@@ -93,7 +100,23 @@ public final class SourceCluster implements AutoCloseable {
                 get(cluster.nodes()).stream()
                         .map(node -> new Endpoint(node.host(), node.port()))
                         .toList(),
-                allowed.map(operations -> operations.contains(AclOperation.DESCRIBE)));
+                allowed.map(operations -> operations.contains(AclOperation.DESCRIBE))
+                        .or(this::mayDescribeAcls));
+    }
+
+    /** DescribeAcls needs DESCRIBE on the cluster too. */
+    private Optional<Boolean> mayDescribeAcls() {
+        var cluster = new ResourcePatternFilter(ResourceType.CLUSTER, null, PatternType.ANY);
+        return get(admin.describeAcls(new AclBindingFilter(cluster, AccessControlEntryFilter.ANY))
+                .values()
+                .toCompletionStage()
+                .handle((acls, failure) -> {
+                    if (failure == null || failure instanceof SecurityDisabledException) {
+                        return Optional.of(true);
+                    }
+                    return failure instanceof AuthorizationException ? Optional.of(false) : Optional.<Boolean>empty();
+                })
+                .toCompletableFuture());
     }
 
     /** Omits internal topics. */
@@ -111,6 +134,11 @@ public final class SourceCluster implements AutoCloseable {
                 .forEach((name, call) -> getUnless(UnknownTopicOrPartitionException.class, call)
                         .ifPresent(topic -> topics.put(name, topic)));
         return topics;
+    }
+
+    /** Empty if the source is too old for the request. */
+    public <T> Optional<T> getIfSupported(KafkaFuture<T> call) {
+        return getUnless(UnsupportedVersionException.class, call);
     }
 
     private <T> Optional<T> getUnless(Class<? extends Exception> expected, KafkaFuture<T> call) {

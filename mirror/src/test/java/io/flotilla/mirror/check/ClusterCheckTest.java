@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.mirror.compare.Findings;
 import io.flotilla.proto.v1.MirrorFinding;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,6 +31,7 @@ class ClusterCheckTest {
     @CsvSource({
         "authorizer.class.name,kafka.security.authorizer.AclAuthorizer",
         "authorizer.class.name,",
+        "super.users,User:same",
         "group.consumer.assignors,uniform",
         "sasl.enabled.mechanisms,SCRAM-SHA-256",
         "remote.log.storage.system.enable,false"
@@ -40,7 +42,7 @@ class ClusterCheckTest {
 
     private static List<MirrorFinding> check(String key, String value) {
         var findings = new Findings();
-        ClusterCheck.checkConfig(new ConfigEntry(key, value), findings);
+        ClusterCheck.checkConfig(new ConfigEntry(key, value), Map.of("super.users", "User:same"), findings);
         return findings.list();
     }
 }

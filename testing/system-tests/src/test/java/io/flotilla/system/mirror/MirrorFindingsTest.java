@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.Admin;
 import io.flotilla.client.Consumer;
+import io.flotilla.client.Kv;
 import io.flotilla.client.MirrorAdmin;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetAndMetadata;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.security.AclOperation;
@@ -20,6 +22,7 @@ import io.flotilla.model.security.ResourcePattern;
 import io.flotilla.proto.v1.MirrorDescription;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.List;
@@ -46,6 +49,7 @@ class MirrorFindingsTest {
             Map.of(
                     "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
                     "allow.everyone.if.no.acl.found", "true",
+                    "num.partitions", "4",
                     "transaction.state.log.num.partitions", "1"));
 
     @RegisterExtension
@@ -149,6 +153,38 @@ class MirrorFindingsTest {
         });
         mirrors.deleteMirror("secret", true);
         target.deleteTopics(List.of("secret", "secret.dlq"));
+    }
+
+    @Test
+    void checkAndPromotionNoteKeysUsersAndDifferingDefaults() {
+        SOURCE.createTopic(new NewTopic("noted", 1, 1));
+        assertThat(check(settings("noted"))).doesNotContain("key-value store", "auto.create.topics.enable");
+        try (var kv = new Kv(SOURCE.config(Map.of()))) {
+            kv.put("flag", "on");
+        }
+        source.security().setPassword("bob", "correct horse", 4096);
+        String alter =
+                "--alter --entity-type groups --entity-name noted --add-config consumer.session.timeout.ms=50000";
+        assertThat(InProcessCommand.run("configs", SOURCE.address(1), alter.split(" "))
+                        .code())
+                .isZero();
+        String[] notes = {
+            "WARNING broker config num.partitions=4: it is 1 here",
+            "WARNING broker ids: both clusters use 1",
+            "WARNING group noted: consumer.session.timeout.ms=50000 is not copied",
+            "WARNING key-value store: its keys, leases and locks are not copied",
+            "WARNING user bob: its password is not copied"
+        };
+
+        awaitFindings(settings("noted"), notes);
+        mirrors.createMirror("noted", settings("noted").setGroups(".*").build());
+        var promotion = InProcessCommand.run("mirror", TARGET.address(1), "--promote", "--name", "noted");
+
+        assertThat(promotion.output()).contains(notes);
+        assertThat(promotion.code()).as(promotion.output()).isZero();
+        target.deleteTopics(List.of("noted"));
+        deny(Resource.topic(InternalTopics.KV), AclOperation.DESCRIBE);
+        awaitFindings(settings("noted"), "WARNING key-value store: not checked");
     }
 
     @Test
