@@ -1073,6 +1073,7 @@ components:
         leader_epoch: {type: integer}
         metadata: {type: string}
         commit_time_ms: {type: integer, format: int64}
+        copied: {type: boolean, description: "Whether a mirror copied it, and no client has committed since."}
         lag: {$ref: "#/components/schemas/Lag", description: Absent if the partition leader did not respond.}
     Lag:
       type: object
@@ -1438,6 +1439,7 @@ components:
         problem: {type: string}
         remedy: {type: string}
         blocking: {type: boolean}
+        difference: {type: string, description: "If not empty, a promotion fails unless it accepts this name."}
     Users:
       type: object
       required: [credentials]

@@ -193,7 +193,7 @@ public final class Promotion {
             }
             List<Long> ends = Lists.transform(LogComparison.partitions(topic), progress::end);
             boolean verified = !accepted.test(Difference.STOPPED.of(topic.name())) && !ends.contains(-1L);
-            Iterables.getLast(commands)
+            commands.get(commands.size() - 1)
                     .addTopicsBuilder()
                     .setTopicId(Ids.bytes(topic.id()))
                     .addAllEndOffsets(ends)
@@ -201,7 +201,7 @@ public final class Promotion {
                             verified ? ends.stream().mapToLong(Long::longValue).sum() : -1);
             partitions += ends.size();
         }
-        Iterables.getLast(commands).setAll(request.getTopics().isEmpty());
+        commands.get(commands.size() - 1).setAll(request.getTopics().isEmpty());
         return AsyncTask.forEach(
                         commands,
                         command -> local.change(

@@ -101,7 +101,8 @@ final class PromotionCheck {
                         .thenApply(source -> {
                             var logs = new LogComparison(groups.progress(), pass.findings());
                             boolean growing = logs.checkGrowth(settledEnds, source);
-                            Maps.filterKeys(logs.here().topics(), compared::contains)
+                            // A leader may have marked a topic just before its last append.
+                            Maps.filterKeys(pass.local().topics(pass.mirror()), compared::contains)
                                     .values()
                                     .forEach(logs::checkCopy);
                             boolean behind = false;

@@ -24,7 +24,8 @@ public record GroupComparison(Progress progress, Set<String> topics, Map<Partiti
     private static final String STOP_MEMBERS = "stop its members here, so that the mirror can copy its offsets";
     private static final String DELETE_OFFSETS =
             "if the group was only tried here, stop it and run 'flotilla consumer-groups"
-                    + " --delete-offsets', so that the mirror copies them again; if it has moved here, accept the difference";
+                    + " --delete-offsets', so that the mirror copies them again; if it has"
+                    + " moved here, accept the difference";
 
     /** The source's offsets of a stopped partition may refer to other records. */
     public boolean isCopied(PartitionName partition) {
@@ -110,7 +111,8 @@ public record GroupComparison(Progress progress, Set<String> topics, Map<Partiti
                 || (pair.source != null && pair.isCopy() && wanted(pair) < pair.offsetHere())) {
             pair.report(
                     findings.accepts(Difference.MEMBERS.of(pair.group)) ? Difference.MEMBERS : Difference.OFFSETS,
-                    "stop the group in the source, and set the offset here with 'flotilla consumer-groups --reset-offsets'",
+                    "stop the group in the source, and set the offset here with"
+                            + " 'flotilla consumer-groups --reset-offsets'",
                     findings);
         }
     }

@@ -7,6 +7,7 @@ import io.flotilla.proto.internal.v1.MirrorLog;
 import io.flotilla.proto.v1.MirrorPartition;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /** Compares the source's logs with their copies. */
 public record LogComparison(Progress here, Findings findings) {
@@ -41,7 +42,8 @@ public record LogComparison(Progress here, Findings findings) {
             findings.difference(
                     Difference.TOMBSTONES.of(topic.name()),
                     "topic " + topic.name(),
-                    "its copy fell behind by more than delete.retention.ms, so it may keep keys that the source has deleted",
+                    "its copy fell behind by more than delete.retention.ms, so it may keep"
+                            + " keys that the source has deleted",
                     topic.isMirrored() ? COPY_AGAIN : "compare its keys with the source's, and delete the others");
         }
     }
@@ -50,14 +52,14 @@ public record LogComparison(Progress here, Findings findings) {
     void checkUnread(String group, PartitionName partition, long offset) {
         here.log(partition)
                 .filter(log -> Math.max(offset, log.getStartOffset()) < log.getRetainedOffset())
-                .ifPresent(
-                        log -> findings.difference(
-                                Difference.RETENTION.of(partition.topic()),
-                                "partition " + partition,
-                                "group " + group + " has not read "
-                                        + offsets(Math.max(offset, log.getStartOffset()), log.getRetainedOffset())
-                                        + ", which retention deletes here after the promotion",
-                                "let the group catch up, or raise retention.ms or retention.bytes: in the source before the promotion, or here right after it"));
+                .ifPresent(log -> findings.difference(
+                        Difference.RETENTION.of(partition.topic()),
+                        "partition " + partition,
+                        "group " + group + " has not read "
+                                + offsets(Math.max(offset, log.getStartOffset()), log.getRetainedOffset())
+                                + ", which retention deletes here after the promotion",
+                        "let the group catch up, or raise retention.ms or retention.bytes: in the"
+                                + " source before the promotion, or here right after it"));
     }
 
     /** For a forced promotion: reports how far a mirrored topic was behind when the source last responded. */
@@ -102,7 +104,8 @@ public record LogComparison(Progress here, Findings findings) {
             findings.blocking("topic " + original.name(), "it was deleted here", Findings.RETRIED);
             return true;
         }
-        Map<PartitionName, Source.Log> logs = Maps.toMap(original.partitions(), source::get);
+        Map<PartitionName, Source.Log> logs =
+                Maps.toMap(original.partitions(), each -> Objects.requireNonNull(source.get(each)));
         if (!topic.isMirrored()) {
             comparePromoted(topic, logs);
             return false;

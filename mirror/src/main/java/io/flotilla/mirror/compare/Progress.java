@@ -1,6 +1,5 @@
 package io.flotilla.mirror.compare;
 
-import com.google.common.collect.Iterables;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.TopicImage;
@@ -102,7 +101,7 @@ public final class Progress {
             return partitions.containsKey(partition) ? partitions.get(partition).getEndOffset() : -1;
         }
         List<Long> stored = state.promotedEndOffsets();
-        return stored.isEmpty() ? -1 : Iterables.get(stored, partition.number(), 0L);
+        return stored.isEmpty() ? -1 : partition.number() < stored.size() ? stored.get(partition.number()) : 0;
     }
 
     /** @param detailed the topics that list their partitions without an error too */

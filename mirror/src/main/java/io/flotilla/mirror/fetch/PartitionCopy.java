@@ -604,7 +604,8 @@ final class PartitionCopy {
     }
 
     private void stopDiverged(String reason) {
-        stop(reason + "; to copy the topic again, delete it here; to keep it as it is, promote it with --force");
+        stop(reason + "; to copy the topic again, delete it here; to keep it as it is, promote with --accept stopped:"
+                + name.topic());
     }
 
     private void stop(String reason) {

@@ -13,6 +13,7 @@ import io.flotilla.proto.v1.MirrorDescription;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.proto.v1.MirrorState;
 import io.flotilla.proto.v1.MirrorTopic;
+import io.flotilla.proto.v1.PromoteMirrorRequest;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.internal.Await;
@@ -155,21 +156,27 @@ class MirrorAdminTest {
         assertThat(send(TARGET, "move-late", 1)).isEqualTo(1);
         assertThat(describe("move").getState()).isEqualTo(MirrorState.MIRROR_STATE_PROMOTED);
         send(SOURCE, "move", 2);
-        assertRefused("move", "", "promoted and writable, but the source has grown since: topic move: 2 offsets");
+        assertRefused(
+                "move",
+                "",
+                "promoted and writable, but the source differs",
+                "move-0: only the source has the 2 offsets 5 to 6");
     }
 
     @Test
-    void growthOfATopicThatWasPromotedEarlierOnlyWarns() {
+    void growthOfATopicThatWasPromotedEarlierMustBeAccepted() {
         fill("back", 0);
         fill("back-last", 0);
         create("back");
         mirrors.promoteMirror("back", "back", false);
         send(SOURCE, "back", 1);
 
-        assertThat(mirrors.promoteMirror("back", "", false).getFindingsList())
+        assertRefused("back", "", "not promoted", "--accept records:back");
+        var request = PromoteMirrorRequest.newBuilder().setName("back").addAccept("records:back");
+        assertThat(mirrors.promoteMirror(request.build()).getFindingsList())
                 .filteredOn(finding -> finding.getRemedy().contains("copied back"))
                 .extracting(finding -> finding.getResource() + " " + finding.getBlocking())
-                .containsExactly("topic back false");
+                .containsExactly("partition back-0 false");
     }
 
     @Test
@@ -288,7 +295,11 @@ class MirrorAdminTest {
                         .anyMatch(id -> Scrape.get(TARGET.layout().http(id), "/metrics")
                                 .body()
                                 .contains("flotilla_mirror_blocked_resources{mirror=\"twice\"} 1")));
-        assertRefused("twice", "", "it is stopped", "--force");
+        assertRefused("twice", "", "it is stopped", "--accept stopped:twice");
+        mirrors.promoteMirror(PromoteMirrorRequest.newBuilder()
+                .setName("twice")
+                .addAccept("stopped:twice")
+                .build());
         assertThat(retention("twice")).isEqualTo("3600000000");
         assertThat(committed("twice").offset()).isEqualTo(3);
     }

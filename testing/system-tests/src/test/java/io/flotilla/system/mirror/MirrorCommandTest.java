@@ -59,7 +59,7 @@ class MirrorCommandTest {
         assertThat(mirror(1, "--name old --delete")).contains("force");
 
         mirror(0, "--name old --resume");
-        assertThat(mirror(0, "--name old --promote")).containsPattern("orders +PROMOTED");
+        assertThat(mirror(0, "--name old --promote --accept selection:billing")).containsPattern("orders +PROMOTED");
         mirror(0, "--name old --delete");
         assertThat(mirror(1, "--name old --describe")).contains("RESOURCE_NOT_FOUND");
     }

@@ -1,6 +1,7 @@
 package io.flotilla.system.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.common.collect.Iterables;
@@ -193,6 +194,9 @@ class MirrorRecordsTest {
         assertThat(hasRecord(target, "keys-missed", 0)).isTrue();
         restartTarget();
         assertThat(partitionsAtRiskOnceCopied(topics)).isEqualTo(1);
+        assertThat(here.mirrors().describeMirrors(MIRROR, List.of()).toString()).contains("tombstones:keys-missed");
+        assertThatThrownBy(() -> here.mirrors().promoteMirror(MIRROR, "", false))
+                .hasMessageContaining("--accept tombstones:keys-missed");
 
         here.deleteTopics(List.of("keys-missed")).get(0).orThrow();
         assertThat(partitionsAtRiskOnceCopied(topics)).isZero();
