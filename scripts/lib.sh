@@ -254,9 +254,9 @@ ensure_engine() {
 # Kafka's jars, for the tests. Call it in the checkout's root.
 fetch_kafka() {
   local maven=(mvn -B -ntp -q -Dstyle.color=never -f) poms=testing/system-tests/src/test/clients into=-DoutputDirectory=$PWD/target/kafka
-  rm -rf target/kafka/{lib,connect} # the jars of an earlier version would stay on the class path
+  rm -rf target/kafka/{lib,previous} # the jars of an earlier version would stay on the class path
   "${maven[@]}" "$poms/apache-kafka/pom.xml" dependency:copy-dependencies "$into/lib" &&
-    "${maven[@]}" "$poms/apache-kafka-connect/pom.xml" dependency:copy-dependencies -DincludeGroupIds=org.apache.kafka "$into/connect" &&
+    "${maven[@]}" "$poms/apache-kafka-previous/pom.xml" dependency:copy-dependencies -DincludeGroupIds=org.apache.kafka "$into/previous" &&
     "${maven[@]}" "$poms/apache-kafka/pom.xml" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 "$into/old"
 }
 

@@ -8,6 +8,12 @@ import java.nio.file.Path;
 
 /** Runs the programs of Apache Kafka that scripts/test.sh downloads. */
 public final class ApacheKafka {
+    public enum Version {
+        NEWEST,
+        /** Has the API versions and config keys that Flotilla serves, and runs Connect. */
+        PREVIOUS
+    }
+
     private ApacheKafka() {}
 
     public static void assumeDownloaded() {
@@ -18,8 +24,12 @@ public final class ApacheKafka {
 
     /** @param command a main class and its arguments, in the shell's syntax */
     public static ClientProcess start(Path folder, String command) throws IOException {
-        // Connect has its own version of Kafka's jars: see clients/apache-kafka-connect/pom.xml.
-        String first = command.contains("org.apache.kafka.connect.") ? "target/kafka/connect/*:" : "";
+        return start(
+                command.contains("org.apache.kafka.connect.") ? Version.PREVIOUS : Version.NEWEST, folder, command);
+    }
+
+    public static ClientProcess start(Version version, Path folder, String command) throws IOException {
+        String first = version == Version.PREVIOUS ? "target/kafka/previous/*:" : "";
         return new ClientProcess(
                 "java -Xmx512m -XX:+UseSerialGC -cp '" + first + "target/kafka/lib/*' " + command,
                 Files.createTempFile(folder, "kafka", ".out"));

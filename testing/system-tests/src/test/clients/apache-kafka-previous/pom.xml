@@ -4,10 +4,10 @@
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.flotilla</groupId>
-  <artifactId>flotilla-kafka-connect-peers</artifactId>
+  <artifactId>flotilla-kafka-previous-peers</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <description>Kafka Connect and MirrorMaker 2, for the process tests. Not part of the reactor.</description>
+  <description>The broker that the transcripts are recorded from, Connect and MirrorMaker 2. Not part of the reactor.</description>
 
   <properties>
     <!-- connect-file and connect-mirror do not resolve at 4.4.0, and these need classes that 4.4 has moved. -->
@@ -15,6 +15,7 @@
   </properties>
 
   <dependencies>
+    <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${kafka.version}</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-runtime</artifactId><version>${kafka.version}</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-file</artifactId><version>${kafka.version}</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-mirror</artifactId><version>${kafka.version}</version></dependency>
