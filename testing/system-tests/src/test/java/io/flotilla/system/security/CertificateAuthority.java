@@ -7,8 +7,8 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /** A CA that scripts/make-certificate.sh manages, and the files that it has issued. */
-record CertificateAuthority(Path folder) {
-    Path ca() {
+public record CertificateAuthority(Path folder) {
+    public Path ca() {
         return pem("ca");
     }
 
@@ -22,7 +22,7 @@ record CertificateAuthority(Path folder) {
         return pem(name);
     }
 
-    Path issueNode(int id, String host, int days) throws Exception {
+    public Path issueNode(int id, String host, int days) throws Exception {
         issue("--node " + id + " --host " + host + " --days " + days);
         return pem("node-" + id);
     }
