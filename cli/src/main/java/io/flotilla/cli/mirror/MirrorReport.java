@@ -88,6 +88,12 @@ final class MirrorReport {
         report.addTopics(response.getTopicsList());
         report.addFindings(response.getFindingsList());
         report.addOmitted(response.getOmittedFindings());
+        if (!response.hasError()) {
+            report.add(
+                    "Cluster and topic ids, brokers and replica assignments are this cluster's own.",
+                    "Transactional ids and aborted records are not copied.",
+                    "A running client's unacknowledged send may be stored twice: see docs/operate/mirrors.md.");
+        }
         return report;
     }
 

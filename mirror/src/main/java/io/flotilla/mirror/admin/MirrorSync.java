@@ -32,6 +32,9 @@ public final class MirrorSync {
     private final Scheduler scheduler;
     private final Map<String, Worker> workers = new ConcurrentSkipListMap<>();
 
+    /** By mirror, when this broker's last complete pass began. It outlasts a pause and a change of settings. */
+    private final Map<String, Long> syncTimesMs = new ConcurrentSkipListMap<>();
+
     public MirrorSync(TargetCluster local, SourceOpener sources, Scheduler scheduler) {
         this.local = local;
         this.sources = sources;
@@ -41,6 +44,7 @@ public final class MirrorSync {
     /** Called on the metadata loop. */
     public void startAssigned() {
         workers.values().removeIf(worker -> !isAssigned(worker.mirror));
+        syncTimesMs.keySet().retainAll(local.image().mirrors().keySet());
         for (Mirror mirror : local.image().mirrors().values()) {
             if (!workers.containsKey(mirror.name()) && isAssigned(mirror)) {
                 var worker = new Worker(mirror);
@@ -52,9 +56,10 @@ public final class MirrorSync {
 
     /** Adds the results of the last pass, if this broker copies the mirror. */
     public void report(String mirror, MirrorProgressResponse.Builder response) {
+        response.setSyncTimeMs(syncTimesMs.getOrDefault(mirror, 0L));
         Worker worker = workers.get(mirror);
         if (worker != null) {
-            response.addAllFindings(worker.findings.list()).setSyncTimeMs(worker.syncTimeMs);
+            response.addAllFindings(worker.findings.list());
         }
     }
 
@@ -85,9 +90,6 @@ public final class MirrorSync {
 
         /** Of the last pass; no longer modified. */
         private volatile Findings findings = new Findings();
-
-        /** When the last complete pass began; 0 if there was none. */
-        private volatile long syncTimeMs;
 
         Worker(Mirror mirror) {
             this.mirror = mirror;
@@ -136,7 +138,7 @@ public final class MirrorSync {
                     new Findings());
             return pass.run(topics).thenApply(done -> {
                 if (!pass.findings().isIncomplete()) {
-                    syncTimeMs = startMs;
+                    syncTimesMs.put(mirror.name(), startMs);
                 }
                 return pass.findings();
             });

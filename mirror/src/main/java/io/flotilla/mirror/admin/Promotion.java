@@ -16,6 +16,7 @@ import io.flotilla.mirror.source.SourceAdmin;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.model.image.TopicImage;
@@ -183,6 +184,13 @@ public final class Promotion {
 
     private CompletableFuture<Void> promote(Progress progress, Set<String> names) {
         requireMatch(progress);
+        if (local.image().featureLevel() < FeatureRange.DISTINCT_IDS) {
+            findings.note(
+                    "running clients",
+                    "below feature level " + FeatureRange.DISTINCT_IDS
+                            + ", their producer ids and leader epochs can match this cluster's, which loses records",
+                    "restart every client when you move it here");
+        }
         List<PromoteMirrorTopics.Builder> commands = new ArrayList<>(List.of(PromoteMirrorTopics.newBuilder()));
         int partitions = 0;
         for (TopicImage topic :

@@ -191,7 +191,7 @@ public record ClusterCheck(Task task, TargetCluster local, SourceCluster source,
         if (source.get(topics.names()).contains(InternalTopics.KV)) {
             findings.note(
                     KEYS,
-                    "its keys, leases and locks are not copied",
+                    "its keys, leases and locks are not copied, nor are the ACLs of keys",
                     "list the source's keys with 'flotilla kv', and write them here");
         }
     }

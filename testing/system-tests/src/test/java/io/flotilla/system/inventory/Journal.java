@@ -76,6 +76,10 @@ final class Journal {
         cutOff = time;
     }
 
+    synchronized boolean wasCutOff() {
+        return !cutOff.equals(Instant.MAX);
+    }
+
     synchronized void defaultMayChange(String configKey) {
         changedDefaults.add(configKey);
     }

@@ -29,6 +29,25 @@ class JournalTest {
     }
 
     @Test
+    void promotionExplainsOnlyRepeatsAndOmissionsFromBeforeTheCutOff() {
+        journal.acknowledged("earlier", Inventory.storedAt(0, 8));
+        journal.acknowledged("key earlier", "1");
+        journal.notCopied("key .*");
+        journal.repeatedAt(Instant.ofEpochMilli(++nowMs));
+        journal.acknowledged("spanning", Inventory.storedAt(0, 8));
+        journal.acknowledged("later", Inventory.storedAt(0, 8));
+        journal.acknowledged("key later", "1");
+        String twice = "0@7 CreateTime=1 [] and 0@8 CreateTime=1 []";
+
+        assertThat(journal.unexplained(
+                        EMPTY,
+                        inventory(Map.of(
+                                "earlier", twice, "spanning", twice, "later", twice.replace("=1", "=" + nowMs)))))
+                .map(finding -> finding.replaceFirst(":.*", ""))
+                .containsExactly("earlier", "key later", "later");
+    }
+
+    @Test
     void factThatNoClientWroteIsADifference() {
         assertThat(journal.unexplained(EMPTY, inventory(Map.of("a", "1")))).containsExactly("a: is 1, but was absent");
     }

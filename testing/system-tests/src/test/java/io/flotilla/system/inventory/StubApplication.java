@@ -18,7 +18,7 @@ final class StubApplication implements Application {
 
     StubApplication(Bootstrap cluster, Journal journal) {
         this.journal = journal;
-        stub = new StubCalls(cluster);
+        stub = new StubCalls(cluster, journal::wasCutOff);
     }
 
     @Override

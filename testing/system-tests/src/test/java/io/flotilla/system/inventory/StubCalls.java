@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /** Calls through generated stubs, which it retries on the next broker as the API asks. Not thread-safe. */
@@ -30,15 +31,35 @@ final class StubCalls implements AutoCloseable {
     private static final int LOCK_MS = 10_000;
 
     private final GrpcBrokers brokers;
+    private final BooleanSupplier mayLoseTokens;
     private final Map<String, String> tokens = new HashMap<>();
     private int broker;
     private long sequence;
 
     StubCalls(Bootstrap cluster) {
+        this(cluster, () -> false);
+    }
+
+    /** @param mayLoseTokens whether a rejected producer token is expected, as after a promotion */
+    StubCalls(Bootstrap cluster, BooleanSupplier mayLoseTokens) {
+        this.mayLoseTokens = mayLoseTokens;
         brokers = new GrpcBrokers(cluster.servers());
     }
 
     PublishResult publish(String topic, PublishRecord.Builder record) {
+        try {
+            return publishWithToken(topic, record);
+        } catch (StatusRuntimeException e) {
+            if (!mayLoseTokens.getAsBoolean()
+                    || !String.valueOf(e.getMessage()).contains("create a token for this topic")) {
+                throw e;
+            }
+            tokens.remove(topic);
+            return publishWithToken(topic, record);
+        }
+    }
+
+    private PublishResult publishWithToken(String topic, PublishRecord.Builder record) {
         var create = CreateProducerTokenRequest.newBuilder().setTopic(topic).build();
         String token = tokens.computeIfAbsent(
                 topic,

@@ -91,7 +91,7 @@ class RepointedKafkaClientsTest {
             if (upgraded) {
                 upgrade(failover.standby);
             }
-            failover.run();
+            assertThat(failover.run().contains("restart every client")).isEqualTo(!upgraded);
             if (upgraded) {
                 failover.mirror("--delete");
             }
