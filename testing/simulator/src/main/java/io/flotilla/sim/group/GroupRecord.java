@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 
 /** One decoded record of the offsets topic: a new value for its key, or a tombstone. */
-sealed interface GroupRecord {
+public sealed interface GroupRecord {
     /** The suffix in a commit's metadata that marks it as made after its partition was revoked. */
     String LATE = " late";
 

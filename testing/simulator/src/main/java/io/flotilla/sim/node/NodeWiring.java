@@ -292,7 +292,7 @@ public final class NodeWiring {
                 sources(gateway),
                 /* mirrorLoop= */ gateway,
                 /* mirrorConverters= */ task -> process.at(node.delays().syncNanos(), task),
-                /* mirrorTasks= */ task -> {}, // they block, so they are not simulated
+                /* mirrorTasks= */ task -> process.at(node.delays().threadNanos(), task),
                 sender -> new ObservedRequestSender(sender, this::onFollowerRequest),
                 listener -> new ObservedPartitionListener(listener, this::dropped),
                 env.bucket().map(bucket -> bucket.portsOf(process)));

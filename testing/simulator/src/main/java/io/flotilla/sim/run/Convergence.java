@@ -41,6 +41,7 @@ final class Convergence {
     private static final long RESPONSE_NANOS_MAX = 90 * World.SECOND;
     private static final long GROUP_NANOS_MAX = 60 * World.SECOND;
     private static final long TRANSACTION_NANOS_MAX = 60 * World.SECOND;
+    private static final long PROMOTION_NANOS_MAX = 120 * World.SECOND;
     private static final long DRAIN_NANOS_MAX = 90 * World.SECOND;
     /** Longer than the delay of any request. */
     private static final long QUIET_NANOS = 10 * World.SECOND;
@@ -155,11 +156,7 @@ final class Convergence {
     private void await(MirrorLoad mirror) {
         mirror.stopSource();
         await("MirrorCatchesUp", SERVICE_NANOS_MAX, () -> mirror.uncopied(liveness.expected(cluster)));
-        mirror.promote();
-        await(
-                "Liveness",
-                SERVICE_NANOS_MAX,
-                () -> mirror.isPromoted() ? Optional.empty() : Optional.of("the topic is not promoted"));
+        await("MirrorPromotes", PROMOTION_NANOS_MAX, mirror.promote(core, isAvailable()));
         passUntil.accept(cluster.nowNanos() + QUIET_NANOS);
         await("Acknowledged", FINAL_RECORDS_NANOS_MAX, mirror.writeFinalRecords(liveness.expected(cluster)));
     }

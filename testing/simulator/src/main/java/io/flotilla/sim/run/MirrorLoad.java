@@ -18,6 +18,12 @@ public interface MirrorLoad {
     /** Name of the count of committed batches that came from the source. */
     String COPIED = "mirror: batches copied";
 
+    /** Name of the count of group offsets that came from the source. */
+    String OFFSETS_COPIED = "mirror: offsets copied";
+
+    /** Name of the count of promotions that succeeded without force, and were compared with the source. */
+    String VERIFIED = "mirror: promotions verified";
+
     /** Starts the source and its mirror. A mutant has its own class loader, so the thread's would be the wrong one. */
     static MirrorLoad start(ClientContext context, ClusterView cluster, Environment env, Operator operator) {
         return ServiceLoader.load(MirrorFactory.class, MirrorFactory.class.getClassLoader())
@@ -27,7 +33,7 @@ public interface MirrorLoad {
                 .create(context, cluster, env, operator);
     }
 
-    Predicate invariant();
+    List<Predicate> invariants();
 
     IntStream hosts();
 
@@ -35,9 +41,11 @@ public interface MirrorLoad {
 
     Optional<String> uncopied(List<PartitionId> available);
 
-    void promote();
-
-    boolean isPromoted();
+    /**
+     * Promotes through these brokers, by force unless every partition is available. The result describes what is still
+     * missing.
+     */
+    Supplier<Optional<String>> promote(List<Integer> brokers, boolean available);
 
     Supplier<Optional<String>> writeFinalRecords(List<PartitionId> available);
 

@@ -168,7 +168,7 @@ public final class Simulation {
         if (!workload.isDense() && !workload.transactional()) {
             clients.addLeaderAcks(cluster);
         }
-        clients.mirror().ifPresent(load -> predicates.add(load.invariant()));
+        clients.mirror().ifPresent(load -> predicates.addAll(load.invariants()));
         clients.kv().ifPresent(kv -> predicates.add(0, kv));
         if (workload.remote()) {
             RemoteLoad load = clients.addRemote(cluster, operator);

@@ -137,7 +137,7 @@ public record Workload(
     }
 
     int internalTopics() {
-        return transactional || kv ? 2 : grouped || stale || queues ? 1 : 0;
+        return transactional || kv ? 2 : grouped || stale || queues || mirror ? 1 : 0;
     }
 
     /** Draws the topics. Transactions get at least two partitions. */

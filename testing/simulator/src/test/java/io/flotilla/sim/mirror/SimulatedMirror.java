@@ -1,5 +1,7 @@
 package io.flotilla.sim.mirror;
 
+import static io.flotilla.sim.mirror.MirroredTopic.id;
+
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Mirror;
@@ -15,6 +17,7 @@ import io.flotilla.sim.node.Environment;
 import io.flotilla.sim.run.MirrorFactory;
 import io.flotilla.sim.run.MirrorLoad;
 import io.flotilla.sim.source.ModelSource;
+import io.flotilla.sim.source.SourceGroup;
 import io.flotilla.sim.source.SourceLog;
 import io.flotilla.sim.world.World;
 import java.util.List;
@@ -30,8 +33,8 @@ import java.util.stream.Stream;
 
 /**
  * Writes to the model source, and operates its mirror. The source deletes the head of partition 0, and in half of the
- * runs truncates partition 1. A local producer and consumer use the topic throughout. Half of the runs promote it
- * during the faults.
+ * runs truncates partition 1. A local producer and consumer use the topic throughout. The source's groups commit, are
+ * reset and are deleted. Three runs in four begin the {@link Cutover} during the faults.
  */
 public final class SimulatedMirror implements MirrorLoad {
     private final ClientContext context;
@@ -41,11 +44,14 @@ public final class SimulatedMirror implements MirrorLoad {
     private final Random random;
     private final SimulatedProducer producer;
     private final SimulatedConsumer consumer;
+    private final MirroredTopic copy;
+    private final MirrorOffsets offsets;
+    private final PromotionVerified promotions;
+    private final Cutover cutover;
 
     /** The partitions that may stop, because one side has lost records. */
     private final Set<Integer> mayStop = new TreeSet<>();
 
-    private long promotionNanos;
     private long truncationNanos;
     private long pausedUntilNanos;
     private boolean writing = true;
@@ -64,7 +70,10 @@ public final class SimulatedMirror implements MirrorLoad {
         this.source = source;
         this.operator = new MirrorOperator(operator);
         this.random = context.world().random("mirror");
-        this.promotionNanos = random.nextBoolean() ? Long.MAX_VALUE : random.nextLong(25, 60) * World.SECOND;
+        this.copy = new MirroredTopic(cluster);
+        this.offsets = new MirrorOffsets(cluster, source, copy);
+        this.promotions = new PromotionVerified(cluster, source, copy, offsets);
+        this.cutover = new Cutover(context, cluster, source, copy, promotions, () -> writing = false);
         this.truncationNanos = random.nextBoolean() ? Long.MAX_VALUE : random.nextLong(10, 50) * World.SECOND;
         this.producer = new SimulatedProducer(context, ModelSource.HOST + 1);
         this.consumer = new SimulatedConsumer(context, ModelSource.HOST + 2);
@@ -72,17 +81,18 @@ public final class SimulatedMirror implements MirrorLoad {
         source.partitions().forEach(log -> log.append(20, 0, false));
         deleteHead(random.nextInt(21));
         write();
+        consume();
         operate();
     }
 
     @Override
     public IntStream hosts() {
-        return IntStream.rangeClosed(ModelSource.HOST, ModelSource.HOST + 2);
+        return IntStream.rangeClosed(ModelSource.HOST, Cutover.HOST);
     }
 
     @Override
-    public Predicate invariant() {
-        return new MirrorPrefix(source);
+    public List<Predicate> invariants() {
+        return List.of(new MirrorPrefix(source), offsets, promotions);
     }
 
     private void write() {
@@ -110,9 +120,34 @@ public final class SimulatedMirror implements MirrorLoad {
         context.world().at(random.nextInt(300) * World.MS, this::write);
     }
 
+    private void consume() {
+        if (!writing) {
+            return;
+        }
+        SourceGroup group = source.groups().get(random.nextInt(source.groups().size()));
+        int partition = random.nextInt(2);
+        long end = source.partitions().get(partition).end();
+        long position = Math.max(0, end - random.nextInt(10));
+        int draw = random.nextInt(100);
+        if (draw < 6) {
+            group.delete();
+        } else if (draw < 16) {
+            group.commit(partition, random.nextLong(end + 1)); // a reset
+        } else if (draw < 30) {
+            group.setHasMembers(random.nextBoolean());
+        } else if (draw < 38) {
+            group.commitInTransaction(partition, position);
+        } else if (draw < 55) {
+            group.endTransaction(random.nextBoolean());
+        } else {
+            group.commit(partition, position);
+        }
+        context.world().at(random.nextInt(400) * World.MS, this::consume);
+    }
+
     private void deleteHead(long offset) {
         SourceLog log = source.partitions().get(0);
-        if (!isPromoted()) {
+        if (!copy.isPromoted()) {
             log.deleteBelow(offset);
             context.checks().observer().deleting(id(0), log.start());
         }
@@ -128,12 +163,12 @@ public final class SimulatedMirror implements MirrorLoad {
             operator.create();
         } else if (mirror.settings().paused() != (nowNanos < pausedUntilNanos)) {
             operator.setPaused(nowNanos < pausedUntilNanos);
-        } else if (topic().isEmpty()) {
+        } else if (copy.image().isEmpty()) {
             operator.createTopic(source.partitions().size());
-        } else if (nowNanos >= promotionNanos && !isPromoted()) {
-            operator.forcePromotion();
+        } else {
+            source.listTopic();
         }
-        if (topic().isPresent() && !cluster.losses().mustKeep(id(0))) {
+        if (copy.image().isPresent() && !cluster.losses().mustKeep(id(0))) {
             mayStop.add(0);
         }
         context.world().at(300 * World.MS, this::operate);
@@ -148,12 +183,12 @@ public final class SimulatedMirror implements MirrorLoad {
     /** Describes one of these partitions whose offsets have not reached the source's. */
     @Override
     public Optional<String> uncopied(List<PartitionId> available) {
-        if (topic().isEmpty()) {
+        if (copy.image().isEmpty()) {
             return Optional.of("the mirrored topic does not exist");
         }
         Map<Integer, String> stopped = stopped();
         return numbers(available)
-                .filter(number -> !isPromoted()
+                .filter(number -> !copy.isPromoted()
                         && !(mayStop.contains(number) && stopped.containsKey(number))
                         && !isCopied(number))
                 .map(number -> name(number) + " is not copied up to offset "
@@ -170,13 +205,9 @@ public final class SimulatedMirror implements MirrorLoad {
     }
 
     @Override
-    public void promote() {
-        promotionNanos = 0;
-    }
-
-    @Override
-    public boolean isPromoted() {
-        return topic().filter(topic -> !topic.isMirrored()).isPresent();
+    public Supplier<Optional<String>> promote(List<Integer> brokers, boolean available) {
+        cutover.finish(brokers, available);
+        return cutover::unfinished;
     }
 
     /** Returns a description of a record that is still unacknowledged. */
@@ -189,11 +220,9 @@ public final class SimulatedMirror implements MirrorLoad {
     @Override
     public void count(BiConsumer<String, Long> count) {
         count.accept(
-                COPIED,
-                Stream.of(id(0), id(1))
-                        .flatMap(id -> cluster.histories().of(id).committed().values().stream())
-                        .filter(batch -> batch.producerId() < 0)
-                        .count());
+                COPIED, MirroredTopic.PARTITIONS.stream().flatMap(copy::batches).count());
+        count.accept(OFFSETS_COPIED, offsets.copied());
+        promotions.count(count);
         count.accept("mirror: records read", consumer.read());
         count.accept("mirror: local writes failed", producer.failed());
         count.accept(
@@ -202,19 +231,11 @@ public final class SimulatedMirror implements MirrorLoad {
     }
 
     private Map<Integer, String> stopped() {
-        return topic().flatMap(TopicImage::mirror).orElseThrow().stopped();
-    }
-
-    private Optional<TopicImage> topic() {
-        return cluster.controller().image().topics().withId(MirrorOperator.TOPIC_ID);
+        return copy.image().flatMap(TopicImage::mirror).orElseThrow().stopped();
     }
 
     private static Stream<Integer> numbers(List<PartitionId> partitions) {
         return Stream.of(0, 1).filter(number -> partitions.contains(id(number)));
-    }
-
-    private static PartitionId id(int number) {
-        return new PartitionId(MirrorOperator.TOPIC_ID, number);
     }
 
     private static PartitionName name(int number) {

@@ -1,7 +1,8 @@
 /**
- * Runs the brokers' fetchers against the model source. The copying of metadata and the checks of a promotion block
- * threads, so they are left out. Besides {@link MirrorPrefix}, {@code MirrorCatchesUp} requires that after the faults
- * each partition reaches the source's offsets, unless lost records have stopped it.
+ * Runs a mirror of the model source: its fetchers, its copying of offsets, and its promotion. The invariants are
+ * {@link MirrorPrefix}, {@link MirrorOffsets} and {@link PromotionVerified}. After the faults, {@code MirrorCatchesUp}
+ * requires that each partition reaches the source's offsets, unless lost records have stopped it, and
+ * {@code MirrorPromotes} that the promotion succeeds, without force if every partition is available.
  */
 @NullMarked
 package io.flotilla.sim.mirror;

@@ -120,6 +120,8 @@ class SimulationTest {
 
         assertThat(outcome.failure()).isEmpty();
         assertThat(outcome.counts().get("mirror: batches copied")).isPositive();
+        assertThat(outcome.counts().get(MirrorLoad.OFFSETS_COPIED)).isPositive();
+        assertThat(outcome.counts().get(MirrorLoad.VERIFIED)).isPositive();
         assertThat(outcome.counts().get("mirror: local writes failed")).isPositive();
         assertThat(run(outcome.seed())).isEqualTo(outcome);
     }

@@ -12,7 +12,6 @@ import io.flotilla.sim.net.Links;
 import io.flotilla.sim.node.Environment;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
-import java.sql.Connection;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -42,8 +41,8 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 import org.apache.kafka.common.requests.MetadataResponse;
 
 /**
- * A Kafka cluster of two brokers and one topic. Like an old version, it has no topic ids and reports no diverging
- * epochs, so a mirror must notice a truncation by comparing records.
+ * A Kafka cluster of two brokers, one topic and three groups. Like an old version, it has no topic ids and reports no
+ * diverging epochs, so a mirror must notice a truncation by comparing records.
  */
 public final class ModelSource {
     public static final String CLUSTER_ID = "source-cluster";
@@ -60,10 +59,15 @@ public final class ModelSource {
     private final Links links;
     private final Random random;
     private final List<SourceLog> partitions = List.of(new SourceLog(), new SourceLog());
+    private final List<SourceGroup> groups =
+            List.of(new SourceGroup("billing"), new SourceGroup("audit"), new SourceGroup("search"));
+    private final Random adminRandom;
+    private boolean listed;
 
     public ModelSource(World world, Links links) {
         this.links = links;
         this.random = world.random("source");
+        this.adminRandom = world.random("source admin");
     }
 
     /** Creates the source that the nodes reach from their next start. */
@@ -77,6 +81,27 @@ public final class ModelSource {
         return partitions;
     }
 
+    public List<SourceGroup> groups() {
+        return groups;
+    }
+
+    /** As in Kafka, an unknown group is empty. */
+    public SourceGroup group(String id) {
+        return groups.stream()
+                .filter(group -> group.id().equals(id))
+                .findFirst()
+                .orElseGet(() -> new SourceGroup(id));
+    }
+
+    /** Until this call the admin API omits the topic, so that a run can choose the id and the replicas of its copy. */
+    public void listTopic() {
+        listed = true;
+    }
+
+    List<String> listedTopics() {
+        return listed ? List.of(TOPIC) : List.of();
+    }
+
     /** The port through which a broker's process reaches this cluster. */
     public Sources portOf(OsProcess process) {
         return new Sources() {
@@ -87,12 +112,12 @@ public final class ModelSource {
 
             @Override
             public CompletableFuture<SourceAdmin> open(String bootstrapServers, MemoryPool memory, Task task) {
-                return CompletableFuture.failedFuture(SourceErrors.exception("the model source has no admin API"));
+                return new ModelAdmin(ModelSource.this, links, adminRandom, process, task).open();
             }
 
             @Override
             public Admin admin(String bootstrapServers, MemoryPool memory) {
-                throw SourceErrors.exception("the model source has no admin API");
+                throw SourceErrors.exception("the model source has no blocking admin client");
             }
         };
     }

@@ -50,6 +50,11 @@ public final class SourceLog {
         return end;
     }
 
+    /** The last stable offset. */
+    public long stableEnd() {
+        return open.isEmpty() ? end : open.firstKey();
+    }
+
     int leaderEpoch() {
         return leaderEpoch;
     }
@@ -59,7 +64,7 @@ public final class SourceLog {
         return versions;
     }
 
-    private NavigableMap<Long, Long> committed() {
+    public NavigableMap<Long, Long> committed() {
         return versions.get(versions.size() - 1);
     }
 
@@ -143,7 +148,7 @@ public final class SourceLog {
         if (offset < start || offset > end) {
             return data.setErrorCode(Errors.OFFSET_OUT_OF_RANGE.code());
         }
-        long stableEnd = open.isEmpty() ? end : open.firstKey();
+        long stableEnd = stableEnd();
         var readable =
                 batches.subMap(Math.min(offset, stableEnd), stableEnd).values().iterator();
         if (readable.hasNext() && !withheld) {

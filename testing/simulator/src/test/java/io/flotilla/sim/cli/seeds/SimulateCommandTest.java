@@ -29,6 +29,8 @@ class SimulateCommandTest {
                     "kv: transactions checked",
                     "logs compacted",
                     "mirror: batches copied",
+                    "mirror: offsets copied",
+                    "mirror: promotions verified",
                     "queues: accepted",
                     "queues: jobs acknowledged",
                     "remote: objects committed",
