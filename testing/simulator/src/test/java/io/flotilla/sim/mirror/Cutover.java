@@ -3,6 +3,7 @@ package io.flotilla.sim.mirror;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
+import io.flotilla.proto.v1.DeleteGroupsRequest;
 import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.flotilla.proto.v1.MirrorFinding;
 import io.flotilla.proto.v1.MirrorServiceGrpc;
@@ -54,8 +55,10 @@ final class Cutover {
     private Plan plan;
     private long dueNanos;
 
-    /** The group of which a consumer is being tried on the copy. */
-    private Optional<SourceGroup> tried;
+    /** The group of which a consumer is tried on the copy. */
+    private final Optional<SourceGroup> tried;
+
+    private boolean trialEnded;
 
     /** Empty during the faults. */
     private List<Integer> healed = List.of();
@@ -104,7 +107,7 @@ final class Cutover {
     }
 
     private void commitHere() {
-        if (tried.isEmpty() || unfinished().isEmpty()) {
+        if (tried.isEmpty() || trialEnded || unfinished().isEmpty()) {
             return;
         }
         if (copy.image().isPresent()) {
@@ -205,10 +208,16 @@ final class Cutover {
             source.group(name).setHasMembers(false);
         } else if (kind.equals("offsets")) {
             if (ofTrial) {
-                tried = Optional.empty(); // its offsets expire within seconds
+                endTrial(name);
             }
             resetTruncated(source.group(name));
         }
+    }
+
+    private void endTrial(String group) {
+        trialEnded = true;
+        var call = client.call(GroupsServiceGrpc.getDeleteGroupsMethod(), "trial", response -> {}, error -> {});
+        send(call, DeleteGroupsRequest.newBuilder().addGroups(group).build());
     }
 
     private void resetTruncated(SourceGroup group) {

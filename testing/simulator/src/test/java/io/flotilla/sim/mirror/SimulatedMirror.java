@@ -176,6 +176,7 @@ public final class SimulatedMirror implements MirrorLoad {
 
     @Override
     public void stopSource() {
+        source.heal();
         writing = false;
         source.partitions().forEach(log -> log.endTransaction(true));
     }

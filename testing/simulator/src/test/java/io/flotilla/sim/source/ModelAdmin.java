@@ -169,6 +169,6 @@ record ModelAdmin(ModelSource source, Links links, Random random, OsProcess proc
     }
 
     private boolean drawFault() {
-        return random.nextInt(FAULT_ONE_IN) == 0;
+        return !source.isHealed() && random.nextInt(FAULT_ONE_IN) == 0;
     }
 }

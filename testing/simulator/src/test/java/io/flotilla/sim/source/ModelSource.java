@@ -63,6 +63,7 @@ public final class ModelSource {
             List.of(new SourceGroup("billing"), new SourceGroup("audit"), new SourceGroup("search"));
     private final Random adminRandom;
     private boolean listed;
+    private boolean healed;
 
     public ModelSource(World world, Links links) {
         this.links = links;
@@ -96,6 +97,15 @@ public final class ModelSource {
     /** Until this call the admin API omits the topic, so that a run can choose the id and the replicas of its copy. */
     public void listTopic() {
         listed = true;
+    }
+
+    /** Ends the random faults of the admin API. */
+    public void heal() {
+        healed = true;
+    }
+
+    boolean isHealed() {
+        return healed;
     }
 
     List<String> listedTopics() {
