@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.quorum.command.ControllerState;
 import io.flotilla.quorum.command.DeltaListener;
 import io.flotilla.quorum.raft.config.Voter;
@@ -9,8 +10,11 @@ import io.flotilla.quorum.raft.storage.LostMajorityRecovery.Survivor;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * Recovers a metadata quorum from the directory of one stopped voter: the survivor of a lost majority, or a restored
@@ -27,6 +31,7 @@ public final class MetadataRecovery {
      * @param index of the last log entry
      * @param writtenAtMs time of the last write to the log, in milliseconds since the Unix epoch
      * @param revision of the stored metadata
+     * @param mirroredTopics those that are not promoted, by mirror
      * @param backup the copy of the previous storage; empty if nothing was changed
      */
     public record Report(
@@ -41,6 +46,7 @@ public final class MetadataRecovery {
             int topics,
             int brokers,
             boolean alone,
+            Map<String, List<String>> mirroredTopics,
             Optional<Path> backup) {}
 
     /**
@@ -84,6 +90,12 @@ public final class MetadataRecovery {
                 image.topics().byName().size(),
                 image.brokers().all().size(),
                 survivor.isAlone(),
+                image.topics().byName().values().stream()
+                        .filter(TopicImage::isMirrored)
+                        .collect(Collectors.groupingBy(
+                                topic -> topic.mirror().orElseThrow().mirror(),
+                                TreeMap::new,
+                                Collectors.mapping(TopicImage::name, Collectors.toList()))),
                 backup);
     }
 }

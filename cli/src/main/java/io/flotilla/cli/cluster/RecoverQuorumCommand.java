@@ -2,6 +2,7 @@ package io.flotilla.cli.cluster;
 
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.Table;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.server.MetadataRecovery;
 import io.flotilla.server.MetadataRecovery.Report;
 import io.flotilla.server.input.ErrorMessages;
@@ -64,6 +65,7 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                 out.println("This node is the only voter: recover it only if this directory was restored or emptied.");
             }
             LOSSES.forEach(out::println);
+            printMirrors(found, out);
             out.println("Nothing was changed. To proceed, rerun on exactly one voter with --accept-data-loss");
             out.flush();
             return 0;
@@ -76,8 +78,19 @@ final class RecoverQuorumCommand implements Callable<Integer> {
                         ? ". Start this node."
                         : ". Do not recover any other voter. Start this node; empty the metadata directories of"
                                 + " the others before they start, and add them again."));
+        printMirrors(done, out);
         out.flush();
         return 0;
+    }
+
+    private static void printMirrors(Report report, PrintWriter out) {
+        report.mirroredTopics()
+                .forEach((mirror, topics) ->
+                        out.println("In this metadata, mirror '" + mirror + "' still copies " + String.join(",", topics)
+                                + ". A topic that was promoted since keeps its records, but is not served"
+                                + " until you run, at feature level "
+                                + FeatureRange.DISTINCT_IDS + " or later: flotilla mirror --name " + mirror
+                                + " --promote --force --topics TOPIC,..."));
     }
 
     private Report inspect() throws CommandFailure {

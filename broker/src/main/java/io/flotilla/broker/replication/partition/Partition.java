@@ -58,6 +58,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.record.BatchValidator;
 import io.flotilla.model.record.TransactionMarker;
@@ -338,6 +339,20 @@ public final class Partition implements FollowerPartition {
      */
     private boolean isStale(int leaderEpoch) {
         return leaderEpoch < role.leaderEpoch() || leaderEpoch < log().lastEpoch();
+    }
+
+    /**
+     * Calls {@code onLost} on the loop if the log was written after a promotion that the metadata's epoch precedes.
+     * Every assignment is then stale, until a promotion raises the epoch again.
+     */
+    public void checkPromotion(int leaderEpoch, Runnable onLost) {
+        execute(() -> {
+            if (!isTerminated()
+                    && !LeaderEpochs.isPromoted(leaderEpoch)
+                    && LeaderEpochs.isPromoted(log().lastEpoch())) {
+                onLost.run();
+            }
+        });
     }
 
     /** Applies a change of the topic's configuration. */

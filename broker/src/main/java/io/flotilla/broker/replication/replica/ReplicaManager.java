@@ -22,6 +22,7 @@ import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.image.MetadataImage;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -266,6 +267,19 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
 
     private void applyRole(Partition partition, Role role) {
         LocalPartition local = role.partition();
+        int epoch = local.state().leaderEpoch();
+        if (LeaderEpochs.recoveries(epoch) > 0) {
+            partition.checkPromotion(
+                    epoch,
+                    () -> LOG.error(
+                            "Partition {} of topic {} is not served: it was written after a promotion that the"
+                                    + " recovered metadata lacks. Its records are kept. At feature level {} or later,"
+                                    + " run flotilla mirror --name MIRROR --promote --force --topics {}",
+                            partition.id(),
+                            local.topic(),
+                            FeatureRange.DISTINCT_IDS,
+                            local.topic()));
+        }
         if (role instanceof BecomeLeader) {
             partition.becomeLeader(local.committed(), ownBrokerEpoch);
             if (draining) {

@@ -292,6 +292,27 @@ class FollowerReplicaTest {
                 .isEqualTo(2);
     }
 
+    @Test
+    void lostPromotionIsReportedAndKeepsTheLogUntilItIsRepeated() {
+        int promoted = LeaderEpochs.PROMOTED + 3;
+        int recovered = MetadataImage.EPOCHS_PER_RECOVERY + 3;
+        var partition = PartitionFixture.restartedFrom(
+                PartitionFixture.synced().follows(2, promoted).receives(2, 0, TestBatches.stored(0, promoted, 1)));
+        AtomicInteger reports = new AtomicInteger();
+
+        partition.partition.checkPromotion(recovered, reports::incrementAndGet);
+        assertThat(partition.follows(3, recovered).sent).isEmpty();
+        assertThat(reports).hasValue(1);
+
+        partition.partition.checkPromotion(LeaderEpochs.PROMOTED + recovered, reports::incrementAndGet);
+        assertThat(partition
+                        .follows(3, LeaderEpochs.PROMOTED + recovered)
+                        .lastFetch()
+                        .logEnd())
+                .isEqualTo(1);
+        assertThat(reports).hasValue(1);
+    }
+
     private static long logEndAfterDiverging(int recordEpoch, int leaderEpoch) {
         return PartitionFixture.synced()
                 .follows(2, recordEpoch)

@@ -1,0 +1,51 @@
+package io.flotilla.system.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import io.flotilla.server.MetadataRecovery;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A recovery from metadata that was copied before a promotion. */
+@Tag("slow")
+class LostPromotionTest {
+    @Test
+    void secondPromotionServesEveryRecord(@TempDir Path saved) throws IOException {
+        try (var failover = new Failover()) {
+            failover.write("copied");
+            failover.awaitCopied(1);
+            Path metadata = failover.standby.data(1).resolve("__metadata");
+            failover.standby.stop(1);
+            copy(metadata, saved.resolve("before"));
+            failover.standby.startInOrder(1);
+            failover.run();
+            failover.write("promoted");
+            failover.standby.stop(1);
+            MoreFiles.deleteRecursively(metadata, RecursiveDeleteOption.ALLOW_INSECURE);
+            copy(saved.resolve("before"), metadata);
+
+            assertThat(MetadataRecovery.recover(metadata).mirroredTopics())
+                    .isEqualTo(Map.of("old", List.of(Failover.TOPIC)));
+            failover.standby.startInOrder(1);
+            failover.mirror("--promote --force --topics " + Failover.TOPIC);
+
+            assertThat(failover.stored()).containsExactly("copied", "promoted");
+        }
+    }
+
+    private static void copy(Path from, Path to) throws IOException {
+        try (var files = Files.walk(from)) {
+            for (Path file : files.toList()) {
+                Files.copy(file, to.resolve(from.relativize(file)));
+            }
+        }
+    }
+}
