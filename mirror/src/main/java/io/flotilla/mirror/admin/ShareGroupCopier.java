@@ -17,6 +17,7 @@ import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.CopiedOffset;
+import io.flotilla.proto.internal.v1.ExportedShareState;
 import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.ConfigResourceType;
@@ -41,6 +42,7 @@ final class ShareGroupCopier {
     private final ShareGroupComparison comparison;
     private final Selection selection;
     private final Set<String> queueGroups = new TreeSet<>();
+    private final Set<String> promotedQueueGroups = new TreeSet<>();
 
     ShareGroupCopier(Pass pass, GroupComparison groups) {
         this.pass = pass;
@@ -49,6 +51,9 @@ final class ShareGroupCopier {
         Maps.filterKeys(groups.progress().topics(), groups.topics()::contains)
                 .values()
                 .forEach(topic -> queueGroups.addAll(Queues.retainingGroups(topic.configs())));
+        groups.progress().topics().values().stream()
+                .filter(topic -> !topic.isMirrored())
+                .forEach(topic -> promotedQueueGroups.addAll(Queues.retainingGroups(topic.configs())));
     }
 
     Set<String> queueGroups() {
@@ -132,9 +137,7 @@ final class ShareGroupCopier {
 
     /** Compares the copied groups that the source no longer lists. */
     private CompletableFuture<Void> followDeletions(Set<String> compared) {
-        if (!ShareStateCopier.isEnabled(pass)
-                || pass.mode() == Pass.Mode.SYNC
-                || !pass.mode().applies()) {
+        if (pass.mode() == Pass.Mode.SYNC || !pass.mode().applies()) {
             return AsyncTask.done();
         }
         return pass.task()
@@ -148,24 +151,33 @@ final class ShareGroupCopier {
                                     .map(ListedShareGroup::getGroup)
                                     .filter(id -> isSelected(id) && !compared.contains(id))
                                     .toList(),
-                            id -> attempt(id, copyUnlisted(new ShareStateCopier(pass, comparison, id))));
+                            id -> attempt(id, copyUnlisted(id)));
                 });
     }
 
-    private CompletableFuture<Void> copyUnlisted(ShareStateCopier states) {
-        return states.readHere()
-                .thenCompose(here -> comparison.heads(here).values().stream().anyMatch(ShareHead::hasOrigin)
-                        ? states.readHeads()
-                                .thenCompose(source -> source.map(states::copy).orElseGet(AsyncTask::done))
-                        : AsyncTask.done());
+    private CompletableFuture<Void> copyUnlisted(String id) {
+        if (!ShareStateCopier.isEnabled(pass)) {
+            return describe(id).thenAccept(here -> comparison.checkOnlyHere(id, here.keySet()));
+        }
+        var states = new ShareStateCopier(pass, comparison, id);
+        return states.readHere().thenApply(comparison::heads).thenCompose(here -> {
+            CompletableFuture<Optional<ExportedShareState>> heads =
+                    here.values().stream().anyMatch(ShareHead::hasOrigin)
+                            ? states.readHeads()
+                            : CompletableFuture.completedFuture(Optional.empty());
+            return heads.thenCompose(source -> {
+                if (source.isPresent()) {
+                    return states.copy(source.get());
+                }
+                comparison.checkOnlyHere(id, here.keySet());
+                return AsyncTask.done();
+            });
+        });
     }
 
     /** A group that is in use here keeps its configs. */
     private boolean isInUse(String group, Set<PartitionName> partitions) {
-        return !partitions.stream().allMatch(comparison.groups()::isCopied)
-                || comparison.groups().progress().topics().values().stream()
-                        .anyMatch(topic -> !topic.isMirrored()
-                                && Queues.retainingGroups(topic.configs()).contains(group));
+        return !partitions.stream().allMatch(comparison.groups()::isCopied) || promotedQueueGroups.contains(group);
     }
 
     private CompletableFuture<Map<PartitionName, SharePartitionDescription>> describe(String group) {

@@ -1,6 +1,7 @@
 package io.flotilla.mirror.admin;
 
 import io.flotilla.mirror.compare.PartitionName;
+import io.flotilla.mirror.compare.Progress;
 import io.flotilla.mirror.compare.ShareGroupComparison;
 import io.flotilla.mirror.compare.ShareGroupComparison.Change;
 import io.flotilla.mirror.compare.Source;
@@ -107,6 +108,11 @@ record ShareStateCopier(Pass pass, ShareGroupComparison comparison, String group
     }
 
     private CompletableFuture<Void> requireCopied(Map<PartitionName, Source.Log> source) {
+        Progress known = comparison.groups().progress();
+        if (source.entrySet().stream()
+                .allMatch(log -> known.end(log.getKey()) >= log.getValue().stable())) {
+            return AsyncTask.done();
+        }
         return pass.local()
                 .progress(pass.task(), pass.mirror(), false)
                 .thenAccept(progress -> source.forEach((partition, log) -> {

@@ -20,7 +20,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Compares a share group in the two clusters, for the partitions that {@code groups} covers: by its whole state if both
@@ -40,6 +42,8 @@ public final class ShareGroupComparison {
     /** By their ids in both clusters. */
     private final Map<ByteString, String> topicNames = new LinkedHashMap<>();
 
+    private final Map<String, String> queuesByDeadLetterGroup = new TreeMap<>();
+
     /**
      * A share partition to copy again, or to delete if the source has no state of it.
      *
@@ -53,6 +57,7 @@ public final class ShareGroupComparison {
         this.findings = findings;
         groups.progress().topics().forEach((name, topic) -> {
             topicNames.put(Ids.bytes(topic.id()), name);
+            queuesByDeadLetterGroup.put(Queues.deadLetters(name), name);
             topic.mirror().flatMap(TopicMirror::sourceId).ifPresent(id -> topicNames.put(Ids.bytes(id), name));
         });
     }
@@ -133,10 +138,10 @@ public final class ShareGroupComparison {
     public List<PartitionName> movedTo(String group, String deadLetterTopic, Change change, ShareHead original) {
         boolean failed = original.getProgress().getDeadLettered()
                 != change.previous().getProgress().getDeadLettered();
-        return groups.progress().topics().values().stream()
-                .filter(topic -> (failed && topic.name().equals(deadLetterTopic))
-                        || (next(original) > 0
-                                && Queues.deadLetters(topic.name()).equals(group)))
+        String redrivenTo = next(original) > 0 ? queuesByDeadLetterGroup.getOrDefault(group, "") : "";
+        return Stream.of(failed ? deadLetterTopic : "", redrivenTo)
+                .distinct()
+                .flatMap(name -> Stream.ofNullable(groups.progress().topics().get(name)))
                 .flatMap(topic -> LogComparison.partitions(topic).stream())
                 .filter(groups::isCopied)
                 .toList();
@@ -174,7 +179,24 @@ public final class ShareGroupComparison {
                 reportUsedSince(group, partition);
             }
         });
+        checkOnlyHere(group, Sets.difference(here.keySet(), source.keySet()));
         return changes;
+    }
+
+    /** Reports the copied ones among the partitions of which only this cluster has a state. */
+    public void checkOnlyHere(String group, Set<PartitionName> partitions) {
+        for (PartitionName partition : Sets.filter(partitions, groups::isCopied)) {
+            String command = "run flotilla share-groups --group " + group + " --topic " + partition.topic();
+            // The state of a group that retains the topic cannot be deleted.
+            boolean retains = Queues.retainingGroups(topic(partition).configs()).contains(group);
+            report(
+                    group,
+                    "only this cluster reports a start offset for " + partition + ", so it may skip or repeat jobs",
+                    retains
+                            ? command + ":" + partition.number()
+                                    + " --reset-offsets --to-earliest --execute here, and accept the difference"
+                            : command + " --delete-offsets here");
+        }
     }
 
     /** @param from every record from this offset on is delivered here */

@@ -92,6 +92,19 @@ class ShareGroupComparisonTest {
                 .allMatch(each -> each.getDifference().equals("jobs:jobs"));
     }
 
+    @Test
+    void startOffsetThatTheSourceLacksDiffersUntilItIsDeleted() {
+        comparison.compareStarts("workers", Map.of(new PartitionName("local", 0), 7L), Map.of());
+        assertThat(findings.differences()).isEmpty();
+
+        comparison.compareStarts("workers", Map.of(JOBS, 7L), Map.of());
+
+        assertThat(findings.differences()).singleElement().satisfies(each -> {
+            assertThat(each.getDifference()).isEqualTo("jobs:workers");
+            assertThat(each.toString()).contains("--group workers --topic jobs --delete-offsets");
+        });
+    }
+
     private List<ShareGroupComparison.Change> compare(ExportedShareState here) {
         return comparison.compareStates(
                 "jobs",

@@ -16,6 +16,7 @@ import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.RedriveRequest;
 import io.flotilla.proto.v1.ShareGroupsServiceGrpc;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -208,6 +209,26 @@ class QueueStandbyTest {
         promote();
 
         here.expect("finished#1");
+    }
+
+    @Test
+    void startOffsetThatOnlyTheStandbyHasIsADifference() {
+        SOURCE.createTopic(new NewTopic(name, 1, 1));
+        there.publish("unread");
+        mirror();
+        Await.until("the group is reset", TIMEOUT, () -> alterHere("--reset-offsets --to-latest --execute") == 0);
+
+        assertThatThrownBy(this::promote).hasMessageContaining("jobs:" + name);
+
+        assertThat(alterHere("--delete-offsets")).isZero();
+        promote();
+        here.expect("unread#1");
+    }
+
+    private int alterHere(String action) {
+        String arguments = "--group " + name + " --topic " + name + " " + action;
+        var result = InProcessCommand.run("share-groups", TARGET.address(1), arguments.split(" "));
+        return result.code();
     }
 
     @Test
