@@ -1430,6 +1430,7 @@ components:
         state: {$ref: "#/components/schemas/MirrorState"}
         end_offset: {type: integer, format: int64}
         source_end_offset: {type: integer, format: int64}
+        may_lack_tombstones: {type: boolean}
         error: {type: string}
     MirrorFinding:
       type: object

@@ -40,7 +40,7 @@ final class OffsetCopier {
             listing.errors().forEach((resource, error) -> pass.findings().blocking(resource, error, Findings.RETRIED));
             Map<String, Source.Group> listed = listing.values();
             var shares = new ShareGroupCopier(pass, comparison);
-            if (pass.checksSelection() && listing.errors().isEmpty()) {
+            if (pass.mode().applies() && listing.errors().isEmpty()) {
                 selection.checkGroups(Sets.union(listed.keySet(), shares.queueGroups()), pass.findings());
             }
             if (pass.mode() == Pass.Mode.PROMOTE) {

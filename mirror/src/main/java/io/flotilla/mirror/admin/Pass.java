@@ -55,7 +55,7 @@ public record Pass(
                         .thenCompose(progress -> {
                             Maps.filterKeys(progress.topics(), originals::containsKey)
                                     .values()
-                                    .forEach(topic -> LogComparison.checkTombstones(topic, findings));
+                                    .forEach(new LogComparison(progress, findings)::checkCopy);
                             return new OffsetCopier(this, new GroupComparison(progress, originals.keySet(), Map.of()))
                                     .copy();
                         }));
@@ -68,11 +68,6 @@ public record Pass(
                 Selection.of(mirror.settings()).checkListsAllGroups(cluster, findings);
             }
         });
-    }
-
-    /** A promotion of some topics leaves the mirror's selection to the last one. */
-    boolean checksSelection() {
-        return scope.isAll() && mode.applies();
     }
 
     /** Reports the failure of a step that must not hold up the other resources. */

@@ -25,6 +25,7 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.MirrorOperation;
 import io.flotilla.proto.internal.v1.PromoteMirrorTopics;
+import io.flotilla.proto.v1.MirrorFinding;
 import io.flotilla.proto.v1.PromoteMirrorRequest;
 import io.flotilla.proto.v1.PromoteMirrorResponse;
 import java.time.Instant;
@@ -192,6 +193,7 @@ public final class Promotion {
                     "restart every client when you move it here");
         }
         List<PromoteMirrorTopics.Builder> commands = new ArrayList<>(List.of(PromoteMirrorTopics.newBuilder()));
+        Set<String> differences = Set.copyOf(Lists.transform(findings.differences(), MirrorFinding::getDifference));
         int partitions = 0;
         for (TopicImage topic :
                 Maps.filterKeys(mirrored(progress), names::contains).values()) {
@@ -200,7 +202,10 @@ public final class Promotion {
                 partitions = 0;
             }
             List<Long> ends = Lists.transform(LogComparison.partitions(topic), progress::end);
-            boolean verified = !accepted.test(Difference.STOPPED.of(topic.name())) && !ends.contains(-1L);
+            boolean verified = !request.getForce()
+                    && topic.mirror().orElseThrow().stopped().isEmpty()
+                    && !differences.contains(Difference.STOPPED.of(topic.name()))
+                    && !ends.contains(-1L);
             commands.get(commands.size() - 1)
                     .addTopicsBuilder()
                     .setTopicId(Ids.bytes(topic.id()))
@@ -245,6 +250,15 @@ public final class Promotion {
     }
 
     private PromoteMirrorResponse respond(Progress progress) {
+        if (promoted
+                && !mirror.promoted()
+                && !request.getTopics().isEmpty()
+                && progress.topics().values().stream().noneMatch(TopicImage::isMirrored)) {
+            findings.note(
+                    "mirror " + mirror.name(),
+                    "it still copies new topics, and keeps clients from creating them automatically",
+                    "promote without --topics to end it");
+        }
         var response = PromoteMirrorResponse.newBuilder()
                 .addAllFindings(findings.list())
                 .setOmittedFindings(findings.omitted());

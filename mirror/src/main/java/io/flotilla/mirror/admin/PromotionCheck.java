@@ -8,6 +8,7 @@ import io.flotilla.mirror.compare.LogComparison;
 import io.flotilla.mirror.compare.PartitionName;
 import io.flotilla.mirror.compare.Progress;
 import io.flotilla.mirror.compare.Source;
+import io.flotilla.mirror.compare.TopicComparison;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.retry.Backoff;
@@ -105,9 +106,11 @@ final class PromotionCheck {
                             Maps.filterKeys(pass.local().topics(pass.mirror()), compared::contains)
                                     .values()
                                     .forEach(logs::checkCopy);
+                            new TopicComparison(pass.mirror(), pass.local().image())
+                                    .checkDeadLetters(compared, pass.findings());
                             boolean behind = false;
                             for (Source.Topic original : originals.values()) {
-                                behind |= logs.compare(original, source);
+                                behind |= logs.compare(original, groups.sourceLogs(), source);
                             }
                             return new Result(logs.here(), compared, pass.findings(), behind, growing);
                         }));

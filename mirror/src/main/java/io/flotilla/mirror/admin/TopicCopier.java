@@ -48,6 +48,7 @@ public final class TopicCopier {
                 .topicNames()
                 .thenCompose(names -> {
                     Set<String> wanted = before.wanted(names);
+                    before.noteExceptions(names, pass.findings());
                     checkSelection(
                             pass,
                             names,
@@ -72,7 +73,7 @@ public final class TopicCopier {
     }
 
     private static void checkSelection(Pass pass, Set<String> inSource, Set<String> wanted, Set<String> copied) {
-        if (pass.checksSelection()) {
+        if (pass.scope().isAll() && pass.mode().applies()) {
             Selection.of(pass.mirror().settings()).checkTopics(inSource, copied, pass.findings());
         }
         if (pass.mode().isPromotion()) {

@@ -161,27 +161,31 @@ public record ClusterCheck(Task task, TargetCluster local, SourceCluster source,
     private void checkGroupConfigs(Selection selection) {
         var listing =
                 source.admin().listConfigResources(Set.of(ConfigResource.Type.GROUP), new ListConfigResourcesOptions());
+        List<GroupListing> listed = source.groups(selection::group);
+        Set<String> started = Set.copyOf(Lists.transform(listed, GroupListing::groupId));
         Stream<String> groups = source.getIfSupported(listing.all())
                 .map(all -> all.stream().map(ConfigResource::name).filter(selection::group))
-                .orElseGet(() -> source.groups(selection::group).stream()
+                .orElseGet(() -> listed.stream()
                         .filter(group -> group.type().equals(Optional.of(GroupType.CONSUMER)))
                         .map(GroupListing::groupId));
         for (List<String> some : Lists.partition(groups.toList(), GROUPS_PER_CALL)) {
             source.configs(ConfigResource.Type.GROUP, some)
-                    .forEach((id, call) -> source.get(call).entries().forEach(entry -> checkGroupConfig(id, entry)));
+                    .forEach((id, call) -> source.get(call)
+                            .entries()
+                            .forEach(entry -> checkGroupConfig(id, started.contains(id), entry)));
         }
     }
 
-    /** The mirror copies only the configs of share groups. */
-    private void checkGroupConfig(String group, ConfigEntry entry) {
+    /** The mirror copies only the configs of share groups that read its topics. */
+    private void checkGroupConfig(String group, boolean started, ConfigEntry entry) {
         if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG
-                && entry.name().startsWith("consumer.")
+                && (!started || entry.name().startsWith("consumer."))
                 && !Objects.equals(
                         entry.value(), local.image().groupOverrides(group).get(entry.name()))) {
             findings.note(
                     "group " + group,
                     entry.name() + "=" + entry.value() + " is not copied",
-                    "set it with 'flotilla configs'");
+                    "set it with 'flotilla configs'" + (started ? "" : ", unless the group is a selected queue's"));
         }
     }
 

@@ -31,7 +31,9 @@ public enum Difference {
     OFFSETS,
     PROTOCOL,
     JOBS,
-    ACLS;
+    ACLS,
+    /** A failure kept the mirror from ruling out another difference, whose name follows. */
+    ERROR;
 
     private static final int ACCEPTED_MAX = 10_000;
     private static final List<String> KINDS =

@@ -47,9 +47,10 @@ public final class Findings {
         blocking("", resource, problem, remedy);
     }
 
-    /** A blocking finding that a promotion can accept. */
+    /** A blocking finding that a promotion can accept. Accepting a difference does not accept a failure to compare. */
     public void blocking(String difference, String resource, String problem, String remedy) {
-        add(finding(difference, resource, problem, remedy).setBlocking(true).build());
+        String name = remedy.equals(RETRIED) && !difference.isEmpty() ? Difference.ERROR.of(difference) : difference;
+        add(finding(name, resource, problem, remedy).setBlocking(true).build());
     }
 
     public void difference(String difference, String resource, String problem, String remedy) {
@@ -126,7 +127,7 @@ public final class Findings {
 
     /** Whether something could not be read or written, so that there may be further differences. */
     public boolean isIncomplete() {
-        return blocking.stream().anyMatch(finding -> finding.getRemedy().equals(RETRIED));
+        return all().anyMatch(finding -> finding.getRemedy().equals(RETRIED));
     }
 
     /** The first blocking findings, on one line. */

@@ -111,8 +111,8 @@ public record GroupComparison(Progress progress, Set<String> topics, Map<Partiti
                 || (pair.source != null && pair.isCopy() && wanted(pair) < pair.offsetHere())) {
             pair.report(
                     findings.accepts(Difference.MEMBERS.of(pair.group)) ? Difference.MEMBERS : Difference.OFFSETS,
-                    "stop the group in the source, and set the offset here with"
-                            + " 'flotilla consumer-groups --reset-offsets'",
+                    "if the group was reset or deleted here, accept the difference; otherwise stop it in the"
+                            + " source, and run 'flotilla consumer-groups --reset-offsets' here",
                     findings);
         }
     }

@@ -16,7 +16,7 @@ public record LogComparison(Progress here, Findings findings) {
     /** Reports what this cluster knows about a topic without the source. */
     public void checkCopy(TopicImage topic) {
         String name = topic.name();
-        checkTombstones(topic, findings);
+        checkTombstones(topic);
         topic.mirror()
                 .orElseThrow()
                 .stopped()
@@ -24,7 +24,7 @@ public record LogComparison(Progress here, Findings findings) {
                         Difference.STOPPED.of(name),
                         "partition " + name + "-" + number,
                         "it is stopped: " + reason,
-                        "--resume retries it"));
+                        "if the source has been repaired, --resume retries it"));
         long expiring = partitions(topic).stream()
                 .flatMap(partition -> here.log(partition).stream())
                 .mapToLong(log -> Math.max(0, log.getRetainedOffset() - log.getStartOffset()))
@@ -33,12 +33,15 @@ public record LogComparison(Progress here, Findings findings) {
             findings.note(
                     "topic " + name,
                     expiring + " offsets are beyond its retention, which applies here from the promotion on",
-                    "raise retention.ms or retention.bytes to keep them");
+                    "the source will delete them too; raise retention.ms or retention.bytes to keep them");
         }
     }
 
-    public static void checkTombstones(TopicImage topic, Findings findings) {
-        if (topic.mirror().orElseThrow().mayLackTombstones()) {
+    /** Below feature level 16, only a leader knows. */
+    void checkTombstones(TopicImage topic) {
+        if (topic.mirror().orElseThrow().mayLackTombstones()
+                || partitions(topic).stream()
+                        .anyMatch(each -> here.partition(topic, each.number()).getMayLackTombstones())) {
             findings.difference(
                     Difference.TOMBSTONES.of(topic.name()),
                     "topic " + topic.name(),
@@ -97,8 +100,13 @@ public record LogComparison(Progress here, Findings findings) {
         return !grown.isEmpty();
     }
 
-    /** Returns whether a copy is behind, and can catch up by itself. */
-    public boolean compare(Source.Topic original, Map<PartitionName, Source.Log> source) {
+    /**
+     * Returns whether a copy is behind, and can catch up by itself.
+     *
+     * @param earlier the source's logs from before this cluster was read; its retention keeps running
+     */
+    public boolean compare(
+            Source.Topic original, Map<PartitionName, Source.Log> earlier, Map<PartitionName, Source.Log> source) {
         TopicImage topic = here.topics().get(original.name());
         if (topic == null) {
             findings.blocking("topic " + original.name(), "it was deleted here", Findings.RETRIED);
@@ -119,12 +127,14 @@ public record LogComparison(Progress here, Findings findings) {
         }
         boolean behind = false;
         for (var entry : Maps.filterKeys(logs, here::isCopying).entrySet()) {
-            behind |= !isCaughtUp(topic, entry.getKey(), entry.getValue());
+            long earlierStart =
+                    earlier.getOrDefault(entry.getKey(), entry.getValue()).start();
+            behind |= !isCaughtUp(topic, entry.getKey(), earlierStart, entry.getValue());
         }
         return behind;
     }
 
-    private boolean isCaughtUp(TopicImage topic, PartitionName partition, Source.Log source) {
+    private boolean isCaughtUp(TopicImage topic, PartitionName partition, long earlierStart, Source.Log source) {
         if (source.stable() < source.end()) {
             findings.difference(
                     Difference.TRANSACTION.of(topic.name()),
@@ -150,8 +160,8 @@ public record LogComparison(Progress here, Findings findings) {
                     Difference.RETENTION.of(topic.name()),
                     "partition " + partition,
                     "its leader has not reported what retention deletes",
-                    "repeat the promotion once every broker is upgraded");
-        } else if (log.getStartOffset() < Math.min(source.start(), end)) {
+                    "repeat the promotion; a leader before version 0.5.0 must be upgraded first");
+        } else if (log.getStartOffset() < Math.min(earlierStart, end)) {
             records(
                     partition,
                     "it still has " + offsets(log.getStartOffset(), source.start()) + ", which the source has deleted",
@@ -174,10 +184,11 @@ public record LogComparison(Progress here, Findings findings) {
 
     private void comparePromoted(TopicImage topic, Map<PartitionName, Source.Log> source) {
         String name = topic.name();
-        String remedy =
-                "unless they were copied back from here, stop the source's producers, and send those records here";
+        String remedy = "unless they were copied back from here, stop the source's producers, and send those"
+                + " records here; then accept the difference";
         String stopped = Difference.STOPPED.of(name);
-        String records = findings.accepts(stopped) ? stopped : Difference.RECORDS.of(name);
+        long sum = topic.mirror().orElseThrow().promotedEndOffsetSum().orElseThrow();
+        String records = sum < 0 && findings.accepts(stopped) ? stopped : Difference.RECORDS.of(name);
         source.forEach((partition, log) -> {
             long end = here.end(partition);
             String transaction = Difference.TRANSACTION.of(name);
@@ -200,7 +211,6 @@ public record LogComparison(Progress here, Findings findings) {
             return;
         }
         // Feature level 15 stores only the sum.
-        long sum = topic.mirror().orElseThrow().promotedEndOffsetSum().orElseThrow();
         long added = source.values().stream().mapToLong(Source.Log::end).sum() - sum;
         if (sum < 0) {
             findings.difference(

@@ -107,7 +107,7 @@ public final class Progress {
     /** @param detailed the topics that list their partitions without an error too */
     public MirrorDescription describe(Set<String> detailed) {
         var all = new Findings();
-        topics.values().forEach(topic -> LogComparison.checkTombstones(topic, all));
+        topics.values().forEach(new LogComparison(this, all)::checkTombstones);
         findings.forEach(all::add);
         List<MirrorTopic> described = topics.values().stream()
                 .map(topic -> topic(topic, detailed.contains(topic.name())))

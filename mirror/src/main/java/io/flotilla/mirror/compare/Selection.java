@@ -79,7 +79,8 @@ public record Selection(NamePatterns topics, NamePatterns excludedTopics, NamePa
                     "the source's " + kind,
                     "the mirror does not select " + names.size() + " of them: "
                             + String.join(", ", Iterables.limit(names, 100)),
-                    "if applications need them here, select them with --alter --" + kind);
+                    "if applications need them here, select them with --alter --" + kind
+                            + "; the offsets of a promoted topic can only be set by hand");
         }
     }
 }

@@ -2,9 +2,11 @@ package io.flotilla.mirror.compare;
 
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.MirrorRules;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
@@ -46,6 +48,48 @@ public record TopicComparison(Mirror mirror, MetadataImage image) {
                 inSource,
                 name -> image.topics().named(name).filter(this::owns).isPresent()
                         || (selection.topic(name) && !mirror.deletedTopics().contains(name))));
+    }
+
+    /** Reports the topics to which the selection does not apply. */
+    public void noteExceptions(Set<String> inSource, Findings findings) {
+        Selection selection = Selection.of(mirror.settings());
+        for (String name : inSource) {
+            if (mirror.deletedTopics().contains(name)) {
+                findings.note(
+                        "topic " + name,
+                        "it was deleted here after its promotion, so this mirror ignores it",
+                        "if you need the source's records, copy them with another mirror");
+            } else if (image.topics()
+                            .named(name)
+                            .filter(topic -> owns(topic) && topic.isMirrored())
+                            .isPresent()
+                    && !selection.topic(name)) {
+                findings.note(
+                        "topic " + name,
+                        "it is no longer selected, but is still copied",
+                        "delete it here if you do not need it");
+            }
+        }
+    }
+
+    /** Reports each queue that would be promoted without its dead-letter topic. */
+    public void checkDeadLetters(Set<String> promoting, Findings findings) {
+        Map<String, TopicImage> copies = copies();
+        Maps.filterKeys(copies, promoting::contains).forEach((queue, topic) -> {
+            for (String group : Queues.retainingGroups(topic.configs())) {
+                String name = image.groupOverrides(group)
+                        .getOrDefault(GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.key(), "");
+                if (!promoting.contains(name)
+                        && copies.containsKey(name)
+                        && copies.get(name).isMirrored()) {
+                    findings.difference(
+                            Difference.TOPIC.of(name),
+                            "queue " + queue,
+                            "its failed jobs would wait, because topic " + name + " stays read-only",
+                            "add that topic to --topics");
+                }
+            }
+        });
     }
 
     /** Returns the wanted topics whose copies exist or can be created, and reports the others. */

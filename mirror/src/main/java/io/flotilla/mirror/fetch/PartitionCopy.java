@@ -634,6 +634,7 @@ final class PartitionCopy {
                 .setPartition(id.partition())
                 .setState(state)
                 .setEndOffset(highWatermark)
+                .setMayLackTombstones(tombstones.isDetected(topic))
                 .setSourceEndOffset(unverified ? -1 : lag.sourceEnd())
                 .setError(state == MirrorState.MIRROR_STATE_PAUSED ? "" : error)
                 .build();

@@ -30,6 +30,16 @@ class FindingsTest {
     }
 
     @Test
+    void acceptingADifferenceDoesNotAcceptAFailureToCopy() {
+        var findings = new Findings(Difference.accepted(List.of("offsets")));
+
+        findings.blocking(Difference.OFFSETS.of("billing"), "group billing", "timed out", Findings.RETRIED);
+
+        assertThat(findings.summary()).contains("--accept error:offsets:billing");
+        assertThat(findings.isIncomplete()).isTrue();
+    }
+
+    @Test
     void acceptedDifferencesDoNotCrowdOutAnother() {
         var findings = new Findings(Difference.accepted(List.of("records")));
         for (int i = 0; i < 2_000; i++) {

@@ -76,6 +76,7 @@ class PromotionTest {
         mirror(0, "--alter --topics real,typo --groups misspelt");
 
         assertThat(mirror(1, "--promote")).contains("--accept selection:typo", "--accept selection:misspelt");
+        assertThat(mirror(1, "--promote --topics real")).contains("--accept selection:misspelt");
         assertThat(mirror(1, "--promote --accept selektion")).contains("cannot accept 'selektion'", "selection, topic");
         mirror(0, "--promote --accept selection:typo,selection:misspelt");
     }
@@ -181,7 +182,41 @@ class PromotionTest {
         getUnchecked(target.deleteTopics(List.of("reset-1", "reset-2")).all());
         TARGET.createTopic(new NewTopic("reset-2", 1, 1));
 
-        assertThat(mirror(0, "--promote")).doesNotContain("reset-1", "reset-2");
+        assertThat(mirror(0, "--promote")).contains("reset-1: it was deleted here", "reset-2: it was deleted here");
+        assertThat(getUnchecked(target.listTopics().names())).doesNotContain("reset-1");
+    }
+
+    @Test
+    void queueIsNotPromotedWithoutItsDeadLetterTopic() {
+        SOURCE.admin().queues().createQueue("work", 1, 1, Map.of());
+        create("work.*");
+
+        assertThat(mirror(1, "--promote --topics work")).contains("--accept topic:work.dlq");
+        assertThat(mirror(0, "--promote --topics work,work.dlq")).contains("promote without --topics to end it");
+    }
+
+    @Test
+    void acceptingStoppedTopicsDoesNotHideTheGrowthOfAnother() {
+        fill("healthy", 1);
+        create("healthy");
+        mirror(0, "--promote --accept stopped");
+        send(SOURCE, "healthy", 1);
+
+        assertThat(mirror(1, "--promote --accept stopped")).contains("--accept records:healthy");
+    }
+
+    @Test
+    void configOfAShareGroupThatHasNotStartedIsNamed() {
+        fill("unstarted", 1);
+        String config = "share.auto.offset.reset=earliest";
+        var altered = InProcessCommand.run(
+                "configs",
+                SOURCE.address(1),
+                ("--alter --entity-type groups --entity-name unstarted --add-config " + config).split(" "));
+        assertThat(altered.code()).as(altered.output()).isZero();
+        create("unstarted");
+
+        assertThat(mirror(0, "--promote")).contains("group unstarted: " + config + " is not copied");
     }
 
     private static String create(String selection) {
