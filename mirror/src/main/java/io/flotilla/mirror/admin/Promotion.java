@@ -276,7 +276,7 @@ public final class Promotion {
             return promotedBut("the source could not be checked again: " + error.message());
         }
         return error.code() == ErrorCode.INVALID_CONFIG
-                ? refused(error.message() + "; if the source is lost, use --force")
+                ? refused(error.message() + "; retry, or use --force if the source is lost")
                 : error;
     }
 

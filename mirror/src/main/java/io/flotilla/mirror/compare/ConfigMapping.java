@@ -115,7 +115,7 @@ public final class ConfigMapping {
                 findings.difference(
                         Difference.CONFIG.of(group),
                         "group " + group,
-                        "its dead-letter topic " + value + " is not mirrored, so failed records would be dropped",
+                        "its dead-letter topic " + value + " is not mirrored, so failed records would not reach it",
                         "add that topic to the mirror");
             } else {
                 GroupConfigKey.validate(entry.name(), Optional.of(value))

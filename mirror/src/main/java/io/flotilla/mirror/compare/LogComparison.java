@@ -11,7 +11,8 @@ import java.util.Objects;
 
 /** Compares the source's logs with their copies. */
 public record LogComparison(Progress here, Findings findings) {
-    private static final String COPY_AGAIN = "delete the topic here to copy it again";
+    private static final String COPY_AGAIN =
+            "until the topic is promoted, you can delete it here to copy what the source has now";
 
     /** Reports what this cluster knows about a topic without the source. */
     public void checkCopy(TopicImage topic) {
@@ -23,8 +24,9 @@ public record LogComparison(Progress here, Findings findings) {
                 .forEach((number, reason) -> findings.difference(
                         Difference.STOPPED.of(name),
                         "partition " + name + "-" + number,
-                        "it is stopped: " + reason,
-                        "if the source has been repaired, --resume retries it"));
+                        // The stored advice to delete the topic must not outlive a forced promotion.
+                        "it is stopped: " + reason.replaceFirst("; to copy the topic again.*", ""),
+                        "keep the copy if it has records that the source has lost; " + COPY_AGAIN));
         long expiring = partitions(topic).stream()
                 .flatMap(partition -> here.log(partition).stream())
                 .mapToLong(log -> Math.max(0, log.getRetainedOffset() - log.getStartOffset()))

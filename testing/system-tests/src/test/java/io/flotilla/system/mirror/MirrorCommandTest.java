@@ -34,9 +34,13 @@ class MirrorCommandTest {
     @Test
     void aMirrorIsCreatedChangedPromotedAndDeleted() throws IOException {
         SOURCE.createTopic(new NewTopic("orders", 1, 2));
-        assertThat(mirror(0, "--check SOURCE --topics orders --groups="))
-                .containsOnlyOnce("Remedy")
-                .contains("WARNING replication factor");
+        assertThat(mirror(0, "--check SOURCE --topics orders --groups=").lines())
+                .filteredOn(line -> line.startsWith("WARNING"))
+                .map(line -> line.split(":", 2)[0])
+                .containsExactly(
+                        "WARNING broker ids",
+                        "WARNING broker config default.replication.factor=2",
+                        "WARNING replication factor");
         assertThat(mirror(0, "--create --name old SOURCE --topics orders")).containsPattern("old +created");
         assertThat(mirror(0, "--list").lines()).contains("old");
         Await.until(
