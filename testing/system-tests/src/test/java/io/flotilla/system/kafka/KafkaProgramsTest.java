@@ -234,10 +234,7 @@ class KafkaProgramsTest {
     }
 
     private String configTool(String arguments) throws IOException {
-        try (ClientProcess configs = ApacheKafka.start(
-                folder, "kafka.admin.ConfigCommand " + arguments + " --bootstrap-server " + bootstrap())) {
-            return String.join("\n", configs.finish());
-        }
+        return tool("ConfigCommand " + arguments);
     }
 
     private String tool(String command) throws IOException {
