@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** The roles, loopback ports and server properties of the nodes of a cluster, numbered from 1. Immutable. */
+/** The roles, loopback ports and server properties of the nodes of a cluster. Immutable. */
 public final class ClusterLayout {
     private static final int PORTS_PER_NODE = 5;
 
@@ -118,7 +118,7 @@ public final class ClusterLayout {
     }
 
     private int port(int id, int which) {
-        return ports.get((id - 1) * PORTS_PER_NODE + which);
+        return ports.get(ids().indexOf(id) * PORTS_PER_NODE + which);
     }
 
     private static String each(List<Integer> ids, IntFunction<String> text) {

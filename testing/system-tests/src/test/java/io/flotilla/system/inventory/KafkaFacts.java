@@ -59,7 +59,8 @@ final class KafkaFacts {
         facts.put("cluster id", description.clusterId().get());
         for (Node broker : description.nodes().get()) {
             facts.put("broker " + broker.id(), broker.host() + ":" + broker.port() + " rack=" + broker.rack());
-            configs("broker " + broker.id(), new ConfigResource(ConfigResource.Type.BROKER, broker.idString()));
+            // Brokers 1 and 11 correspond, for clusters that must not share ids.
+            configs("broker " + broker.id() % 10, new ConfigResource(ConfigResource.Type.BROKER, broker.idString()));
         }
         configs("brokers", new ConfigResource(ConfigResource.Type.BROKER, ""));
     }

@@ -6,6 +6,7 @@ import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.system.support.RepointedAddress;
 import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.ClusterLayout;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,6 +14,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -30,6 +32,7 @@ class PromotionInventoryTest {
     private final RepointedAddress address = new RepointedAddress();
     private final Bootstrap clients = new Bootstrap(address.servers());
     private final StringBuilder printed = new StringBuilder();
+    private int clusters;
 
     @BeforeAll
     static void assumeKcat() throws Exception {
@@ -134,15 +137,21 @@ class PromotionInventoryTest {
     }
 
     private static long committedByJava(InProcessCluster cluster) {
-        try (var observer = new Bootstrap(cluster.address(1)).consumer(Map.of("group.id", JavaApplication.NAME))) {
+        try (var observer =
+                new Bootstrap(cluster.layout().bootstrapServers()).consumer(Map.of("group.id", JavaApplication.NAME))) {
             return observer.committed(Set.copyOf(LivedInCluster.partitions(LivedInCluster.PLAIN))).values().stream()
                     .mapToLong(found -> found == null ? 0 : found.offset())
                     .sum();
         }
     }
 
+    /** With ids of its own, or librdkafka 2.0 may keep the old address of a coordinator with the same id. */
     private InProcessCluster startCluster() throws IOException {
-        return address.start(NODES, LivedInCluster.serverProperties(Files.createTempDirectory(folder, "bucket")));
+        int first = 10 * clusters++ + 1;
+        List<Integer> ids = IntStream.range(first, first + NODES).boxed().toList();
+        return address.start(
+                new ClusterLayout(ids, ids, ids, false),
+                LivedInCluster.serverProperties(Files.createTempDirectory(folder, "bucket")));
     }
 
     private void mirror(InProcessCluster target, String arguments) {
@@ -151,7 +160,7 @@ class PromotionInventoryTest {
 
     /** Returns the output of a failure. Only that of a success can explain a difference. */
     private String tryMirror(InProcessCluster target, String arguments) {
-        var result = InProcessCommand.run("mirror", target.address(1), arguments.split(" "));
+        var result = InProcessCommand.run("mirror", target.layout().bootstrapServers(), arguments.split(" "));
         if (result.code() != 0) {
             return arguments + ": " + result.output();
         }

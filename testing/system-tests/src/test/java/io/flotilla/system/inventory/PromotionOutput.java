@@ -15,7 +15,8 @@ record PromotionOutput(String text) {
     private static final Map<String, String> NOT_COPIED = Map.of(
             "Cluster and topic ids, brokers and replica assignments are this cluster's own",
             "cluster id|(topic|replicas|broker|voter) .*|config topic __.*"
-                    + "|config broker . (cluster.id|.*listeners?|.*log.dirs?|controller.quorum.*|remote.storage.uri)",
+                    + "|config broker . ((cluster|node|broker).id"
+                    + "|.*listeners?|.*log.dirs?|controller.quorum.*|remote.storage.uri)",
             "Transactional ids and aborted records are not copied",
             "transaction .*|record payments payment=aborted|end payments-0",
             "key-value store: its keys",

@@ -12,6 +12,7 @@ import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.RepointedAddress;
 import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.ClusterLayout;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -68,10 +69,10 @@ final class Failover implements AutoCloseable {
     }
 
     private Failover(BiConsumer<Path, Map<String, String>> prepare) {
-        source = address.start(1, properties, prepare);
+        source = address.start(ClusterLayout.combined(1), properties, prepare);
         source.createTopic(new NewTopic(TOPIC, 1, 1));
         address.pointAt(source);
-        standby = address.start(1, properties, prepare);
+        standby = address.start(ClusterLayout.combined(1), properties, prepare);
         mirror("--create --source-bootstrap-server " + source.address(1));
     }
 
@@ -79,7 +80,7 @@ final class Failover implements AutoCloseable {
     void replaceStandby() {
         mirror("--delete");
         source = standby;
-        standby = address.start(1, properties);
+        standby = address.start(ClusterLayout.combined(1), properties);
         mirror("--create --source-bootstrap-server " + source.address(1));
     }
 

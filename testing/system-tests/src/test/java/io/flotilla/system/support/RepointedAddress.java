@@ -27,27 +27,30 @@ public final class RepointedAddress implements AutoCloseable {
     }
 
     /** Starts a cluster. Its own addresses stay reachable for operators and mirrors. */
-    public InProcessCluster start(int size, Map<String, String> overrides) {
-        return start(size, overrides, (home, properties) -> {});
+    public InProcessCluster start(ClusterLayout layout, Map<String, String> overrides) {
+        return start(layout, overrides, (home, properties) -> {});
     }
 
     /** @param prepare gets each node's folder and properties before its start */
     public InProcessCluster start(
-            int size, Map<String, String> overrides, BiConsumer<Path, Map<String, String>> prepare) {
-        InProcessCluster cluster = InProcessCluster.ofNodes(size);
-        ClusterLayout layout = cluster.layout();
-        List<Integer> ports = FreePorts.take(size);
+            ClusterLayout layout, Map<String, String> overrides, BiConsumer<Path, Map<String, String>> prepare) {
+        InProcessCluster cluster = InProcessCluster.of(layout, Map.of());
+        List<Integer> ports = FreePorts.take(layout.ids().size());
         List<TcpProxy> brokers = new ArrayList<>();
         for (int id : layout.ids()) {
             Map<String, String> properties = layout.properties(id, cluster.home(id), false);
-            properties.merge("listeners", ",PLAINTEXT://127.0.0.1:" + ports.get(id - 1), String::concat);
+            properties.merge(
+                    "listeners",
+                    ",PLAINTEXT://127.0.0.1:" + ports.get(layout.ids().indexOf(id)),
+                    String::concat);
             properties.put(
                     "advertised.listeners",
                     "CLIENT://" + layout.client(id) + ",PLAINTEXT://127.0.0.1:" + layout.proxyPort(id));
             properties.putAll(overrides);
             prepare.accept(cluster.home(id), properties);
             cluster.put(id, InProcessCluster.newNode(properties));
-            brokers.add(new TcpProxy(layout.proxyPort(id), ports.get(id - 1)));
+            brokers.add(
+                    new TcpProxy(layout.proxyPort(id), ports.get(layout.ids().indexOf(id))));
         }
         routes.put(cluster, new Route(ports.get(0), brokers));
         return cluster.start();
