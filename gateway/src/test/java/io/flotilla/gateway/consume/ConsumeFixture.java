@@ -2,6 +2,8 @@ package io.flotilla.gateway.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Interner;
+import com.google.common.collect.Interners;
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.security.Authorizer;
@@ -66,6 +68,8 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     private MetadataImage image = MetadataImage.EMPTY;
 
     final class Sink<R> implements ResponseSink<R> {
+        private static final Interner<Object> RESPONSES = Interners.newWeakInterner();
+
         final List<R> responses = new ArrayList<>();
         private final CallMemory memory = budget.connect(reason -> {
                     throw new AssertionError("evicted: " + reason);
@@ -86,7 +90,10 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         @Override
         public void send(R response) {
             assertThat(status).isEqualTo("open");
-            responses.add(response);
+            // A thousand copies of one large response would fill the heap.
+            @SuppressWarnings("unchecked") // equal messages have the same class
+            R shared = (R) RESPONSES.intern(response);
+            responses.add(shared);
         }
 
         @Override
