@@ -8,8 +8,10 @@ import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.IdRange;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.model.record.TransactionMarker;
 import io.flotilla.model.wire.Ids;
@@ -103,7 +105,13 @@ public final class TransactionChecker implements Predicate {
     // ---- producers -----------------------------------------------------------------------------------------------
 
     void onEpoch(String id, ProducerIdAndEpoch producer) {
-        latestEpochs.merge(id, producer.epoch(), Math::max);
+        latestEpochs.merge(id, rank(producer), Math::max);
+    }
+
+    /** Orders an id's epochs. They start again at 0 when an upgrade replaces its small producer id. */
+    private static int rank(ProducerIdAndEpoch producer) {
+        boolean small = IdRange.isShared(TransactionalProducerIds.allocatedId(producer.id()));
+        return (small ? 0 : 1 << Short.SIZE) + producer.epoch();
     }
 
     /** @param ownEpoch false if the producer is unknown, or keeps its epoch as before KIP-890 */
@@ -141,8 +149,7 @@ public final class TransactionChecker implements Predicate {
     void onStatus(Attempt attempt, Attempt.Status status) {
         attempt.status = status;
         if (status == Attempt.Status.COMMITTING) {
-            attempt.fenced =
-                    attempt.hasProducer() && latestEpochs.getOrDefault(attempt.id, 0) > attempt.producer.epoch();
+            attempt.fenced = attempt.hasProducer() && latestEpochs.getOrDefault(attempt.id, 0) > rank(attempt.producer);
         } else if (status == Attempt.Status.COMMITTED) {
             counts.merge(Transactions.COMMITTED, 1L, Long::sum);
             if (attempt.hasOffset) {
