@@ -16,8 +16,10 @@ import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.SparseSequence;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.IntSummaryStatistics;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -175,12 +177,29 @@ final class PublishRouter {
             limits.accept(settings.maxMessageBytes());
             state = new TopicState(
                     configs,
-                    settings.log(),
+                    sharedSettings(topic, configs),
                     limits,
                     new StickyPartitioner(context.clock().nanos()));
             topics.put(topic, state);
         }
         return state;
+    }
+
+    /** Leaves the timestamp limits of server.properties to the leader, because they can differ by broker. */
+    private static LogSettings sharedSettings(TopicImage topic, BrokerConfigsImage brokers) {
+        List<String> limits = List.of(
+                TopicConfigKey.MESSAGE_TIMESTAMP_BEFORE_MAX_MS.key(),
+                TopicConfigKey.MESSAGE_TIMESTAMP_AFTER_MAX_MS.key(),
+                TopicConfigKey.MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS.key());
+        Map<String, String> configs = new HashMap<>(topic.effectiveConfigs());
+        for (String key : limits) {
+            if (!topic.configs().containsKey(key)
+                    && !brokers.of(BrokerConfigsImage.ALL).containsKey("log." + key)
+                    && configs.remove(key) != null) {
+                configs.remove(TopicConfigKey.MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS.key()); // it depends on the others
+            }
+        }
+        return LogSettings.of(configs);
     }
 
     private static boolean needsStickyPartition(RawPublishRequest request) {
