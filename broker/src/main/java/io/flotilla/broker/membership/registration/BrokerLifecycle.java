@@ -300,8 +300,9 @@ public final class BrokerLifecycle {
     /** Reads the metadata image before the lost logs, so that the report covers every replica of that revision. */
     private Heartbeat heartbeat() {
         Registered known = Objects.requireNonNull(accepted, "heartbeat before broker registration");
+        // An image is published before the replica manager has looked for its logs.
+        boolean caughtUp = ports.metadata().notifiedRevision() >= known.revision();
         MetadataImage image = ports.metadata().image();
-        boolean caughtUp = image.revision() >= known.revision();
         BrokerHealth health = ports.health().get();
         return new Heartbeat(
                 registration.clusterId(),
