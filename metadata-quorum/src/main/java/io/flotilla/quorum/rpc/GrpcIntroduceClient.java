@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends Introduce requests to joining nodes, each on a new connection. Thread-safe; nothing to close. */
 public final class GrpcIntroduceClient implements QuorumChanges.IntroduceClient {
-    private static final long TIMEOUT_MS = 1_000;
+    /** This is the first request, and TLS handshake, of a new process. A refused connection fails at once. */
+    private static final long TIMEOUT_MS = 10_000;
 
     private final Function<Endpoint, ManagedChannel> channels;
     private final IntroduceRequest introduction;
