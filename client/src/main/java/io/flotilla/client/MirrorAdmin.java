@@ -3,11 +3,13 @@ package io.flotilla.client;
 import io.flotilla.client.internal.rpc.AdminCalls;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.AlterMirrorRequest;
+import io.flotilla.proto.v1.AlterMirrorResponse;
 import io.flotilla.proto.v1.CheckMirrorRequest;
 import io.flotilla.proto.v1.CheckMirrorResponse;
 import io.flotilla.proto.v1.CreateMirrorRequest;
 import io.flotilla.proto.v1.CreateMirrorResponse;
 import io.flotilla.proto.v1.DeleteMirrorRequest;
+import io.flotilla.proto.v1.DeleteMirrorResponse;
 import io.flotilla.proto.v1.DescribeMirrorsRequest;
 import io.flotilla.proto.v1.MirrorDescription;
 import io.flotilla.proto.v1.MirrorServiceGrpc;
@@ -56,7 +58,12 @@ public final class MirrorAdmin {
     /** Changes the settings that are set in {@code changes}. */
     public void alterMirror(String name, MirrorSettings changes) {
         var request = AlterMirrorRequest.newBuilder().setName(name).setSettings(changes);
-        calls.call(MirrorServiceGrpc.getAlterMirrorMethod(), request.build());
+        alterMirror(request.build());
+    }
+
+    /** Also returns the patterns of a new selection that match nothing. */
+    public AlterMirrorResponse alterMirror(AlterMirrorRequest request) {
+        return calls.call(MirrorServiceGrpc.getAlterMirrorMethod(), request);
     }
 
     /**
@@ -85,6 +92,11 @@ public final class MirrorAdmin {
      */
     public void deleteMirror(String name, boolean force) {
         var request = DeleteMirrorRequest.newBuilder().setName(name).setForce(force);
-        calls.call(MirrorServiceGrpc.getDeleteMirrorMethod(), request.build());
+        deleteMirror(request.build());
+    }
+
+    /** Also returns where the copies end that were never verified against the source. */
+    public DeleteMirrorResponse deleteMirror(DeleteMirrorRequest request) {
+        return calls.call(MirrorServiceGrpc.getDeleteMirrorMethod(), request);
     }
 }

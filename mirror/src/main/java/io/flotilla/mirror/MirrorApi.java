@@ -1,5 +1,6 @@
 package io.flotilla.mirror;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.Message;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
@@ -16,6 +17,7 @@ import io.flotilla.mirror.admin.TopicCopier;
 import io.flotilla.mirror.check.ClusterCheck;
 import io.flotilla.mirror.check.MirrorCheck;
 import io.flotilla.mirror.compare.Findings;
+import io.flotilla.mirror.compare.LogComparison;
 import io.flotilla.mirror.compare.NamePatterns;
 import io.flotilla.mirror.compare.Progress;
 import io.flotilla.mirror.compare.Selection;
@@ -29,10 +31,12 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.MirrorRules;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.MirrorMessages;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.MirrorOperation;
 import io.flotilla.proto.internal.v1.MirrorProgressRequest;
 import io.flotilla.proto.internal.v1.MirrorProgressResponse;
@@ -47,6 +51,7 @@ import io.flotilla.proto.v1.DeleteMirrorResponse;
 import io.flotilla.proto.v1.DescribeMirrorsRequest;
 import io.flotilla.proto.v1.DescribeMirrorsResponse;
 import io.flotilla.proto.v1.MirrorDescription;
+import io.flotilla.proto.v1.MirrorFinding;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.proto.v1.PromoteMirrorRequest;
 import io.flotilla.proto.v1.PromoteMirrorResponse;
@@ -66,6 +71,7 @@ import java.util.stream.Collectors;
  */
 public final class MirrorApi implements MetadataListener {
     private static final int REQUESTS_MAX = 8;
+    private static final long SELECTION_TIMEOUT_MS = 5_000;
 
     private final TargetCluster local;
     private final SourceOpener sources;
@@ -159,11 +165,12 @@ public final class MirrorApi implements MetadataListener {
     public CompletableFuture<AlterMirrorResponse> alter(AlterMirrorRequest request, CallContext caller) {
         MirrorSettings changes = request.getSettings();
         boolean moved = changes.hasSourceBootstrapServers();
-        return audited(request, changes, caller, moved ? sourceRequests : localRequests, task -> {
+        boolean reselected = changes.hasTopics() || changes.hasExcludeTopics();
+        return audited(request, changes, caller, moved || reselected ? sourceRequests : localRequests, task -> {
             Mirror mirror = local.mirror(request.getName());
             Mirror.Settings settings = validated(mirror.settings(), changes);
             requireAuthorizer(changes);
-            if (mirror.promoted() && (changes.hasTopics() || changes.hasExcludeTopics())) {
+            if (mirror.promoted() && reselected) {
                 TargetCluster.reject(FeatureRange.check(
                         "altering the topics of a promoted mirror needs",
                         FeatureRange.MIRROR_HISTORY,
@@ -175,8 +182,32 @@ public final class MirrorApi implements MetadataListener {
                     : AsyncTask.done();
             return checked.thenCompose(done -> changeOnAllBrokers(
                             task, mirror, MirrorOperation.newBuilder().setAlter(changes)))
-                    .thenApply(done -> AlterMirrorResponse.getDefaultInstance());
+                    .thenCompose(done -> reselected && !settings.paused()
+                            ? checkSelection(task, local.mirror(mirror.name()))
+                            : CompletableFuture.completedFuture(List.of()))
+                    .thenApply(findings -> AlterMirrorResponse.newBuilder()
+                            .addAllFindings(findings)
+                            .build());
         });
+    }
+
+    /** The change is already applied, so an unreachable source only gets a note. */
+    private CompletableFuture<List<MirrorFinding>> checkSelection(AsyncTask task, Mirror mirror) {
+        return task.call(sources.use(task, mirror.settings(), SourceAdmin::topicNames), SELECTION_TIMEOUT_MS)
+                .handle((names, failure) -> {
+                    var findings = new Findings();
+                    if (failure == null) {
+                        Set<String> copied = Sets.union(local.topics(mirror).keySet(), mirror.deletedTopics());
+                        Selection.of(mirror.settings()).checkTopics(names, copied, findings);
+                    } else {
+                        findings.note(
+                                "--topics",
+                                "not checked: "
+                                        + StatusErrors.ofFailure(failure).message(),
+                                "run --describe once the source responds");
+                    }
+                    return findings.list();
+                });
     }
 
     public CompletableFuture<PromoteMirrorResponse> promote(PromoteMirrorRequest request, CallContext caller) {
@@ -214,13 +245,21 @@ public final class MirrorApi implements MetadataListener {
 
     public CompletableFuture<DeleteMirrorResponse> delete(DeleteMirrorRequest request, CallContext caller) {
         var delete = MirrorOperation.newBuilder().setDelete(request);
-        return audited(
-                request,
-                MirrorSettings.getDefaultInstance(),
-                caller,
-                localRequests,
-                task -> changeOnAllBrokers(task, local.mirror(request.getName()), delete)
-                        .thenApply(done -> DeleteMirrorResponse.getDefaultInstance()));
+        return audited(request, MirrorSettings.getDefaultInstance(), caller, localRequests, task -> {
+            Mirror mirror = local.mirror(request.getName());
+            return local.progress(task, mirror, true).thenCompose(progress -> {
+                var findings = new Findings();
+                for (TopicImage topic : progress.topics().values()) {
+                    progress.requirePromotable(topic, local.image().featureLevel());
+                    new LogComparison(progress, findings).noteUnverified(topic);
+                }
+                return changeOnAllBrokers(task, mirror, delete)
+                        .thenApply(done -> DeleteMirrorResponse.newBuilder()
+                                .addAllFindings(findings.list())
+                                .setOmittedFindings(findings.omitted())
+                                .build());
+            });
+        });
     }
 
     /** For other brokers; checks no ACL. */

@@ -10,6 +10,8 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.MirrorAdmin;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.MirrorRules;
+import io.flotilla.proto.v1.AlterMirrorRequest;
+import io.flotilla.proto.v1.DeleteMirrorRequest;
 import io.flotilla.proto.v1.MirrorDescription;
 import io.flotilla.proto.v1.MirrorSettings;
 import io.flotilla.proto.v1.MirrorTopic;
@@ -198,11 +200,18 @@ public final class MirrorCommand implements Callable<Integer> {
                     .setListDifferences(true)
                     .build()));
         } else if (action.delete) {
-            mirrors.deleteMirror(name, force);
-            return MirrorReport.changed(name, "deleted");
+            var deleted = mirrors.deleteMirror(DeleteMirrorRequest.newBuilder()
+                    .setName(name)
+                    .setForce(force)
+                    .build());
+            return MirrorReport.changed(name, "deleted", deleted.getFindingsList(), deleted.getOmittedFindings());
         }
-        mirrors.alterMirror(name, settings());
-        return MirrorReport.changed(name, action.pause ? "paused" : action.resume ? "resumed" : "altered");
+        var altered = mirrors.alterMirror(AlterMirrorRequest.newBuilder()
+                .setName(name)
+                .setSettings(settings())
+                .build());
+        return MirrorReport.changed(
+                name, action.pause ? "paused" : action.resume ? "resumed" : "altered", altered.getFindingsList(), 0);
     }
 
     private MirrorSettings settings() {

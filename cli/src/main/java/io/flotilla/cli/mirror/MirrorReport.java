@@ -110,9 +110,14 @@ final class MirrorReport {
         return Optional.empty();
     }
 
-    static MirrorReport changed(String name, String change) {
-        var report = new MirrorReport(Map.of("name", name, "result", change));
+    static MirrorReport changed(String name, String change, List<MirrorFinding> findings, int omitted) {
+        var report = new MirrorReport(
+                Map.of("name", name, "result", change, "findings", toJson(findings), "omittedFindings", omitted));
         report.add(new Table("MIRROR", "RESULT").row(name, change));
+        report.addFindings(findings);
+        if (omitted > 0) {
+            report.add(omitted + " more findings are omitted.");
+        }
         return report;
     }
 

@@ -32,7 +32,7 @@ public record AsyncTask(Scheduler scheduler, BooleanSupplier cancelled) {
         return call(call, Task.TIMEOUT_MS);
     }
 
-    <T> CompletableFuture<T> call(CompletionStage<T> call, long timeoutMs) {
+    public <T> CompletableFuture<T> call(CompletionStage<T> call, long timeoutMs) {
         CompletableFuture<T> result = call.toCompletableFuture().copy();
         scheduler.after(
                 TimeUnit.MILLISECONDS.toNanos(timeoutMs),

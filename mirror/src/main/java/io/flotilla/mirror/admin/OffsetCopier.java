@@ -91,8 +91,7 @@ final class OffsetCopier {
             here.forEach((id, group) -> {
                 if (!selection.group(id)) {
                     changes.put(id, comparison.release(group));
-                } else if (listed.containsKey(id)
-                        || group.offsets().keySet().stream().anyMatch(comparison::isCopied)) {
+                } else if (listed.containsKey(id) || comparison.dependsOnSource(group)) {
                     // A listing may be incomplete, so only a group's coordinator can tell that it has no offsets.
                     wanted.add(listed.getOrDefault(
                             id, new Source.Group(id, Source.GroupType.CONSUMER, Optional.of(false))));

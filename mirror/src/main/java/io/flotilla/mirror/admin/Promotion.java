@@ -70,6 +70,10 @@ public final class Promotion {
 
     /** @param notes about the source as a whole */
     public CompletableFuture<PromoteMirrorResponse> run(SourceOpener sources, CompletableFuture<Findings> notes) {
+        if (mirror.settings().paused() && !scope.isAll()) {
+            var named = Maps.filterKeys(local.topics(mirror), scope::matches).values();
+            promoted |= !named.isEmpty() && named.stream().noneMatch(TopicImage::isMirrored);
+        }
         requireCopying(mirror);
         return sources.use(task, mirror.settings(), source -> promoted ? verify(source) : checkAndPromote(source))
                 .exceptionally(failure -> {
@@ -197,6 +201,7 @@ public final class Promotion {
         int partitions = 0;
         for (TopicImage topic :
                 Maps.filterKeys(mirrored(progress), names::contains).values()) {
+            progress.requirePromotable(topic, local.image().featureLevel());
             if (partitions >= MirrorRules.PROMOTED_TOPICS_MAX) {
                 commands.add(PromoteMirrorTopics.newBuilder());
                 partitions = 0;

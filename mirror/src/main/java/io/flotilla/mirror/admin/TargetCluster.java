@@ -77,7 +77,7 @@ public record TargetCluster(
     }
 
     /** By name, including the promoted ones. */
-    SortedMap<String, TopicImage> topics(Mirror mirror) {
+    public SortedMap<String, TopicImage> topics(Mirror mirror) {
         return new TopicComparison(mirror, image()).copies();
     }
 

@@ -40,6 +40,12 @@ public record GroupComparison(Progress progress, Set<String> topics, Map<Partiti
         return isCopied(partition) || isPromoted(partition);
     }
 
+    /** Whether it matters that the source lacks this group. */
+    public boolean dependsOnSource(GroupOffsets here) {
+        return here.offsets().entrySet().stream()
+                .anyMatch(entry -> entry.getValue().copied() ? covers(entry.getKey()) : isCopied(entry.getKey()));
+    }
+
     /**
      * Returns the offsets to store. The coordinator tells a reset in the source from an outdated copy only if
      * {@code here} was read before {@code source}.
@@ -107,8 +113,9 @@ public record GroupComparison(Progress progress, Set<String> topics, Map<Partiti
 
     /** The group's own commits are expected now, but not those of a consumer that was left in the source. */
     private void comparePromoted(Pair pair, Findings findings) {
-        if (wanted(pair) > pair.offsetHere()
-                || (pair.source != null && pair.isCopy() && wanted(pair) < pair.offsetHere())) {
+        // After a verified promotion, the source's offsets may expire.
+        boolean comparable = pair.source != null || progress.isPromotedByForce(pair.partition);
+        if (wanted(pair) > pair.offsetHere() || (comparable && pair.isCopy() && wanted(pair) < pair.offsetHere())) {
             pair.report(
                     findings.accepts(Difference.MEMBERS.of(pair.group)) ? Difference.MEMBERS : Difference.OFFSETS,
                     "if the group was reset or deleted here, accept the difference; otherwise stop it in the"

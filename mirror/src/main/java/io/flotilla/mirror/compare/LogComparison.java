@@ -53,8 +53,16 @@ public record LogComparison(Progress here, Findings findings) {
         }
     }
 
-    /** Reports the records after a group's offset that this cluster will delete once the topic is promoted. */
+    /** Reports the records after a group's offset that this cluster may have cleaned, or is about to delete. */
     void checkUnread(String group, PartitionName partition, long offset) {
+        here.log(partition)
+                .filter(log -> log.getStartOffset() < offset && offset < log.getTombstonesOffset())
+                .ifPresent(log -> findings.difference(
+                        Difference.TOMBSTONES.of(partition.topic()),
+                        "partition " + partition,
+                        "group " + group + " has not read " + offsets(offset, log.getTombstonesOffset())
+                                + ", where this cluster may have removed tombstones that the source still has",
+                        "let the group catch up in the source, or rebuild its state from the earliest offset"));
         here.log(partition)
                 .filter(log -> Math.max(offset, log.getStartOffset()) < log.getRetainedOffset())
                 .ifPresent(log -> findings.difference(
@@ -80,6 +88,22 @@ public record LogComparison(Progress here, Findings findings) {
                                 : "the copy lacks at least " + offsets(end, sourceEnd),
                         "if the source returns, repeat --promote without --force");
             }
+        }
+    }
+
+    /** For the mirror's deletion, after which nothing can list the records that were left in the source. */
+    public void noteUnverified(TopicImage topic) {
+        if (topic.mirror().orElseThrow().promotedEndOffsetSum().orElse(-1) >= 0) {
+            return;
+        }
+        for (PartitionName partition : partitions(topic)) {
+            long end = here.end(partition);
+            findings.note(
+                    "partition " + partition,
+                    end < 0
+                            ? "it is not known which of the source's records were copied"
+                            : "the source's records from offset " + end + " on, if it has any, may be missing here",
+                    "unless --promote without --force has listed them, check the source before you remove it");
         }
     }
 

@@ -1,6 +1,10 @@
 package io.flotilla.mirror.compare;
 
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
@@ -78,6 +82,34 @@ public final class Progress {
 
     boolean isPromoted(PartitionName partition) {
         return state(partition).filter(TopicMirror::promoted).isPresent();
+    }
+
+    boolean isPromotedByForce(PartitionName partition) {
+        return state(partition)
+                .filter(state -> state.promotedEndOffsetSum().orElse(0) < 0)
+                .isPresent();
+    }
+
+    /**
+     * Throws a FlotillaException if making the topic writable could leave a partition offline for good. After a
+     * metadata recovery, its log may hold the raised leader epochs of a lost promotion, which only a promotion at the
+     * same feature level reaches again.
+     */
+    public void requirePromotable(TopicImage topic, int featureLevel) {
+        for (PartitionName partition : LogComparison.partitions(topic)) {
+            int epoch = topic.partitions().get(partition.number()).leaderEpoch();
+            if (featureLevel < FeatureRange.DISTINCT_IDS
+                    && topic.isMirrored()
+                    && LeaderEpochs.recoveries(epoch) > 0
+                    && end(partition) < 0) {
+                throw FlotillaError.notApplied(
+                                ErrorCode.POLICY_VIOLATION,
+                                "not promoted: partition " + partition + " has not been served since a metadata"
+                                        + " recovery. If that lost its promotion, run 'flotilla features --upgrade'"
+                                        + " first; otherwise start its replicas, or promote the others with --topics")
+                        .exception();
+            }
+        }
     }
 
     private Optional<TopicMirror> state(PartitionName partition) {

@@ -1,6 +1,7 @@
 package io.flotilla.system.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
@@ -20,25 +21,45 @@ class LostPromotionTest {
     @Test
     void secondPromotionServesEveryRecord(@TempDir Path saved) throws IOException {
         try (var failover = new Failover()) {
-            failover.write("copied");
-            failover.awaitCopied(1);
-            Path metadata = failover.standby.data(1).resolve("__metadata");
-            failover.standby.stop(1);
-            copy(metadata, saved.resolve("before"));
-            failover.standby.startInOrder(1);
-            failover.run();
-            failover.write("promoted");
-            failover.standby.stop(1);
-            MoreFiles.deleteRecursively(metadata, RecursiveDeleteOption.ALLOW_INSECURE);
-            copy(saved.resolve("before"), metadata);
+            promoteAndRecover(failover, saved);
 
-            assertThat(MetadataRecovery.recover(metadata).mirroredTopics())
-                    .isEqualTo(Map.of("old", List.of(Failover.TOPIC)));
-            failover.standby.startInOrder(1);
             failover.mirror("--promote --force --topics " + Failover.TOPIC);
 
             assertThat(failover.stored()).containsExactly("copied", "promoted");
         }
+    }
+
+    @Test
+    void secondPromotionWaitsForTheFeatureLevelOfTheFirst(@TempDir Path saved) throws Exception {
+        try (var failover = Failover.createdByFourthRelease()) {
+            promoteAndRecover(failover, saved);
+            var mirrors = failover.standby.admin().mirrors();
+
+            assertThatThrownBy(() -> mirrors.promoteMirror("old", "", true)).hasMessageContaining("features --upgrade");
+            assertThatThrownBy(() -> mirrors.deleteMirror("old", true)).hasMessageContaining("features --upgrade");
+
+            failover.standby.admin().upgradeFeatures(0);
+            failover.mirror("--promote --force");
+            assertThat(failover.stored()).containsExactly("copied", "promoted");
+        }
+    }
+
+    private static void promoteAndRecover(Failover failover, Path saved) throws IOException {
+        failover.write("copied");
+        failover.awaitCopied(1);
+        Path metadata = failover.standby.data(1).resolve("__metadata");
+        failover.standby.stop(1);
+        copy(metadata, saved.resolve("before"));
+        failover.standby.startInOrder(1);
+        failover.standby.admin().upgradeFeatures(0);
+        failover.run();
+        failover.write("promoted");
+        failover.standby.stop(1);
+        MoreFiles.deleteRecursively(metadata, RecursiveDeleteOption.ALLOW_INSECURE);
+        copy(saved.resolve("before"), metadata);
+        assertThat(MetadataRecovery.recover(metadata).mirroredTopics())
+                .isEqualTo(Map.of("old", List.of(Failover.TOPIC)));
+        failover.standby.startInOrder(1);
     }
 
     private static void copy(Path from, Path to) throws IOException {

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -20,6 +21,8 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,6 +36,7 @@ class PromotionTest {
     static final InProcessCluster SOURCE = InProcessCluster.ofNodes(
             1, Map.of("log.retention.check.interval.ms", "3600000", "transaction.state.log.num.partitions", "1"));
 
+    @Order(1)
     @RegisterExtension
     static final InProcessCluster TARGET = InProcessCluster.ofNodes(1);
 
@@ -41,6 +45,12 @@ class PromotionTest {
 
     @AutoClose
     private final Admin target = Admin.create(config(TARGET));
+
+    @BeforeAll
+    static void writeExpiredRecord() {
+        SOURCE.createTopic(new NewTopic("expired", 1, 1).withConfigs(Map.of("retention.ms", "1")));
+        send(SOURCE, "expired", 1);
+    }
 
     @AfterEach
     void deleteMirror() {
@@ -138,6 +148,14 @@ class PromotionTest {
 
     @Test
     void unreadRecordsThatRetentionWouldDeleteAreNamed() {
+        var expired = new TopicPartition("expired", 0);
+        Await.until(
+                "the source has run its only retention check",
+                TIMEOUT,
+                () -> getUnchecked(source.listOffsets(Map.of(expired, OffsetSpec.earliest()))
+                                        .partitionResult(expired))
+                                .offset()
+                        > 0);
         SOURCE.createTopic(new NewTopic("unread", 1, 1).withConfigs(Map.of("retention.ms", "1")));
         send(SOURCE, "unread", 10);
         commit(source, "unread", 4);
@@ -172,6 +190,79 @@ class PromotionTest {
                         "promoted and writable");
         assertThat(forced).contains("the source: it was not checked", "its offset 7 of left-0 was committed here");
         mirror(0, "--promote --accept records:left,topic:left-too,offsets");
+    }
+
+    @Test
+    void repeatAfterAForcedPromotionNamesAGroupThatTheSourceHadDeleted() {
+        fill("dropped", 5);
+        commit(source, "dropped", 5);
+        create("dropped");
+        awaitCommitted("dropped", 5);
+        mirror(0, "--pause");
+        getUnchecked(source.deleteConsumerGroups(List.of("dropped")).all());
+        mirror(0, "--promote --force");
+
+        assertThat(mirror(1, "--promote")).contains("is 5 here and missing in the source", "--accept offsets:dropped");
+    }
+
+    @Test
+    void pausedMirrorStillComparesItsPromotedTopics() {
+        Stream.of("half-1", "half-2").forEach(name -> fill(name, 1));
+        create("half-.*");
+        mirror(0, "--promote --topics half-1");
+        mirror(0, "--pause");
+        send(SOURCE, "half-1", 1);
+
+        assertThat(mirror(1, "--promote --topics half-1")).contains("only the source has offset 1", "are promoted");
+        assertThat(mirror(1, "--promote")).contains("not promoted: the mirror is paused");
+    }
+
+    @Test
+    void deletionTellsWhereEachUnverifiedCopyEnds() {
+        Stream.of("end-verified", "end-forced", "end-copying").forEach(name -> fill(name, 3));
+        commit(source, "end-forced", 3);
+        create("end-.*");
+        mirror(0, "--promote --topics end-verified");
+        awaitCommitted("end-forced", 3);
+        mirror(0, "--promote --force --topics end-forced");
+        send(TARGET, "end-forced", 2);
+
+        String deleted = mirror(0, "--delete --force");
+
+        create("end-none");
+        assertThat(deleted)
+                .contains("partition end-forced-0: the source's records from offset 3 on", "partition end-copying-0")
+                .doesNotContain("end-verified");
+    }
+
+    @Test
+    void alteredSelectionThatMatchesNothingIsReported() {
+        fill("kept", 1);
+        create("kept");
+
+        assertThat(mirror(0, "--alter --topics kept,kpet")).contains("--topics kpet: it matches no topic");
+    }
+
+    @Test
+    void groupThatIsBehindByMoreThanTheLifetimeOfATombstoneIsNamed() {
+        SOURCE.createTopic(new NewTopic("keys", 1, 1).withConfigs(Map.of("cleanup.policy", "compact")));
+        long monthAgoMs = System.currentTimeMillis() - Duration.ofDays(30).toMillis();
+        try (var producer = new KafkaProducer<>(config(SOURCE), new StringSerializer(), new StringSerializer())) {
+            getUnchecked(producer.send(new ProducerRecord<>("keys", 0, monthAgoMs, "key", "value")));
+            getUnchecked(producer.send(new ProducerRecord<>("keys", 0, monthAgoMs, "key", (String) null)));
+            getUnchecked(producer.send(new ProducerRecord<>("keys", "recent", "value")));
+        }
+        commit(source, "keys", 3);
+        create("keys");
+        awaitCommitted("keys", 3);
+        TARGET.stop(1); // a leader does not know what was cleaned before it started
+        commit(source, "keys", 1);
+        TARGET.startInOrder(1);
+
+        assertThat(mirror(1, "--promote")).contains("group keys has not read offset 1", "--accept tombstones:keys");
+
+        commit(source, "keys", 2);
+        mirror(0, "--promote");
     }
 
     @Test

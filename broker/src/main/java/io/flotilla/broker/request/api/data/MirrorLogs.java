@@ -19,6 +19,7 @@ import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.LogTruncatedException;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.ReadClass;
+import io.flotilla.broker.storage.segment.TimestampedOffset;
 import io.flotilla.broker.storage.segment.VerifiedSlice;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.call.CallContext;
@@ -94,11 +95,29 @@ public final class MirrorLogs {
                         .build());
             }
             return CompletableFuture.completedFuture(partition.log())
-                    .thenComposeAsync(local -> retainedOffset(local, log, TieringConfig.of(topic, number)), executor)
+                    .thenComposeAsync(
+                            local -> {
+                                result.setTombstonesOffset(tombstonesOffset(local, log));
+                                return retainedOffset(local, log, TieringConfig.of(topic, number));
+                            },
+                            executor)
                     .thenApply(retained -> result.setRetainedOffset(Math.max(start, retained))
                             .setCopiedEndOffset(log.highWatermark())
                             .build());
         });
+    }
+
+    /** The log does not know what was cleaned before this leader started, so the records' age narrows that down. */
+    private long tombstonesOffset(PartitionLog local, CommittedLog log) {
+        if (!local.compaction().isEnabled()) {
+            return 0;
+        }
+        long unknownBelow = Math.min(local.compaction().tombstonesFrom(), log.highWatermark());
+        long expiredMs = path.clock().wallMs() - local.config().compaction().deleteRetentionMs();
+        return log.view()
+                .findByTimestamp(Math.max(0, expiredMs), unknownBelow)
+                .map(TimestampedOffset::offset)
+                .orElse(unknownBelow);
     }
 
     private CompletableFuture<Long> retainedOffset(
