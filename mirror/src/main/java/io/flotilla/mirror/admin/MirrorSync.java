@@ -3,6 +3,7 @@ package io.flotilla.mirror.admin;
 import com.google.common.collect.Maps;
 import io.flotilla.mirror.compare.Findings;
 import io.flotilla.mirror.compare.NamePatterns;
+import io.flotilla.mirror.compare.ShareGroupComparison;
 import io.flotilla.mirror.source.SourceAdmin;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.Mirror;
@@ -54,12 +55,16 @@ public final class MirrorSync {
         }
     }
 
-    /** Adds the results of the last pass, if this broker copies the mirror. */
+    /** Adds the results of the last pass, if this broker copies the mirror; in a pause, what the metadata shows. */
     public void report(String mirror, MirrorProgressResponse.Builder response) {
         response.setSyncTimeMs(syncTimesMs.getOrDefault(mirror, 0L));
         Worker worker = workers.get(mirror);
+        Mirror current = local.image().mirrors().get(mirror);
         if (worker != null) {
             response.addAllFindings(worker.findings.list());
+        } else if (current != null && isOwner(current)) {
+            response.addAllFindings(
+                    ShareGroupComparison.checkQueues(current, local.image()).list());
         }
     }
 
@@ -69,12 +74,15 @@ public final class MirrorSync {
 
     /** False also once the mirror's settings have changed. */
     private boolean isAssigned(Mirror mirror) {
-        List<Integer> live = local.liveBrokers();
         return !mirror.promoted()
                 && !mirror.settings().paused()
                 && mirror.equals(local.image().mirrors().get(mirror.name()))
-                && !live.isEmpty()
-                && live.get(Math.floorMod(mirror.name().hashCode(), live.size())) == local.self();
+                && isOwner(mirror);
+    }
+
+    private boolean isOwner(Mirror mirror) {
+        List<Integer> live = local.liveBrokers();
+        return !live.isEmpty() && live.get(Math.floorMod(mirror.name().hashCode(), live.size())) == local.self();
     }
 
     /** Runs the passes of one mirror, until it is removed from {@link #workers}. */
@@ -89,10 +97,11 @@ public final class MirrorSync {
         private @Nullable SourceAdmin source;
 
         /** Of the last pass; no longer modified. */
-        private volatile Findings findings = new Findings();
+        private volatile Findings findings;
 
         Worker(Mirror mirror) {
             this.mirror = mirror;
+            this.findings = ShareGroupComparison.checkQueues(mirror, local.image());
             this.task = new AsyncTask(scheduler, this::isCancelled);
         }
 

@@ -49,8 +49,7 @@ final class OffsetCopier {
             }
             Map<String, Source.Group> consumers =
                     Maps.filterValues(listed, group -> group.type() != Source.GroupType.SHARE);
-            return copyConsumers(consumers)
-                    .thenCompose(done -> shares.copy(Maps.filterKeys(listed, id -> !consumers.containsKey(id))));
+            return copyConsumers(consumers).thenCompose(done -> shares.copy(listed));
         });
     }
 

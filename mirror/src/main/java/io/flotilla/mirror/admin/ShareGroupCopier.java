@@ -3,7 +3,6 @@ package io.flotilla.mirror.admin;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
-import io.flotilla.mirror.compare.ConfigMapping;
 import io.flotilla.mirror.compare.Difference;
 import io.flotilla.mirror.compare.Findings;
 import io.flotilla.mirror.compare.GroupComparison;
@@ -13,14 +12,11 @@ import io.flotilla.mirror.compare.ShareGroupComparison;
 import io.flotilla.mirror.compare.Source;
 import io.flotilla.mirror.source.SourceErrors;
 import io.flotilla.model.error.ErrorCode;
-import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.CopiedOffset;
 import io.flotilla.proto.internal.v1.ExportedShareState;
 import io.flotilla.proto.internal.v1.ShareHead;
-import io.flotilla.proto.v1.AlterConfigsRequest;
-import io.flotilla.proto.v1.ConfigResourceType;
 import io.flotilla.proto.v1.DescribeShareGroupRequest;
 import io.flotilla.proto.v1.ListedShareGroup;
 import io.flotilla.proto.v1.SharePartitionDescription;
@@ -44,9 +40,15 @@ final class ShareGroupCopier {
     private final Set<String> queueGroups = new TreeSet<>();
     private final Set<String> promotedQueueGroups = new TreeSet<>();
 
+    /** The source's groups, less the share groups that turn out to have read no topic. */
+    private final Set<String> started = new TreeSet<>();
+
+    private final ShareGroupConfigCopier configCopier;
+
     ShareGroupCopier(Pass pass, GroupComparison groups) {
         this.pass = pass;
         this.comparison = new ShareGroupComparison(groups, pass.findings());
+        this.configCopier = new ShareGroupConfigCopier(pass, comparison);
         this.selection = Selection.of(pass.mirror().settings());
         Maps.filterKeys(groups.progress().topics(), groups.topics()::contains)
                 .values()
@@ -65,7 +67,9 @@ final class ShareGroupCopier {
         return selection.group(group) || queueGroups.contains(group);
     }
 
-    CompletableFuture<Void> copy(Map<String, Source.Group> listed) {
+    CompletableFuture<Void> copy(Map<String, Source.Group> all) {
+        started.addAll(all.keySet());
+        Map<String, Source.Group> listed = Maps.filterValues(all, group -> group.type() == Source.GroupType.SHARE);
         Set<String> groups = Sets.union(Sets.filter(listed.keySet(), this::isSelected), queueGroups);
         return AsyncTask.forEach(
                         Iterables.partition(groups, OffsetCopier.GROUPS_PER_CALL),
@@ -73,7 +77,10 @@ final class ShareGroupCopier {
                                 .configs(ConfigResource.Type.GROUP, batch)
                                 .thenCompose(configs -> AsyncTask.forEach(
                                         batch, id -> attempt(id, copyGroup(id, listed.get(id), configs)))))
-                .thenCompose(done -> followDeletions(groups));
+                .thenCompose(done -> followDeletions(groups))
+                .thenCompose(done -> configCopier.copyUnstarted(
+                        id -> selection.group(id) && !started.contains(id),
+                        id -> describe(id).thenApply(here -> !here.isEmpty())));
     }
 
     private CompletableFuture<Void> attempt(String id, CompletableFuture<Void> step) {
@@ -87,6 +94,9 @@ final class ShareGroupCopier {
             if (source.isEmpty()) {
                 return copyStarts(id, listed, configs);
             }
+            if (source.get().getSlicesCount() == 0) {
+                started.remove(id);
+            }
             return prepare(id, listed, comparison.heads(source.get()).keySet(), configs)
                     .thenCompose(done -> states.copy(source.get()))
                     .thenCompose(done -> describe(id))
@@ -99,6 +109,9 @@ final class ShareGroupCopier {
             String id, Source.@Nullable Group listed, Source.Results<Config> configs) {
         return pass.source().startOffsets(List.of(id)).thenCompose(starts -> {
             Map<PartitionName, Source.ShareStart> source = require(starts, id);
+            if (source.isEmpty()) {
+                started.remove(id);
+            }
             return prepare(id, listed, source.keySet(), configs)
                     .thenCompose(done -> describe(id))
                     .thenCompose(here -> {
@@ -121,10 +134,7 @@ final class ShareGroupCopier {
         if (listed != null && pass.mode().isPromotion()) {
             comparison.checkStopped(listed);
         }
-        return pass.mode().applies()
-                ? describe(id)
-                        .thenCompose(here -> isInUse(id, here.keySet()) ? AsyncTask.done() : configure(id, config))
-                : AsyncTask.done();
+        return describe(id).thenCompose(here -> configCopier.copy(id, config, isInUse(id, here.keySet())));
     }
 
     private static <T> T require(Source.Results<T> results, String id) {
@@ -194,42 +204,6 @@ final class ShareGroupCopier {
                         throw StatusErrors.ofFailure(failure).exception();
                     }
                     return partitions;
-                });
-    }
-
-    private CompletableFuture<Void> configure(String group, Config source) {
-        Map<String, String> configs = ConfigMapping.shareGroup(
-                group, source, comparison.groups().progress().topics().keySet(), pass.findings());
-        Map<String, String> current = pass.local().image().groupOverrides(group);
-        var request = AlterConfigsRequest.newBuilder();
-        var alteration = request.addAlterationsBuilder();
-        alteration
-                .getResourceBuilder()
-                .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP)
-                .setName(group);
-        for (GroupConfigKey key : GroupConfigKey.values()) {
-            if (!Objects.equals(configs.get(key.key()), current.get(key.key()))) {
-                var change = alteration.addChangesBuilder().setKey(key.key());
-                Optional.ofNullable(configs.get(key.key())).ifPresent(change::setValue);
-            }
-        }
-        if (alteration.getChangesCount() == 0) {
-            return AsyncTask.done();
-        }
-        return pass.task()
-                .call(pass.local()
-                        .admin()
-                        .alterConfigs(request.build(), pass.task().caller()))
-                .thenAccept(response -> {
-                    var result = response.getResults(0);
-                    if (result.hasError()) {
-                        pass.findings()
-                                .difference(
-                                        Difference.CONFIG.of(group),
-                                        "group " + group,
-                                        result.getError().getMessage(),
-                                        "set its configs after the promotion");
-                    }
                 });
     }
 }

@@ -29,9 +29,12 @@ final class BrokerDefaults {
             "log.cleaner.max.compaction.lag.ms",
             "log.cleaner.min.compaction.lag.ms",
             "log.cleanup.policy",
+            "log.message.timestamp.after.max.ms",
+            "log.message.timestamp.before.max.ms",
             "log.message.timestamp.type",
             "log.retention.bytes",
             RETENTION_MS,
+            "log.segment.bytes",
             "min.insync.replicas",
             "num.partitions",
             "unclean.leader.election.enable");
@@ -42,8 +45,6 @@ final class BrokerDefaults {
             "group.consumer.max.size",
             "group.max.session.timeout.ms",
             "group.max.size",
-            "log.message.timestamp.after.max.ms",
-            "log.message.timestamp.before.max.ms",
             "message.max.bytes",
             "offset.metadata.max.bytes",
             "offsets.retention.minutes",
@@ -72,7 +73,10 @@ final class BrokerDefaults {
         withRetentionMs(there).forEach((key, value) -> {
             String resource = "broker config " + key + "=" + value;
             String own = here.get(key);
-            if (own == null) {
+            if (key.equals("log.message.downconversion.enable") && value.equals("true")) {
+                findings.note(
+                        resource, "consumers from before Kafka 0.11 cannot read here", "upgrade any that you have");
+            } else if (own == null) {
                 if (dynamic.contains(key)) {
                     findings.note(resource, "it is not set here", "check that nothing relies on it");
                 }

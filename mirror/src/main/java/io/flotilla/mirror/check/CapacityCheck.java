@@ -56,6 +56,11 @@ final class CapacityCheck {
                     batch.clear();
                 }
                 batch.add(topic);
+            } else if (!existing.isMirrored() && existing.mirror().isPresent()) {
+                findings.blocking(
+                        "topic " + topic.name(),
+                        "it is already promoted here, and may have newer records than the source",
+                        "add it to --exclude-topics");
             } else if (!existing.isMirrored() || !TopicComparison.isCopyOf(existing, SourceCluster.topic(topic))) {
                 findings.blocking(
                         "topic " + topic.name(),

@@ -5,6 +5,7 @@ import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.flotilla.mirror.admin.AclCopier;
 import io.flotilla.mirror.admin.TargetCluster;
+import io.flotilla.mirror.compare.ConfigMapping;
 import io.flotilla.mirror.compare.Findings;
 import io.flotilla.mirror.compare.Selection;
 import io.flotilla.mirror.source.SourceCluster;
@@ -127,6 +128,11 @@ public record ClusterCheck(Task task, TargetCluster local, SourceCluster source,
         }
         if (isFlotilla) { // fails if ACLs hide the store from checkKeys
             findings.check(KEYS, () -> source.describe(List.of(InternalTopics.KV)));
+        } else {
+            findings.note(
+                    "compressed batches",
+                    "one that decompresses to more than " + local.image().batchBytesMax() + " bytes is rejected here",
+                    "if producers send such batches, see docs/reference/limits.md#requests");
         }
     }
 
@@ -176,16 +182,17 @@ public record ClusterCheck(Task task, TargetCluster local, SourceCluster source,
         }
     }
 
-    /** The mirror copies only the configs of share groups that read its topics. */
+    /** The mirror copies only the configs of share groups. */
     private void checkGroupConfig(String group, boolean started, ConfigEntry entry) {
         if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG
+                && !ConfigMapping.isShareOverride(entry)
                 && (!started || entry.name().startsWith("consumer."))
                 && !Objects.equals(
                         entry.value(), local.image().groupOverrides(group).get(entry.name()))) {
             findings.note(
                     "group " + group,
                     entry.name() + "=" + entry.value() + " is not copied",
-                    "set it with 'flotilla configs'" + (started ? "" : ", unless the group is a selected queue's"));
+                    "set it with 'flotilla configs'");
         }
     }
 

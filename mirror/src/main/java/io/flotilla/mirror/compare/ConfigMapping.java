@@ -44,6 +44,10 @@ public final class ConfigMapping {
             TopicConfigKey.RETENTION_BYTES.key(),
             "-1");
 
+    /** Kafka has other defaults for these, which no broker config changes. */
+    private static final Set<GroupConfigKey> OTHER_GROUP_DEFAULTS =
+            EnumSet.of(GroupConfigKey.SHARE_ISOLATION_LEVEL, GroupConfigKey.ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE);
+
     private ConfigMapping() {}
 
     /** The overrides of a mirrored topic, given the effective configs of its source. */
@@ -101,12 +105,25 @@ public final class ConfigMapping {
                         .orElse(image.topics().defaults()));
     }
 
+    /** Whether the entry is set on a group, and applies to share groups only. */
+    public static boolean isShareOverride(ConfigEntry entry) {
+        return entry.source() == ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG
+                && (entry.name().startsWith("share.") || entry.name().startsWith("errors."));
+    }
+
+    private static boolean isGroupOverride(ConfigEntry entry) {
+        return entry.source() == ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG
+                || OTHER_GROUP_DEFAULTS.stream()
+                        .anyMatch(key -> key.key().equals(entry.name())
+                                && !key.defaultValue().equals(entry.value()));
+    }
+
     /** The overrides of a share group. The source must not direct dead letters to a topic outside the mirror. */
     public static Map<String, String> shareGroup(String group, Config source, Set<String> mirrored, Findings findings) {
         Map<String, String> configs = new TreeMap<>();
         for (ConfigEntry entry : source.entries()) {
             String value = entry.value();
-            if (value == null || entry.source() != ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG) {
+            if (value == null || !isGroupOverride(entry)) {
                 continue;
             }
             if (entry.name().equals(GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.key())

@@ -5,6 +5,9 @@ import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
@@ -33,7 +36,6 @@ public final class ShareGroupComparison {
             + " copied only between Flotilla clusters at feature level "
             + FeatureRange.MIRRORED_SHARE_STATE;
 
-    private static final String STOP_WORKERS = "stop its workers in the source";
     private static final ShareHead NONE = ShareHead.getDefaultInstance();
 
     private final GroupComparison groups;
@@ -154,9 +156,10 @@ public final class ShareGroupComparison {
             if (promotion && state.getLocked() > 0) {
                 report(
                         group,
-                        "workers in the source hold " + state.getLocked() + " jobs of " + partition
-                                + ", which run again here once their locks expire",
-                        STOP_WORKERS + ", and let them acknowledge or release their jobs");
+                        state.getLocked() + " jobs of " + partition
+                                + " are locked in the source, and run again here once their locks expire",
+                        "if they are still running, let them finish and receive no more there;"
+                                + " otherwise accept the difference");
             }
         });
     }
@@ -223,6 +226,42 @@ public final class ShareGroupComparison {
         }
     }
 
+    /** Reports how the configs of a group that keeps its own differ from the {@code wanted} overrides. */
+    public void compareConfigs(String group, Map<String, String> wanted, MetadataImage image) {
+        var defaults = image.brokerConfigs().groupDefaults();
+        for (GroupConfigKey key : GroupConfigKey.values()) {
+            String here = key.valueIn(defaults.plusAll(image.groupOverrides(group)));
+            String source = key.valueIn(defaults.plusAll(wanted));
+            if (!here.equals(source)) {
+                findings.difference(
+                        Difference.CONFIG.of(group),
+                        "group " + group,
+                        key.key() + " is '" + here + "' here"
+                                + (wanted.containsKey(key.key()) ? " and '" + source + "'" : ", but not")
+                                + " in the source",
+                        "change it here with 'flotilla configs', or accept the difference if you meant it");
+            }
+        }
+    }
+
+    /** Reports the mirrored queues without a dead-letter topic, which takes no request to the source. */
+    public static Findings checkQueues(Mirror mirror, MetadataImage image) {
+        var found = new Findings();
+        new TopicComparison(mirror, image).copies().forEach((name, topic) -> {
+            if (topic.isMirrored()
+                    && Queues.isQueue(topic)
+                    && image.shareGroupConfig(name).deadLetterTopic().isEmpty()) {
+                found.difference(
+                        Difference.CONFIG.of(name),
+                        "group " + name,
+                        "it has no dead-letter topic here, so failed jobs are dropped",
+                        "add " + Queues.deadLetters(name) + " to the mirror, or set "
+                                + GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.key() + " after the promotion");
+            }
+        });
+        return found;
+    }
+
     /** For a promotion: reports a group whose state in the source can still change. */
     public void checkStopped(Source.Group group) {
         if (group.hasMembers().orElse(true)) {
@@ -243,7 +282,8 @@ public final class ShareGroupComparison {
                 "group " + group,
                 "it has used " + partition
                         + " in the source since its state was copied, so jobs may run in both clusters",
-                STOP_WORKERS);
+                "its state cannot be copied after the promotion; once nothing receives jobs in the source,"
+                        + " accept the difference");
     }
 
     private void report(String group, String problem, String remedy) {

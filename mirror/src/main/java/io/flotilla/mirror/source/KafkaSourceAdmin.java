@@ -102,6 +102,11 @@ public record KafkaSourceAdmin(SourceCluster source, Executor threads) implement
         });
     }
 
+    @Override
+    public CompletableFuture<Collection<String>> configuredGroups() {
+        return call(source::configuredGroups);
+    }
+
     private static Source.GroupType type(GroupListing group) {
         return switch (group.type().orElse(GroupType.CLASSIC)) {
             case SHARE -> Source.GroupType.SHARE;

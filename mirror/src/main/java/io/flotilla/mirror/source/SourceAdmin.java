@@ -35,6 +35,9 @@ public interface SourceAdmin {
     /** Has an error if a coordinator has not listed its groups. */
     CompletableFuture<Source.Results<Source.Group>> groups();
 
+    /** The groups that have configs. Empty if the source cannot list them, or denies it to the mirror's user. */
+    CompletableFuture<Collection<String>> configuredGroups();
+
     /** @param withActivity whether to read the groups' members and pending commits too */
     CompletableFuture<Source.Results<GroupOffsets>> offsets(Collection<Source.Group> groups, boolean withActivity);
 

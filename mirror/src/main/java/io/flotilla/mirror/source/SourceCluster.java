@@ -21,6 +21,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -33,6 +34,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.GroupListing;
+import org.apache.kafka.clients.admin.ListConfigResourcesOptions;
 import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
@@ -131,21 +133,21 @@ public final class SourceCluster implements AutoCloseable {
         SortedMap<String, TopicDescription> topics = new TreeMap<>();
         admin.describeTopics(names)
                 .topicNameValues()
-                .forEach((name, call) -> getUnless(UnknownTopicOrPartitionException.class, call)
+                .forEach((name, call) -> getUnless(UnknownTopicOrPartitionException.class::isInstance, call)
                         .ifPresent(topic -> topics.put(name, topic)));
         return topics;
     }
 
     /** Empty if the source is too old for the request. */
     public <T> Optional<T> getIfSupported(KafkaFuture<T> call) {
-        return getUnless(UnsupportedVersionException.class, call);
+        return getUnless(UnsupportedVersionException.class::isInstance, call);
     }
 
-    private <T> Optional<T> getUnless(Class<? extends Exception> expected, KafkaFuture<T> call) {
+    private <T> Optional<T> getUnless(Predicate<Throwable> expected, KafkaFuture<T> call) {
         return task.await(
                 call.toCompletionStage()
                         .thenApply(Optional::ofNullable)
-                        .exceptionallyCompose(failure -> expected.isInstance(StatusErrors.unwrap(failure))
+                        .exceptionallyCompose(failure -> expected.test(StatusErrors.unwrap(failure))
                                 ? CompletableFuture.completedFuture(Optional.empty())
                                 : CompletableFuture.failedFuture(failure))
                         .toCompletableFuture(),
@@ -165,6 +167,18 @@ public final class SourceCluster implements AutoCloseable {
     public List<GroupListing> groups(Predicate<String> wanted) {
         return get(admin.listGroups().all()).stream()
                 .filter(group -> wanted.test(group.groupId()))
+                .toList();
+    }
+
+    /** See {@link SourceAdmin#configuredGroups}. */
+    List<String> configuredGroups() {
+        var listing = admin.listConfigResources(Set.of(ConfigResource.Type.GROUP), new ListConfigResourcesOptions());
+        return getUnless(
+                        e -> e instanceof UnsupportedVersionException || e instanceof AuthorizationException,
+                        listing.all())
+                .orElse(List.of())
+                .stream()
+                .map(ConfigResource::name)
                 .toList();
     }
 

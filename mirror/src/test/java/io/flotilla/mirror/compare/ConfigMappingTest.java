@@ -72,6 +72,20 @@ class ConfigMappingTest {
         assertThat(findings.list()).hasSize(1);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "share.isolation.level, read_uncommitted, read_uncommitted",
+        "share.isolation.level, read_committed, ",
+        "errors.deadletterqueue.copy.record.enable, false, false",
+        "share.auto.offset.reset, latest, "
+    })
+    void shareGroupKeepsADefaultThatDiffersHere(String key, String value, String expected) {
+        Config config = config(key, value, ConfigSource.DEFAULT_CONFIG);
+
+        assertThat(ConfigMapping.shareGroup("jobs", config, Set.of(), findings).get(key))
+                .isEqualTo(expected);
+    }
+
     private static Config config(String key, String value, ConfigSource source) {
         return new Config(List.of(
                 new ConfigEntry(key, value, source, false, false, List.of(), ConfigEntry.ConfigType.STRING, "")));

@@ -101,6 +101,11 @@ record ModelAdmin(ModelSource source, Links links, Random random, OsProcess proc
                 each(groups.stream().map(Source.Group::id).toList(), id -> describe(source.group(id), withActivity)));
     }
 
+    @Override
+    public CompletableFuture<Collection<String>> configuredGroups() {
+        return CompletableFuture.completedFuture(List.of());
+    }
+
     private GroupOffsets describe(SourceGroup group, boolean withActivity) {
         Map<PartitionName, GroupOffsets.Offset> offsets = new TreeMap<>();
         Set<PartitionName> all = new TreeSet<>();

@@ -149,7 +149,106 @@ class QueueStandbyTest {
 
         here.publish("new");
         assertThat(QueueClient.describe(take(here, 2))).containsExactly("open#1", "new#1");
-        assertThatThrownBy(this::promote).hasMessageContaining("jobs:" + name);
+        assertThatThrownBy(this::promote).hasMessageContaining("jobs:" + name).hasMessageNotContaining("workers");
+    }
+
+    @Test
+    void missingDeadLetterTopicIsNamedAfterAPause() {
+        mirrorWithoutDeadLetters();
+
+        assertThat(run(TARGET, "--promote --force")).contains("no dead-letter topic");
+    }
+
+    @Test
+    void missingDeadLetterTopicIsNamedAfterARestartWithoutTheSource() {
+        try (var standby = InProcessCluster.ofNodes(1).start()) {
+            try (var lost = InProcessCluster.ofNodes(1).start();
+                    var admin = new Admin(lost.config(Map.of()))) {
+                admin.queues().createQueue(name, 1, 1, Map.of());
+                mirrorOnlyTheQueue(lost, standby);
+                standby.stop(1);
+            }
+            standby.start(List.of(1));
+
+            assertThat(run(standby, "--promote --force")).contains("no dead-letter topic");
+        }
+    }
+
+    @Test
+    void configsAreComparedAfterAForcedPromotion() {
+        mirrorWithoutDeadLetters();
+        there.configure("share.delivery.count.limit=3");
+        target.mirrors().promoteMirror(name, "", true);
+
+        assertThatThrownBy(this::promote)
+                .hasMessageContainingAll("config:" + name, ".dlq is not mirrored", "limit is '10' here and '3'");
+
+        TARGET.createTopic(
+                new NewTopic(name + ".dlq", 1, 1, Map.of("errors.deadletterqueue.group.enable", "true"), Map.of()));
+        here.configure("share.delivery.count.limit=3", "errors.deadletterqueue.topic.name=" + name + ".dlq");
+        promote();
+    }
+
+    private void mirrorWithoutDeadLetters() {
+        createQueue(Map.of());
+        mirrorOnlyTheQueue(SOURCE, TARGET);
+        pause(true);
+    }
+
+    private void mirrorOnlyTheQueue(InProcessCluster from, InProcessCluster to) {
+        run(to, "--create --source-bootstrap-server " + from.address(1) + " --topics " + name);
+        Await.until(
+                "the configs are compared", TIMEOUT, () -> run(to, "--describe").contains(".dlq is not mirrored"));
+    }
+
+    private String run(InProcessCluster cluster, String arguments) {
+        return InProcessCommand.run("mirror", cluster.address(1), (arguments + " --name " + name).split(" "))
+                .output();
+    }
+
+    @Test
+    void unstartedGroupGetsItsConfigs() {
+        SOURCE.createTopic(new NewTopic(name, 1, 1));
+        there.configure("share.auto.offset.reset=latest");
+        there.publish("skipped");
+        mirror();
+
+        assertThat(run(TARGET, "--promote")).doesNotContain("BLOCKING", "latest is not copied");
+
+        here.expect();
+        here.publish("new");
+        here.expect("new#1");
+    }
+
+    @Test
+    void unstartedGroupKeepsTheConfigsThatItHasHere() {
+        SOURCE.createTopic(new NewTopic(name, 1, 1));
+        here.configure("share.ordering=none");
+        there.configure("share.ordering=key");
+        mirror();
+
+        assertThatThrownBy(this::promote).hasMessageContainingAll("config:" + name, "'none' here and 'key'");
+
+        here.configure("share.ordering=key");
+        promote();
+    }
+
+    @Test
+    void checkDoesNotAdviseDeletingAPromotedTopic() {
+        createQueue(Map.of());
+        mirror();
+        promote();
+
+        var check = InProcessCommand.run(
+                "mirror",
+                TARGET.address(1),
+                "--check",
+                "--source-bootstrap-server",
+                SOURCE.address(1),
+                "--topics",
+                name);
+
+        assertThat(check.output()).contains("already promoted").doesNotContain("delete it here");
     }
 
     @Test

@@ -46,15 +46,9 @@ class KafkaPromotionInventoryTest {
     private static final String NEVER_COPIED =
             "cluster id|(broker|topic|replicas|transaction) \\S+|record payments payment=aborted";
 
-    /** Topic configs that have another default here, or that Flotilla lacks. */
-    private static final Set<String> OTHER_DEFAULTS = Set.of(
-            "max.decompressed.message.bytes",
-            "message.downconversion.enable",
-            "message.format.version",
-            "message.timestamp.after.max.ms",
-            "remote.copy.lag.bytes",
-            "remote.copy.lag.ms",
-            "segment.bytes");
+    /** Topic configs that Flotilla lacks, and whose defaults no application can observe. */
+    private static final Set<String> UNOBSERVABLE =
+            Set.of("message.format.version", "remote.copy.lag.bytes", "remote.copy.lag.ms");
 
     private final int mirrorPort = freePort();
     private final int applicationsPort = freePort();
@@ -140,6 +134,7 @@ class KafkaPromotionInventoryTest {
                 assertThat(output).doesNotContain("broker ids");
                 expectSameConfigs(before, check);
                 expectPrinted(output, cutOff, check);
+                expectPrintedDefaults(output, before, check);
                 assertThat(check.differences()).as(output).isEmpty();
             }
         }
@@ -190,7 +185,7 @@ class KafkaPromotionInventoryTest {
         String key = fact[fact.length - 1];
         return switch (fact[1]) {
             case "topic" ->
-                !fact[2].startsWith("__") && !(was.endsWith(" from DEFAULT_CONFIG") && OTHER_DEFAULTS.contains(key));
+                !fact[2].startsWith("__") && !(was.endsWith(" from DEFAULT_CONFIG") && UNOBSERVABLE.contains(key));
             case "broker" ->
                 was.contains(" from DYNAMIC")
                         || (LivedInCluster.kafkaProperties().containsKey(key)
@@ -228,6 +223,27 @@ class KafkaPromotionInventoryTest {
                                 topic -> check.printed("config topic " + topic + " min.insync.replicas", valued("2"))));
         check.printedNotCopied(NEVER_COPIED);
         check.printedRepeatedSends(cutOff);
+    }
+
+    /** A printed default explains the topics that inherited it. */
+    private static void expectPrintedDefaults(String output, Inventory before, InventoryCheck check) {
+        Map<String, String> printed = new HashMap<>();
+        String absent = Pattern.quote(Inventory.ABSENT);
+        each(
+                output,
+                "broker config log.(segment.bytes|message.timestamp.after.max.ms)=\\S+: it is (\\S+) here",
+                note -> printed.put(note.group(1), valued(note.group(2))));
+        each(
+                output,
+                "broker config log.(message.downconversion.enable)=true",
+                note -> printed.put(note.group(1), absent));
+        each(output, "compressed batches: ", note -> printed.put("max.decompressed.message.bytes", absent));
+        before.facts().forEach((fact, was) -> {
+            String value = printed.get(fact.substring(fact.lastIndexOf(' ') + 1));
+            if (value != null && fact.matches("config topic (?!__).*") && was.endsWith(" from DEFAULT_CONFIG")) {
+                check.printed(fact, value);
+            }
+        });
     }
 
     private static void each(String output, String note, Consumer<MatchResult> action) {

@@ -296,20 +296,6 @@ class PromotionTest {
         assertThat(mirror(1, "--promote --accept stopped")).contains("--accept records:healthy");
     }
 
-    @Test
-    void configOfAShareGroupThatHasNotStartedIsNamed() {
-        fill("unstarted", 1);
-        String config = "share.auto.offset.reset=earliest";
-        var altered = InProcessCommand.run(
-                "configs",
-                SOURCE.address(1),
-                ("--alter --entity-type groups --entity-name unstarted --add-config " + config).split(" "));
-        assertThat(altered.code()).as(altered.output()).isZero();
-        create("unstarted");
-
-        assertThat(mirror(0, "--promote")).contains("group unstarted: " + config + " is not copied");
-    }
-
     private static String create(String selection) {
         return mirror(0, "--create --source-bootstrap-server " + SOURCE.address(1) + " --topics " + selection);
     }
