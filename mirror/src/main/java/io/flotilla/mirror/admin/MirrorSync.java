@@ -159,10 +159,9 @@ public final class MirrorSync {
             closeSource();
             Throwable cause = StatusErrors.unwrap(failure);
             var found = new Findings();
-            found.blocking(
+            found.failed(
                     "topics and offsets",
-                    cause instanceof FlotillaException known ? known.error().message() : cause.toString(),
-                    Findings.RETRIED);
+                    cause instanceof FlotillaException known ? known.error().message() : cause.toString());
             findings.differences().forEach(found::add);
             publish(found);
             runAfter(backoff.nextNanos());

@@ -4,7 +4,6 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.flotilla.mirror.compare.Difference;
-import io.flotilla.mirror.compare.Findings;
 import io.flotilla.mirror.compare.GroupComparison;
 import io.flotilla.mirror.compare.GroupOffsets;
 import io.flotilla.mirror.compare.Selection;
@@ -37,7 +36,7 @@ final class OffsetCopier {
     CompletableFuture<Void> copy() {
         return pass.source().groups().thenCompose(listing -> {
             // The groups of the other coordinators are still copied.
-            listing.errors().forEach((resource, error) -> pass.findings().blocking(resource, error, Findings.RETRIED));
+            listing.errors().forEach((resource, error) -> pass.findings().failed(resource, error));
             Map<String, Source.Group> listed = listing.values();
             var shares = new ShareGroupCopier(pass, comparison);
             if (pass.mode().applies() && listing.errors().isEmpty()) {
@@ -121,7 +120,7 @@ final class OffsetCopier {
 
     private void reportUnreadable(String id, String error, boolean listed) {
         if (listed) {
-            pass.findings().blocking(Difference.OFFSETS.of(id), "group " + id, error, Findings.RETRIED);
+            pass.findings().failed(Difference.OFFSETS.of(id), "group " + id, error);
         } else {
             pass.findings()
                     .difference(

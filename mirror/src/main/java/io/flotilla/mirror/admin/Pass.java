@@ -74,8 +74,8 @@ public record Pass(
     public CompletableFuture<Void> attempt(String difference, String resource, CompletableFuture<?> step) {
         return step.handle((result, failure) -> {
             if (failure != null) {
-                findings.blocking(
-                        difference, resource, StatusErrors.ofFailure(failure).message(), Findings.RETRIED);
+                findings.failed(
+                        difference, resource, StatusErrors.ofFailure(failure).message());
             }
             return null;
         });

@@ -4,7 +4,6 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import io.flotilla.mirror.compare.Difference;
-import io.flotilla.mirror.compare.Findings;
 import io.flotilla.mirror.compare.GroupComparison;
 import io.flotilla.mirror.compare.PartitionName;
 import io.flotilla.mirror.compare.Selection;
@@ -154,8 +153,7 @@ final class ShareGroupCopier {
                 .call(pass.local().shares().list(pass.task().caller()))
                 .thenCompose(here -> {
                     here.getErrorsList()
-                            .forEach(error -> pass.findings()
-                                    .blocking("this cluster's groups", error.getMessage(), Findings.RETRIED));
+                            .forEach(error -> pass.findings().failed("this cluster's groups", error.getMessage()));
                     return AsyncTask.forEach(
                             here.getGroupsList().stream()
                                     .map(ListedShareGroup::getGroup)

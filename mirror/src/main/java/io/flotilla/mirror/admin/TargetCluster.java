@@ -132,8 +132,7 @@ public record TargetCluster(
         return task.call(groups.listGroups(ListGroupsRequest.getDefaultInstance(), task.caller()))
                 .thenApply(response -> {
                     response.getErrorsList()
-                            .forEach(error ->
-                                    findings.blocking("this cluster's groups", error.getMessage(), Findings.RETRIED));
+                            .forEach(error -> findings.failed("this cluster's groups", error.getMessage()));
                     return new TreeSet<>(Lists.transform(response.getGroupsList(), group -> group.getGroup()));
                 });
     }
@@ -146,8 +145,8 @@ public record TargetCluster(
             for (var group : response.getGroupsList()) {
                 if (group.hasError()
                         && Errors.ofMessage(group.getError()).code().mayPass()) {
-                    findings.blocking(
-                            "group " + group.getGroup(), group.getError().getMessage(), Findings.RETRIED);
+                    findings.failed(
+                            "group " + group.getGroup(), group.getError().getMessage());
                 } else {
                     found.put(group.getGroup(), GroupOffsets.of(group));
                 }

@@ -4,7 +4,6 @@ import com.google.common.collect.Lists;
 import com.google.common.collect.Sets;
 import io.flotilla.mirror.compare.ConfigMapping;
 import io.flotilla.mirror.compare.Difference;
-import io.flotilla.mirror.compare.Findings;
 import io.flotilla.mirror.compare.Selection;
 import io.flotilla.mirror.compare.Source;
 import io.flotilla.mirror.compare.TopicComparison;
@@ -60,7 +59,9 @@ public final class TopicCopier {
                     var matched = before.match(wanted, scope, pass.findings());
                     var batches = Lists.partition(
                             matched.values().stream()
-                                    .filter(topic -> pass.mode().applies() && unpromoted.test(topic.name()))
+                                    .filter(topic -> unpromoted.test(topic.name())
+                                            ? pass.mode().applies()
+                                            : isUnverified(pass, before, topic.name()))
                                     .toList(),
                             MirrorRules.SYNCED_TOPICS_MAX);
                     return AsyncTask.forEach(
@@ -70,6 +71,11 @@ public final class TopicCopier {
                                             pass.mirror(), pass.local().image())
                                     .copied(matched, pass.findings()));
                 });
+    }
+
+    /** A stopped topic that the operator keeps may have been given a longer retention here. */
+    private static boolean isUnverified(Pass pass, TopicComparison comparison, String topic) {
+        return comparison.isPromotedByForce(topic) && !pass.findings().accepts(Difference.STOPPED.of(topic));
     }
 
     private static void checkSelection(Pass pass, Set<String> inSource, Set<String> wanted, Set<String> copied) {
@@ -87,15 +93,20 @@ public final class TopicCopier {
                 .configs(ConfigResource.Type.TOPIC, Lists.transform(topics, Source.Topic::name))
                 .thenCompose(results -> {
                     results.errors()
-                            .forEach((name, error) -> pass.findings()
-                                    .blocking(Difference.CONFIG.of(name), "topic " + name, error, Findings.RETRIED));
+                            .forEach((name, error) ->
+                                    pass.findings().failed(Difference.CONFIG.of(name), "topic " + name, error));
                     Map<String, Map<String, String>> changed = new TreeMap<>();
                     for (Source.Topic topic : topics) {
                         Optional.ofNullable(results.values().get(topic.name()))
                                 .map(config ->
                                         ConfigMapping.topic(topic.name(), config, comparison.image(), pass.findings()))
-                                .filter(configs -> comparison.needsUpdate(topic, configs))
-                                .ifPresent(configs -> changed.put(topic.name(), configs));
+                                .ifPresent(configs -> {
+                                    if (comparison.isPromotedByForce(topic.name())) {
+                                        comparison.checkConfigs(topic.name(), configs, pass.findings());
+                                    } else if (comparison.needsUpdate(topic, configs)) {
+                                        changed.put(topic.name(), configs);
+                                    }
+                                });
                     }
                     Outcome last = outcomes.remove(number);
                     if (changed.isEmpty()) {

@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  * {@link Difference} blocks only a promotion, unless that accepts it. The rest are notes. Not thread-safe.
  */
 public final class Findings {
-    public static final String RETRIED = "the mirror retries";
-
     private static final int COUNT_MAX = 1_000;
     private static final int CHARS_MAX = 600;
 
@@ -33,6 +31,7 @@ public final class Findings {
     private final Set<MirrorFinding> differences = new LinkedHashSet<>();
     private final Set<MirrorFinding> notes = new LinkedHashSet<>();
     private int dropped;
+    private boolean incomplete;
 
     public Findings() {
         this.accepted = null;
@@ -47,10 +46,19 @@ public final class Findings {
         blocking("", resource, problem, remedy);
     }
 
-    /** A blocking finding that a promotion can accept. Accepting a difference does not accept a failure to compare. */
+    /** A blocking finding that a promotion can accept. */
     public void blocking(String difference, String resource, String problem, String remedy) {
-        String name = remedy.equals(RETRIED) && !difference.isEmpty() ? Difference.ERROR.of(difference) : difference;
-        add(finding(name, resource, problem, remedy).setBlocking(true).build());
+        add(finding(difference, resource, problem, remedy).setBlocking(true).build());
+    }
+
+    public void failed(String resource, String problem) {
+        failed("", resource, problem);
+    }
+
+    /** A request that the next pass retries. Accepting a difference does not accept a failure to compare. */
+    public void failed(String difference, String resource, String problem) {
+        incomplete = true;
+        blocking(difference.isEmpty() ? "" : Difference.ERROR.of(difference), resource, problem, "the mirror retries");
     }
 
     public void difference(String difference, String resource, String problem, String remedy) {
@@ -77,9 +85,10 @@ public final class Findings {
     public void addAll(Findings other) {
         other.all().forEach(this::add);
         dropped += other.dropped;
+        incomplete |= other.incomplete;
     }
 
-    boolean accepts(String difference) {
+    public boolean accepts(String difference) {
         return accepted != null && accepted.test(difference);
     }
 
@@ -127,7 +136,7 @@ public final class Findings {
 
     /** Whether something could not be read or written, so that there may be further differences. */
     public boolean isIncomplete() {
-        return all().anyMatch(finding -> finding.getRemedy().equals(RETRIED));
+        return incomplete;
     }
 
     /** The first blocking findings, on one line. */

@@ -100,11 +100,10 @@ public record GroupComparison(Progress progress, Set<String> topics, Map<Partiti
         if (pair.isEqual()) {
             return false;
         } else if (end < 0 && pair.source != null) {
-            findings.blocking(
+            findings.failed(
                     Difference.OFFSETS.of(pair.group),
                     "group " + pair.group,
-                    "one of its partitions has no leader here",
-                    Findings.RETRIED);
+                    "one of its partitions has no leader here");
             return false;
         }
         boolean waitsForRecords = end <= pair.offsetHere() && pair.offsetHere() < pair.offsetInSource();

@@ -135,7 +135,7 @@ public record LogComparison(Progress here, Findings findings) {
             Source.Topic original, Map<PartitionName, Source.Log> earlier, Map<PartitionName, Source.Log> source) {
         TopicImage topic = here.topics().get(original.name());
         if (topic == null) {
-            findings.blocking("topic " + original.name(), "it was deleted here", Findings.RETRIED);
+            findings.failed("topic " + original.name(), "it was deleted here");
             return true;
         }
         Map<PartitionName, Source.Log> logs =

@@ -90,11 +90,8 @@ public final class ShareGroupComparison {
                     reportUsedSince(group, partition);
                 }
             } else if (end < 0) {
-                findings.blocking(
-                        Difference.JOBS.of(group),
-                        "group " + group,
-                        "one of its partitions has no leader here",
-                        Findings.RETRIED);
+                findings.failed(
+                        Difference.JOBS.of(group), "group " + group, "one of its partitions has no leader here");
             } else if (!isCopyOf(copy, original)
                     || next(copy) < Math.min(end, next(original))
                     || copy.getLeaderEpoch()

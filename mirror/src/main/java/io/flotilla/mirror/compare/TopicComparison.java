@@ -11,6 +11,7 @@ import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -139,13 +140,40 @@ public record TopicComparison(Mirror mirror, MetadataImage image) {
             return true;
         }
         TopicMirror state = topic.mirror().orElseThrow();
-        Map<String, String> copied = Maps.filterKeys(
-                topic.configs(),
-                key -> TopicConfigKey.named(key).filter(MirrorRules::isCopied).isPresent());
         return state.stopped().isEmpty()
                 && (original.partitionCount() > topic.partitions().size()
                         || !state.sourceId().equals(original.id())
-                        || !configs.equals(copied));
+                        || !configs.equals(copiedConfigs(topic)));
+    }
+
+    private static Map<String, String> copiedConfigs(TopicImage topic) {
+        return Maps.filterKeys(
+                topic.configs(),
+                key -> TopicConfigKey.named(key).filter(MirrorRules::isCopied).isPresent());
+    }
+
+    /** The configs of such a topic may have changed in the source after they were last copied. */
+    public boolean isPromotedByForce(String name) {
+        return image.topics()
+                .named(name)
+                .flatMap(TopicImage::mirror)
+                .filter(state -> state.promotedEndOffsetSum().orElse(0) < 0)
+                .isPresent();
+    }
+
+    /** Reports the configs of a promoted topic that differ from the source's. */
+    public void checkConfigs(String name, Map<String, String> source, Findings findings) {
+        Map<String, String> here = copiedConfigs(image.topics().named(name).orElseThrow());
+        for (String key : new TreeSet<>(Sets.union(here.keySet(), source.keySet()))) {
+            if (!Objects.equals(here.get(key), source.get(key))) {
+                findings.difference(
+                        Difference.CONFIG.of(name),
+                        "topic " + name,
+                        key + " is " + here.getOrDefault(key, "unset") + " here and "
+                                + source.getOrDefault(key, "unset") + " in the source",
+                        "set it here with 'flotilla configs'; if you changed it on purpose, accept the difference");
+            }
+        }
     }
 
     /** After the updates: returns the matched topics that have a copy, and reports the others. */

@@ -33,7 +33,7 @@ class FindingsTest {
     void acceptingADifferenceDoesNotAcceptAFailureToCopy() {
         var findings = new Findings(Difference.accepted(List.of("offsets")));
 
-        findings.blocking(Difference.OFFSETS.of("billing"), "group billing", "timed out", Findings.RETRIED);
+        findings.failed(Difference.OFFSETS.of("billing"), "group billing", "timed out");
 
         assertThat(findings.summary()).contains("--accept error:offsets:billing");
         assertThat(findings.isIncomplete()).isTrue();

@@ -206,6 +206,22 @@ class PromotionTest {
     }
 
     @Test
+    void repeatAfterAForcedPromotionNamesATopicConfigThatWasNotCopied() {
+        fill("raised", 1);
+        create("raised");
+        mirror(0, "--pause");
+        var altered = InProcessCommand.run(
+                "configs",
+                SOURCE.address(1),
+                "--alter --entity-type topics --entity-name raised --add-config retention.ms=-1".split(" "));
+        assertThat(altered.code()).as(altered.output()).isZero();
+        mirror(0, "--promote --force");
+
+        assertThat(mirror(1, "--promote --accept records"))
+                .contains("retention.ms is 604800000 here and -1 in the source", "--accept config:raised");
+    }
+
+    @Test
     void pausedMirrorStillComparesItsPromotedTopics() {
         Stream.of("half-1", "half-2").forEach(name -> fill(name, 1));
         create("half-.*");
