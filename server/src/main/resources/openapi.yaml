@@ -741,6 +741,7 @@ components:
         code: {type: integer}
         message: {type: string}
         outcome: {type: string, enum: [NOT_APPLIED, UNKNOWN], description: After UNKNOWN a retry without a token may store records twice.}
+        retriable: {type: boolean, description: Whether the same request can succeed later.}
     PublishRequest:
       type: object
       additionalProperties: false

@@ -2,6 +2,7 @@ package io.flotilla.cli;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -13,7 +14,7 @@ final class ErrorReference {
 
             ## Error codes
 
-            "Retry" says whether to resend the same request. Back off exponentially, wait at least `retry_after`,
+            "Retry" is the error's `retriable`. Back off exponentially, wait at least `retry_after`,
             and set an overall deadline. Unless the [outcome](#outcome) is `NOT_APPLIED`, a retried write needs
             a producer token, a producer id or a `request_id`, or it may be applied twice.
             `StreamService` finds leaders and coordinators itself.
@@ -34,7 +35,7 @@ final class ErrorReference {
                                 StatusErrors.toStatus(FlotillaError.notApplied(code, code.name()))
                                         .getStatus()
                                         .getCode(),
-                                code.mayPass() ? "Yes" : "No",
+                                Errors.isRetriable(code) ? "Yes" : "No",
                                 remedy(code)))
                 .collect(Collectors.joining("", HEADER, ""));
     }
@@ -46,7 +47,7 @@ final class ErrorReference {
             case CORRUPT_MESSAGE -> "A batch is malformed or fails its checksum. Writing: correct it. Reading: skip it";
             case INVALID_RECORD, INVALID_TIMESTAMP, UNSUPPORTED_COMPRESSION_TYPE ->
                 "See [record validation](records.md#what-is-refused)";
-            case UNKNOWN_TOPIC_OR_PARTITION -> "Retry briefly if it was just created; otherwise create it";
+            case UNKNOWN_TOPIC_OR_PARTITION -> "Create it. With `LogService`, retry briefly if it was just created";
             case UNKNOWN_TOPIC_ID -> "Refresh metadata. Stop if the topic was deleted or has a new id";
             case LEADER_NOT_AVAILABLE -> "Refresh metadata until the partition has a leader";
             case NOT_LEADER_OR_FOLLOWER -> "Resend to the broker in `leader`; without one, refresh metadata";

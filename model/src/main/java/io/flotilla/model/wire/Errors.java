@@ -3,6 +3,7 @@ package io.flotilla.model.wire;
 import com.google.protobuf.Duration;
 import com.google.protobuf.Message;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.ErrorKind;
 import io.flotilla.model.error.ErrorText;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
@@ -19,9 +20,17 @@ public final class Errors {
 
     private Errors() {}
 
+    /**
+     * What clients are told. A missing topic is not retriable, unlike in Kafka: StreamService has already waited for
+     * current metadata, and a program must not retry a misspelt name forever.
+     */
+    public static boolean isRetriable(ErrorCode code) {
+        return code.mayPass() && code.kind() != ErrorKind.NOT_FOUND;
+    }
+
     /** Abbreviates a long message. */
     public static Error toMessage(FlotillaError error) {
-        return abbreviate(toStoredMessage(error));
+        return forClient(toStoredMessage(error));
     }
 
     /**
@@ -75,19 +84,16 @@ public final class Errors {
                         .build());
     }
 
-    /** Abbreviates every error in a protobuf message, at any depth. Returns other values as is. */
-    public static <R> R withAbbreviatedMessages(R response) {
-        return response instanceof Message message && message.getSerializedSize() > ErrorText.CHARS_MAX
-                ? mapErrors(response, Errors::abbreviate)
-                : response;
+    /** Completes every {@link #toStoredMessage stored} error in a protobuf message. Returns other values as is. */
+    public static <R> R withClientErrors(R response) {
+        return mapErrors(response, Errors::forClient);
     }
 
-    private static Error abbreviate(Error error) {
-        return error.getMessage().length() <= ErrorText.CHARS_MAX
-                ? error
-                : error.toBuilder()
-                        .setMessage(ErrorText.abbreviate(error.getMessage()))
-                        .build();
+    private static Error forClient(Error stored) {
+        return stored.toBuilder()
+                .setMessage(ErrorText.abbreviate(stored.getMessage()))
+                .setRetriable(isRetriable(ErrorCode.ofNumber(stored.getCode())))
+                .build();
     }
 
     /** Copies only the messages that change. */

@@ -28,14 +28,24 @@ public final class StatusErrors {
     /** A character that needs percent-encoding takes up to 13 bytes: 9 in the status, and 4 in its details. */
     private static final int ENCODED_CHARS_MAX = 500;
 
+    private static final Metadata.Key<String> REASON = trailer("flotilla-reason");
+    private static final Metadata.Key<String> OUTCOME = trailer("flotilla-outcome");
+    private static final Metadata.Key<String> RETRIABLE = trailer("flotilla-retriable");
+
     private StatusErrors() {}
 
+    private static Metadata.Key<String> trailer(String name) {
+        return Metadata.Key.of(name, Metadata.ASCII_STRING_MARSHALLER);
+    }
+
     public static StatusRuntimeException toStatus(FlotillaError error) {
+        String retriable = Boolean.toString(Errors.isRetriable(error.code()));
         ErrorInfo.Builder info = ErrorInfo.newBuilder()
                 .setDomain(DOMAIN)
                 .setReason(error.code().name())
                 .putMetadata("code", Integer.toString(error.code().number()))
-                .putMetadata("outcome", error.outcome().name());
+                .putMetadata("outcome", error.outcome().name())
+                .putMetadata("retriable", retriable);
         error.leader()
                 .ifPresent(hint -> info.putMetadata("leader_id", Integer.toString(hint.brokerId()))
                         .putMetadata("leader_endpoint", hint.endpoint())
@@ -49,7 +59,12 @@ public final class StatusErrors {
                     .setRetryDelay(Errors.duration(error.retryAfterMs()))
                     .build()));
         }
-        return StatusProto.toStatusRuntimeException(status.build());
+        // Most languages need another library to decode the details.
+        var trailers = new Metadata();
+        trailers.put(REASON, error.code().name());
+        trailers.put(OUTCOME, error.outcome().name());
+        trailers.put(RETRIABLE, retriable);
+        return StatusProto.toStatusRuntimeException(status.build(), trailers);
     }
 
     /** A stock client accepts 8 KiB of trailers, and reports a protocol error in place of a longer status. */

@@ -6,12 +6,14 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.proto.v1.CreateTopicResult;
 import io.grpc.Status;
 import io.grpc.protobuf.StatusProto;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -35,6 +37,24 @@ class StatusErrorsTest {
 
         assertThat(error.outcome()).isEqualTo(Outcome.UNKNOWN);
         assertThat(error.message()).contains(code.name());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"OVERLOADED, true", "NOT_COORDINATOR, true", "STORE_FULL, false", "UNKNOWN_TOPIC_OR_PARTITION, false"})
+    void everyFormSaysWhetherTheErrorIsRetriable(ErrorCode code, boolean retriable) {
+        FlotillaError error = FlotillaError.notApplied(code, "failed");
+        var stored = CreateTopicResult.newBuilder()
+                .setError(Errors.toStoredMessage(error))
+                .build();
+
+        assertThat(Errors.toMessage(error).getRetriable()).isEqualTo(retriable);
+        assertThat(stored.getError().getRetriable())
+                .as("older voters store the same bytes")
+                .isFalse();
+        assertThat(Errors.withClientErrors(stored).getError().getRetriable()).isEqualTo(retriable);
+        assertThat(StatusErrors.toStatus(error).getTrailers())
+                .asString()
+                .contains("flotilla-retriable=" + retriable, "flotilla-reason=" + code, "flotilla-outcome=NOT_APPLIED");
     }
 
     /** Stock clients accept 8 KiB of trailers. The message is percent-encoded there, and the details are in base64. */

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.io.SerializedString;
 import com.google.protobuf.ByteString;
 import io.flotilla.model.error.ErrorText;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.wire.Errors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
@@ -54,6 +55,7 @@ public final class Json {
         json.writeNumberField("code", error.code().number());
         json.writeStringField("message", ErrorText.abbreviate(error.message()));
         json.writeStringField("outcome", error.outcome().name());
+        json.writeBooleanField("retriable", Errors.isRetriable(error.code()));
         json.writeEndObject();
     }
 }

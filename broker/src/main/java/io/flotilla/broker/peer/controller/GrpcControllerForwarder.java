@@ -187,7 +187,7 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
         LongFunction<CompletionStage<P>> attempt = timeoutMs -> controller.attemptOn(
                 channel -> call.apply(CallTimeout.set(newStub.apply(channel), timeoutMs)),
                 response -> Optional.empty(),
-                Errors::withAbbreviatedMessages);
+                Errors::withClientErrors);
         long untilNanos = caller.deadlineNanos() == Long.MAX_VALUE
                 ? clock.nanos() + DEFAULT_TIMEOUT_NANOS
                 : caller.deadlineNanos();
