@@ -351,7 +351,7 @@ paths:
       - {name: group, in: path, required: true, schema: {type: string}}
     post:
       operationId: acknowledge
-      summary: Accept, release, reject or renew received records
+      summary: Accept, release, reject, renew or postpone received records
       description: Safe to retry on any broker.
       requestBody:
         required: true
@@ -876,8 +876,8 @@ components:
             required: [receipt]
             properties:
               receipt: {type: string}
-              type: {type: string, enum: [ACCEPT, RELEASE, REJECT, RENEW], default: ACCEPT}
-              delay_ms: {type: integer, description: For RELEASE the wait before the retry; for RENEW the lock's duration. At most 12 hours.}
+              type: {type: string, enum: [ACCEPT, RELEASE, REJECT, RENEW, POSTPONE], default: ACCEPT}
+              delay_ms: {type: integer, description: For RELEASE and POSTPONE the wait before the next delivery; for RENEW the lock's duration. At most 12 hours.}
               reason: {type: string, description: Why the record failed; for its dead letter. At most 256 bytes.}
     AcknowledgeResponse:
       type: object

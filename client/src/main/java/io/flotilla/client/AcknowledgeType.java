@@ -9,5 +9,7 @@ public enum AcknowledgeType {
     /** Dead-letter it, or drop it if the group has no dead-letter topic. */
     REJECT,
     /** Restart its processing timeout. The record must be acknowledged again. */
-    RENEW
+    RENEW,
+    /** Deliver it again after a delay, without counting this delivery. Needs feature level 16. */
+    POSTPONE
 }

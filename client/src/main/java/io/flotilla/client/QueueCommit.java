@@ -95,6 +95,7 @@ final class QueueCommit {
                             case RELEASE -> io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE_VALUE;
                             case REJECT -> io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT_VALUE;
                             case RENEW -> io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW_VALUE;
+                            case POSTPONE -> io.flotilla.proto.v1.AcknowledgeType.ACKNOWLEDGE_TYPE_POSTPONE_VALUE;
                         });
         return entry.delay == null ? message : message.setDelayMs((int) entry.delay.toMillis());
     }

@@ -163,8 +163,8 @@ public final class QueueConsumer implements AutoCloseable {
      * Acknowledges a record of any earlier poll. The consumer sends the acknowledgement within 100 ms, and the next
      * poll, commit or close reports its outcome.
      *
-     * @param delay for RELEASE, how long to wait before the retry, at most 12 hours; null for the group's back-off.
-     *     Other types ignore it
+     * @param delay for RELEASE and POSTPONE, how long it waits, at most 12 hours; null for the group's back-off. Other
+     *     types ignore it
      * @param reason why the record failed, for its dead letter; may be empty. Only the first 256 bytes are kept
      */
     public void acknowledge(QueueRecord record, AcknowledgeType type, @Nullable Duration delay, String reason) {
@@ -175,7 +175,7 @@ public final class QueueConsumer implements AutoCloseable {
         boolean wake = uncommitted.add(
                 record,
                 type,
-                type == AcknowledgeType.RELEASE ? delay : null,
+                type == AcknowledgeType.RELEASE || type == AcknowledgeType.POSTPONE ? delay : null,
                 reason.isEmpty() ? reason : truncate(reason));
         if (wake) {
             core.engine.loop().wake();

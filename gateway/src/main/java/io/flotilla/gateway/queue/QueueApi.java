@@ -15,6 +15,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
@@ -34,6 +35,7 @@ import io.flotilla.proto.v1.ReceivedRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -200,6 +202,10 @@ public final class QueueApi {
             CallContext caller) {
         checkGroup(group, caller);
         var results = new AcknowledgeResult[acks.size()];
+        Optional<FlotillaError> cannotPostpone = FeatureRange.check(
+                "postponing a job needs",
+                FeatureRange.JOB_CONTROL,
+                context.image().get().featureLevel());
         int groupHash = Receipt.hash(group);
         Map<PartitionId, Batch> batches = new TreeMap<>();
         for (int i = 0; i < results.length; i++) {
@@ -211,6 +217,8 @@ public final class QueueApi {
                         receipt == null
                                 ? "the receipt is malformed; pass it exactly as it was received"
                                 : "the receipt belongs to another group; use the group that received it"));
+            } else if (ack.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_POSTPONE && cannotPostpone.isPresent()) {
+                results[i] = failed(cannotPostpone.get());
             } else {
                 batches.computeIfAbsent(receipt.partition(), Batch::new).add(i, receipt, ack, defaultType);
             }

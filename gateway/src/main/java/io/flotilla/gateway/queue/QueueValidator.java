@@ -45,7 +45,11 @@ final class QueueValidator {
             for (int i = 0; i < ack.getOffsetsCount(); i++) {
                 checkRange("an offset", ack.getOffsets(i), 0, Long.MAX_VALUE);
             }
-            checkRange("type", ack.getTypeValue(), 0, AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW_VALUE);
+            if (ack.getType() == AcknowledgeType.UNRECOGNIZED) {
+                throw FlotillaError.notApplied(
+                                ErrorCode.INVALID_REQUEST, "type is " + ack.getTypeValue() + "; use 0 to 4, or 100")
+                        .exception();
+            }
             checkRange("delay_ms", ack.getDelayMs(), 0, ShareGroupConfig.LOCK_MS_MAX);
             checkRange(
                     "the size of a reason in bytes",

@@ -158,6 +158,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: a mirror stores where topics were promoted, which were deleted, and missed tombstones. */
     public static final int MIRROR_HISTORY = 16;
 
+    /** From this level on: a job can be postponed or cancelled. */
+    public static final int JOB_CONTROL = 16;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

@@ -6,6 +6,7 @@ import io.flotilla.broker.coordinator.share.core.Acquisition;
 import io.flotilla.broker.coordinator.share.core.FailurePolicy;
 import io.flotilla.broker.coordinator.share.core.LockAck;
 import io.flotilla.broker.coordinator.share.core.LockAction;
+import io.flotilla.broker.coordinator.share.core.ScannedRecord;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.broker.loop.ControlLoop;
@@ -24,6 +25,7 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.internal.v1.CancelledRecord;
 import io.flotilla.proto.internal.v1.PurgedRecords;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -51,6 +53,7 @@ final class SharePartitionLeader {
 
     private static final Logger LOG = LoggerFactory.getLogger(SharePartitionLeader.class);
     private static final int WAITING_MAX = 10_000;
+    private static final int SCAN_AHEAD_RECORDS = 1_024;
 
     /** The heap for a share partition's resident records while its coordinator is out of memory. */
     private static final long COORDINATOR_FULL_BYTES = 20_000;
@@ -73,6 +76,7 @@ final class SharePartitionLeader {
     private final ShareContext context;
     private final Shared shared;
     private final PendingPurges purges;
+    private final PendingCancels cancels;
     private final Runnable onUnloaded;
     private final long createdNanos;
     private final ShareQuota.Account memory;
@@ -147,6 +151,7 @@ final class SharePartitionLeader {
         this.shared = shared;
         this.context = new ShareContext(ports, loop, group, topic, partition, leaderEpoch, this::advance);
         this.purges = new PendingPurges(context);
+        this.cancels = new PendingCancels(context);
         this.onUnloaded = onUnloaded;
         this.memory = ports.quota().open(group, () -> loop.execute(context::wake));
         this.watcher = changed -> loop.execute(context::wake);
@@ -218,6 +223,16 @@ final class SharePartitionLeader {
         context.wake();
     }
 
+    void cancel(long offset, CompletableFuture<CancelledRecord> result) {
+        lastUsedNanos = context.ports.clock().nanos();
+        cancels.add(offset, result);
+        context.wake();
+    }
+
+    private boolean hasRemovals() {
+        return !purges.isEmpty() || !cancels.isEmpty();
+    }
+
     // ---- the event loop ------------------------------------------------------------------------------------------
 
     private void advance() {
@@ -257,6 +272,7 @@ final class SharePartitionLeader {
     private void awaitPromotion(FlotillaError readOnly, EventTime now) {
         failUpdates(readOnly);
         purges.close(readOnly);
+        cancels.failAll(readOnly);
         respondEmpty();
         if (waiting.isEmpty()) {
             unload(readOnly);
@@ -293,18 +309,18 @@ final class SharePartitionLeader {
                 .isPresent();
     }
 
-    /** Only a request for records or a purge creates a share partition. */
+    /** Only a request for records or for their removal creates a share partition. */
     private void load(ShareLogReader reader) {
         if (loading || !memory.reserveLoad(loadBytes)) {
             return;
         }
         loading = true;
         AcquireParams first = waiting.isEmpty()
-                ? (purges.isEmpty() ? null : PURGE_PARAMS)
+                ? (hasRemovals() ? PURGE_PARAMS : null)
                 : waiting.iterator().next().params;
         context.then(ShareStateLoader.load(context, reader, config, first, loadBytes), this::onLoaded, error -> {
             memory.settle(0, 0);
-            if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && first == null && !purges.isEmpty()) {
+            if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && first == null && hasRemovals()) {
                 loading = false;
             } else if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && !waiting.isEmpty()) {
                 failUpdates(error);
@@ -350,6 +366,7 @@ final class SharePartitionLeader {
         }
         state.advanceLogStart(reader.log().logStart());
         purges.advance(state, loaded.writer(), reader);
+        cancels.advance(state, loaded.writer(), reader);
         boolean wanted = !waiting.isEmpty();
         boolean stalled = loaded.writer().isStalled(now.nanos());
         while (!woken.isEmpty() && woken.element() <= now.nanos()) {
@@ -361,7 +378,7 @@ final class SharePartitionLeader {
         boolean mayRespond = false;
         if (!scanning) {
             limitMemory(loaded, now);
-            boolean caughtUp = (!wanted && purges.isEmpty()) || !scan(state, reader, now);
+            boolean caughtUp = !scanNext(state, reader, wanted, now);
             mayRespond = caughtUp || now.nanos() - firstExpiredNanos > CATCH_UP_NANOS;
         }
         if ((downloading || scanningRemote) && !expired.isEmpty()) {
@@ -494,27 +511,71 @@ final class SharePartitionLeader {
                         now);
     }
 
+    /** Starts the most urgent scan. Returns whether waiting requests may still get records from a scan. */
+    private boolean scanNext(SharePartition state, ShareLogReader reader, boolean wanted, EventTime now) {
+        boolean cancelsFirst = !cancels.isEmpty() && cancels.firstOffset() < state.nextOffset();
+        if (!cancelsFirst && (wanted || !purges.isEmpty()) && scan(state, reader, now)) {
+            return true;
+        }
+        return !cancels.isEmpty() && scanForCancel(state, reader, now);
+    }
+
     /** Returns whether a scan has started, or waits for memory. */
     private boolean scan(SharePartition state, ShareLogReader reader, EventTime now) {
-        ShareGroupConfig current = config;
         SharePartition.Rescan rescan = state.nextRescan(reader.readableEnd(), now);
+        return rescan != null
+                ? rescan(state, reader, rescan, scanned -> state.onRescanned(rescan, scanned, context.now()))
+                : scanNew(
+                        state,
+                        reader,
+                        state.scanLimit(),
+                        scan -> state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now()));
+    }
+
+    private boolean scanForCancel(SharePartition state, ShareLogReader reader, EventTime now) {
+        long offset = cancels.firstOffset();
+        if (offset >= state.nextOffset()) {
+            return state.canScanAhead() ? scanAhead(state, reader) : scan(state, reader, now);
+        }
+        SharePartition.Rescan rescan = state.rescanOf(offset);
+        return rescan(state, reader, rescan, scanned -> state.admit(offset, rescan, scanned, context.now()));
+    }
+
+    private boolean scanAhead(SharePartition state, ShareLogReader reader) {
+        return scanNew(
+                state,
+                reader,
+                SCAN_AHEAD_RECORDS,
+                scan -> state.onScannedAhead(scan.records(), scan.end(), scan.leaderEpoch(), context.now()));
+    }
+
+    private boolean rescan(
+            SharePartition state,
+            ShareLogReader reader,
+            SharePartition.Rescan rescan,
+            Consumer<List<ScannedRecord>> onScanned) {
+        ShareGroupConfig current = config;
+        var unfiltered = new ShareLogReader(reader.log(), false); // the first scan has applied the isolation level
+        NavigableSet<Long> offsets = rescan.offsets();
+        if (offsets.ceiling(unfiltered.readableEnd()) != null) {
+            return false; // a new leader's high watermark is still behind
+        }
+        startScan(
+                state,
+                state.scanBytes(offsets.size(), rescan.limit()),
+                reader,
+                offsets.isEmpty() ? Long.MAX_VALUE : offsets.first(),
+                () -> unfiltered.readEach(context.ports.readers(), offsets, (part, some) -> part.scanAt(some, current)),
+                onScanned);
+        return true;
+    }
+
+    private boolean scanNew(
+            SharePartition state, ShareLogReader reader, int recordsMax, Consumer<ShareLogReader.Scan> onScanned) {
+        ShareGroupConfig current = config;
         long from = state.nextOffset();
-        int limit = (int) Math.min(state.scanLimit(), reader.readableEnd() - from);
-        if (rescan != null) {
-            var unfiltered = new ShareLogReader(reader.log(), false); // the first scan has applied the isolation level
-            NavigableSet<Long> offsets = rescan.offsets();
-            if (offsets.ceiling(unfiltered.readableEnd()) != null) {
-                return false; // a new leader's high watermark is still behind
-            }
-            startScan(
-                    state,
-                    state.scanBytes(offsets.size(), rescan.limit()),
-                    reader,
-                    offsets.isEmpty() ? Long.MAX_VALUE : offsets.first(),
-                    () -> unfiltered.readEach(
-                            context.ports.readers(), offsets, (part, some) -> part.scanAt(some, current)),
-                    scanned -> state.onRescanned(rescan, scanned, context.now()));
-        } else if (limit > 0) {
+        int limit = (int) Math.min(recordsMax, reader.readableEnd() - from);
+        if (limit > 0) {
             startScan(
                     state,
                     state.scanBytes(limit, limit),
@@ -524,11 +585,11 @@ final class SharePartitionLeader {
                     scan -> {
                         if (state.nextOffset() == from) { // otherwise a purge or retention has counted some of it
                             state.onCompacted(scan.end() - from - scan.records().size() - scan.hidden());
-                            state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now());
+                            onScanned.accept(scan);
                         }
                     });
         }
-        return rescan != null || limit > 0;
+        return limit > 0;
     }
 
     private <T> void startScan(
@@ -541,6 +602,7 @@ final class SharePartitionLeader {
         Consumer<FlotillaError> onFailure = error -> {
             endScan(state);
             purges.onScanFailed();
+            cancels.failAll(error);
             failRequests(error);
         };
         CompletableFuture<ShareLogReader> download = reader.at(from);
@@ -595,6 +657,7 @@ final class SharePartitionLeader {
         context.partition.publisher().unwatch(watcher);
         memory.close();
         purges.close(reason);
+        cancels.failAll(reason);
         failUpdates(reason);
         failRequests(reason);
         if (running != null) {

@@ -19,6 +19,8 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.internal.v1.CancelRecord;
+import io.flotilla.proto.internal.v1.CancelledRecord;
 import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.PurgedRecords;
 import java.util.List;
@@ -124,6 +126,21 @@ public final class SharePartitionManager {
         long end = request.hasEndOffset() ? request.getEndOffset() : Long.MAX_VALUE;
         return submit(
                 group, ShareGroups.partitionId(request.getPartition()), (leader, result) -> leader.purge(end, result));
+    }
+
+    /** Completes once the record is durably finished. Fails with a FlotillaException. */
+    public CompletableFuture<CancelledRecord> cancel(String group, CancelRecord request) {
+        Optional<FlotillaError> error = FeatureRange.check(
+                "cancelling a job needs",
+                FeatureRange.JOB_CONTROL,
+                ports.image().get().featureLevel());
+        if (error.isPresent()) {
+            return CompletableFuture.failedFuture(error.get().exception());
+        }
+        return submit(
+                group,
+                ShareGroups.partitionId(request.getPartition()),
+                (leader, result) -> leader.cancel(request.getOffset(), result));
     }
 
     private <R> CompletableFuture<R> submit(

@@ -29,17 +29,21 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.proto.internal.v1.CancelRecord;
+import io.flotilla.proto.internal.v1.CancelledRecord;
 import io.flotilla.proto.internal.v1.DeadLetterSource;
 import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.ReopenRecords;
 import io.flotilla.proto.internal.v1.ReopenedRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
+import io.flotilla.proto.internal.v1.ShareState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /** A leader's side of a share group. The test decides when the coordinator and the dead-letter topic respond. */
@@ -293,6 +297,59 @@ class LeaderQueueTest {
 
         history.download.complete(null);
         assertThat(locked(receive()).records().get(0).offset()).isZero();
+    }
+
+    @Test
+    void cancelFinishesOneRecordDurablyAndTellsItsState() {
+        image = image.withFeatureLevel(FeatureRange.JOB_CONTROL);
+        produce();
+        Acquisition held = locked(receive());
+        produce();
+        assertThat(acknowledge(locked(receive()), LockAction.UNDO)).isDone();
+        commit = new CompletableFuture<>();
+
+        var cancelled = cancel(0);
+        assertThat(cancelled).isNotDone();
+        commit.complete(null);
+
+        assertThat(settled(cancelled)).isCompletedWithValue(ShareState.SHARE_STATE_LOCKED);
+        queues.unload(GROUP);
+        assertThat(acknowledge(held, LockAction.RENEW).join()).isPresent();
+        assertThat(cancel(0)).isCompletedWithValue(ShareState.SHARE_STATE_UNSPECIFIED);
+        assertThat(cancel(1)).isCompletedWithValue(ShareState.SHARE_STATE_AVAILABLE);
+        assertThat(cancel(2)).isCompletedExceptionally();
+        assertThat(startOffset()).isCompletedWithValue(2L);
+    }
+
+    @Test
+    void cancelFarAheadOfTheScanLeavesTheOtherRecordsInOrder() {
+        image = image.withFeatureLevel(FeatureRange.JOB_CONTROL);
+        for (int i = 0; i < 120; i++) {
+            var batch = new RecordBatchBuilder(Codec.NONE, 0);
+            LongStream.range(0, 50).forEach(each -> batch.add(0, new byte[1], new byte[1]));
+            leader.produce(Acks.ALL, batch.build()).get();
+        }
+
+        assertThat(cancel(5_000)).isCompletedWithValue(ShareState.SHARE_STATE_AVAILABLE);
+        queues.unload(GROUP);
+
+        List<Long> delivered = new ArrayList<>();
+        for (var next = receive(); next.isDone(); next = receive()) {
+            Acquisition lock = locked(next);
+            for (Acquisition.Delivery record : lock.records()) {
+                delivered.add(record.offset());
+                var ack = new LockAck(record.offset(), lock.lockId(), LockAction.ACCEPT);
+                var unused = queues.update(GROUP, ORDERS_0, (state, now) -> state.acknowledge(ack, now));
+            }
+        }
+        assertThat(delivered).hasSize(5_999).isSorted().doesNotContain(5_000L);
+    }
+
+    private CompletableFuture<ShareState> cancel(long offset) {
+        var request = CancelRecord.newBuilder()
+                .setPartition(ShareGroups.message(ORDERS_0))
+                .setOffset(offset);
+        return settled(queues.cancel(GROUP, request.build()).thenApply(CancelledRecord::getState));
     }
 
     private void rejectOne() {

@@ -28,7 +28,7 @@ final class QueueRoutes {
     private static final String ACKS_EXAMPLE = "{\"acknowledgements\":[" + ACK_EXAMPLE + "]}";
     private static final List<String> RECEIVE_FIELDS = List.of("topics", "max_records", "wait_ms", "lock_ms");
     private static final List<String> ACK_FIELDS = List.of("receipt", "type", "delay_ms", "reason");
-    private static final List<String> TYPES = List.of("ACCEPT", "RELEASE", "REJECT", "RENEW");
+    private static final List<String> TYPES = List.of("ACCEPT", "RELEASE", "REJECT", "RENEW", "POSTPONE");
 
     /** Bounds the parser's memory; QueueApi checks the limit of each array. */
     private static final int ELEMENTS_MAX = 10_000;

@@ -106,6 +106,20 @@ class QueueConsumerTest {
     }
 
     @Test
+    void postponedJobComesAgainAfterItsDelayAsItsFirstDelivery() {
+        publish("postponed", 1, 1);
+        try (QueueConsumer consumer = consumer("postponed", Map.of())) {
+            QueueRecord job = poll(consumer, 1).get(0);
+            long startNanos = System.nanoTime();
+
+            consumer.acknowledge(job, AcknowledgeType.POSTPONE, Duration.ofSeconds(1), "");
+
+            assertThat(describe(poll(consumer, 1))).containsExactly("0#1");
+            assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThan(Duration.ofMillis(900));
+        }
+    }
+
+    @Test
     void workerWithoutAGroupIdUsesTheGroupOfItsQueue() {
         publish("named", 1, 2);
         try (var worker = new QueueConsumer(Map.of("bootstrap.servers", CLUSTER.bootstrapServers()))) {

@@ -3,7 +3,8 @@ package io.flotilla.broker.coordinator.share.core;
 /**
  * An acknowledgement by lock id.
  *
- * @param delayMs the back-off of a release, or the duration of a renewed lock; {@link #DEFAULT_DELAY} for the group's
+ * @param delayMs the wait before the next delivery, or the duration of a renewed lock; {@link #DEFAULT_DELAY} for the
+ *     group's
  * @param reason for the dead letter; may be empty
  */
 public record LockAck(long offset, long lockId, LockAction action, long delayMs, String reason) {

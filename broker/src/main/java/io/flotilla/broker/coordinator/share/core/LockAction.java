@@ -6,6 +6,8 @@ public enum LockAction {
     RELEASE,
     REJECT,
     RENEW,
+    /** Returns a record for later, without counting the delivery. */
+    POSTPONE,
     /** Finishes an offset whose record is no longer in the log. */
     GAP,
     /** Returns a record that never reached its consumer, without counting the delivery. */

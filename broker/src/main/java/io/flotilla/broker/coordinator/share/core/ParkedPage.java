@@ -44,7 +44,7 @@ record ParkedPage(long number, ParkedRecords stored) {
 
     /** Whether the summary holds the record's whole state. Of any other record, the log tells it. */
     static boolean isPacked(ShareRecord record) {
-        return record.deliveries > 0 || record.reopened || record.sizeBytes >= LARGE_RECORD_BYTES;
+        return record.wasDelivered() || record.reopened || record.sizeBytes >= LARGE_RECORD_BYTES;
     }
 
     boolean isWellFormed() {

@@ -125,8 +125,7 @@ final class ParkingPolicy {
             boolean followsParked = record.isOrdered()
                     && (parkedKeys.contains(record.keyHash)
                             || records.parked.firstOffsetOf(record.keyHash) < record.offset);
-            boolean crowded = isEnabled() && evictable() - records.deliverable.size() >= capacity() / 4;
-            if (followsParked || (crowded && (record.deadlineMs > 0 || records.isBlocked(record)))) {
+            if (followsParked || (isCrowded() && (record.deadlineMs > 0 || records.isBlocked(record)))) {
                 parked.add(record);
                 parkedKeys.add(record.keyHash);
             } else {
@@ -134,6 +133,20 @@ final class ParkingPolicy {
             }
         }
         records.park(parked);
+    }
+
+    /** Adds records that no consumer has asked for. Delayed ones stay resident if they fit, to be counted exactly. */
+    void addScannedAhead(List<ShareRecord> scanned) {
+        int room = capacity() / 4 - (evictable() - records.deliverable.size());
+        List<ShareRecord> delayed = new ArrayList<>();
+        List<ShareRecord> parked = new ArrayList<>();
+        scanned.forEach(record -> (record.deadlineMs > 0 && delayed.size() < room ? delayed : parked).add(record));
+        delayed.forEach(records::add);
+        records.park(parked);
+    }
+
+    private boolean isCrowded() {
+        return isEnabled() && evictable() - records.deliverable.size() >= capacity() / 4;
     }
 
     /**

@@ -21,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -206,6 +208,34 @@ public final class SharePartition {
     /** @param scanned the records at the rescan's offsets; those that the log no longer has count as lost */
     public void onRescanned(Rescan rescan, List<ScannedRecord> scanned, EventTime now) {
         rescannedLast = true;
+        withParked(
+                rescan, scanned, now, (page, found) -> parking.addRescanned(page, found, rescan.limit(), now.wallMs()));
+    }
+
+    /** The rescan that {@link #admit} needs for a parked record. */
+    public Rescan rescanOf(long offset) {
+        ParkedPage page = records.parked.pageOf(offset);
+        return new Rescan(page.number(), page.stored(), page.offsetsToScan(), 1);
+    }
+
+    /** As {@link #onRescanned}, but makes only the record at this offset resident. */
+    public void admit(long offset, Rescan rescan, List<ScannedRecord> scanned, EventTime now) {
+        withParked(
+                rescan,
+                scanned,
+                now,
+                (page, found) -> records.unpark(
+                        page,
+                        found.stream().filter(record -> record.offset == offset).toList(),
+                        found.stream().filter(record -> record.offset != offset).toList()));
+    }
+
+    /** @param unpark gets the page and all of its parked records, in offset order */
+    private void withParked(
+            Rescan rescan,
+            List<ScannedRecord> scanned,
+            EventTime now,
+            BiConsumer<ParkedPage, List<ShareRecord>> unpark) {
         ParkedPage page = records.parked.page(rescan.page());
         if (!page.stored().equals(rescan.summary())) { // purged or deleted meanwhile
             return;
@@ -219,7 +249,7 @@ public final class SharePartition {
         scanned.forEach(record -> found.add(ShareRecord.of(record, now.wallMs())));
         found.sort(UnfinishedRecords.BY_OFFSET);
         removals.add(Kind.LOST, page.baseOffset(), (long) page.count() - found.size());
-        parking.addRescanned(page, found, rescan.limit(), now.wallMs());
+        unpark.accept(page, found);
     }
 
     /**
@@ -229,8 +259,23 @@ public final class SharePartition {
      */
     public void onScanned(List<ScannedRecord> scanned, long end, int leaderEpoch, EventTime now) {
         rescannedLast = false;
+        add(scanned, end, leaderEpoch, now, parking::addScanned);
+    }
+
+    /** Whether there is memory for {@link #onScannedAhead}. */
+    public boolean canScanAhead() {
+        return parking.isEnabled() && !parking.isFull();
+    }
+
+    /** As {@link #onScanned}, for records that no consumer needs yet. It parks them, so no scan limit applies. */
+    public void onScannedAhead(List<ScannedRecord> scanned, long end, int leaderEpoch, EventTime now) {
+        add(scanned, end, leaderEpoch, now, parking::addScannedAhead);
+    }
+
+    private void add(
+            List<ScannedRecord> scanned, long end, int leaderEpoch, EventTime now, Consumer<List<ShareRecord>> target) {
         if (end > nextOffset()) {
-            parking.addScanned(scanned.stream()
+            target.accept(scanned.stream()
                     .filter(record -> record.offset() >= nextOffset())
                     .map(record -> ShareRecord.of(record, now.wallMs()))
                     .toList());
@@ -302,6 +347,19 @@ public final class SharePartition {
             progress.setScannedEpoch(leaderEpoch);
         }
         return purged.size() + skipTo(end, Kind.PURGED);
+    }
+
+    /**
+     * Finishes a record as a purge does, and returns the state that it had: unspecified if it was finished. Returns
+     * null and changes nothing if the record is parked or not scanned.
+     */
+    public @Nullable ShareState cancel(long offset) {
+        ShareRecord record = records.byOffset.get(offset);
+        if (record == null) {
+            return isFinished(offset) ? ShareState.SHARE_STATE_UNSPECIFIED : null;
+        }
+        remove(record, Kind.PURGED);
+        return record.state;
     }
 
     private void remove(ShareRecord record, Kind kind) {
@@ -441,6 +499,8 @@ public final class SharePartition {
         }
         return record.lockId == ack.lockId()
                 && (ack.action() == LockAction.RELEASE
+                        || (ack.action() == LockAction.POSTPONE
+                                && record.state != ShareState.SHARE_STATE_DEAD_LETTERING)
                         || (ack.action() == LockAction.REJECT
                                 && (record.state == ShareState.SHARE_STATE_DEAD_LETTERING
                                         || applies(FailurePolicy.RETRY))));
@@ -519,11 +579,11 @@ public final class SharePartition {
                 unlock(record, action);
                 fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_REJECTED, reason, now);
             }
-            case UNDO -> {
+            case UNDO, POSTPONE -> {
                 unlock(record, action);
+                makeAvailable(record, action == LockAction.UNDO ? 0 : delayMs, now);
                 record.deliveries--;
                 progress.setRedelivered(progress.getRedelivered() - Math.min(1, record.deliveries));
-                records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
             }
         }
     }
@@ -543,10 +603,16 @@ public final class SharePartition {
 
     private void retry(ShareRecord record, long delayMs, String reason, EventTime now) {
         unlock(record, LockAction.RELEASE);
-        long waitMs = delayMs < 0 ? config.backoffMsAfter(record.deliveries) : delayMs;
         if (record.deliveries >= config.deliveriesMax()) {
             fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_DELIVERY_LIMIT, reason, now);
-        } else if (waitMs > 0) {
+        } else {
+            makeAvailable(record, delayMs, now);
+        }
+    }
+
+    private void makeAvailable(ShareRecord record, long delayMs, EventTime now) {
+        long waitMs = delayMs < 0 ? config.backoffMsAfter(record.deliveries) : delayMs;
+        if (waitMs > 0) {
             records.move(record, ShareState.SHARE_STATE_WAITING, now.wallMs() + waitMs);
         } else {
             records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
@@ -651,7 +717,7 @@ public final class SharePartition {
 
     private boolean hasBackoffOfWrongClock(ShareRecord record, EventTime now) {
         long backoffMsMax = Math.max(ShareGroupConfig.LOCK_MS_MAX, Math.max(config.backoffMs(), config.backoffMaxMs()));
-        return record.deliveries > 0 && record.deadlineMs - now.wallMs() - ShareGroupConfig.LOCK_MS_MAX > backoffMsMax;
+        return record.wasDelivered() && record.deadlineMs - now.wallMs() - ShareGroupConfig.LOCK_MS_MAX > backoffMsMax;
     }
 
     // ---- persistence ---------------------------------------------------------------------------------------------

@@ -49,6 +49,11 @@ final class ShareRecord {
         return state == ShareState.SHARE_STATE_LOCKED;
     }
 
+    /** Includes deliveries that were not counted. */
+    boolean wasDelivered() {
+        return deliveries > 0 || lockId != 0;
+    }
+
     boolean isOrdered() {
         return keyHash != ScannedRecord.UNORDERED;
     }

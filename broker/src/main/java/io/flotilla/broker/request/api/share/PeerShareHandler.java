@@ -65,6 +65,7 @@ public record PeerShareHandler(
                     READ_DEAD_LETTERS,
                     REOPEN,
                     PURGE,
+                    CANCEL,
                     EXPORT_STATE,
                     IMPORT_STATE -> new ShareAdminHandler(coordinator, partitions, group).handle(request);
             case KIND_NOT_SET ->
@@ -112,6 +113,7 @@ public record PeerShareHandler(
             case ACKNOWLEDGE_TYPE_RELEASE -> LockAction.RELEASE;
             case ACKNOWLEDGE_TYPE_REJECT -> LockAction.REJECT;
             case ACKNOWLEDGE_TYPE_RENEW -> LockAction.RENEW;
+            case ACKNOWLEDGE_TYPE_POSTPONE -> LockAction.POSTPONE;
             case ACKNOWLEDGE_TYPE_UNSPECIFIED, UNRECOGNIZED -> LockAction.UNDO;
         };
     }

@@ -61,6 +61,7 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
             case REOPEN ->
                 Redrives.reopen(partitions, group, request.getReopen()).thenApply(response::setReopened);
             case PURGE -> partitions.purge(group, request.getPurge()).thenApply(response::setPurged);
+            case CANCEL -> partitions.cancel(group, request.getCancel()).thenApply(response::setCancelled);
             default -> throw new IllegalArgumentException("not an admin request: " + request.getKindCase());
         };
         return done.thenApply(result -> response.build());

@@ -132,6 +132,24 @@ class SharePartitionTest {
     }
 
     @Test
+    void postponedRecordWaitsAndUsesNoAttemptEvenIfTheRequestIsRepeated() {
+        var queue = new ShareFixture("share.delivery.count.limit", "2");
+        queue.scanUnordered(1);
+        queue.ack(queue.acquire(1), 0, LockAction.RELEASE);
+        var postpone = new LockAck(0, queue.acquire(1).lockId(), LockAction.POSTPONE, 500, "");
+
+        assertThat(queue.partition.acknowledge(postpone, queue.now())).isEmpty();
+        queue.commit();
+        queue.failOver();
+        queue.after(499);
+        assertThat(queue.partition.acknowledge(postpone, queue.now())).isEmpty();
+
+        assertThat(queue.acquire(1).records()).isEmpty();
+        queue.after(1);
+        assertThat(queue.acquire(1).records()).containsExactly(new Acquisition.Delivery(0, 2, 100));
+    }
+
+    @Test
     void undoneDeliveryIsNotCounted() {
         var queue = new ShareFixture("share.retry.backoff.ms", "100");
         queue.scanUnordered(1);
