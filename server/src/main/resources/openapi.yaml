@@ -363,6 +363,41 @@ paths:
         default:
           description: Some or all acknowledgements failed. Has error, and results unless rejected as a whole.
           content: {application/json: {schema: {$ref: "#/components/schemas/AcknowledgeResponse"}}}
+  /v1/receive:
+    post:
+      operationId: receiveJobs
+      summary: Take jobs from the first of several queues that has any, and lock them
+      parameters:
+        - name: encoding
+          in: query
+          description: With base64, keys, values and header values are base64 instead of text.
+          schema: {type: string, enum: [text, base64], default: text}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ReceiveJobsRequest"}
+            example: {queues: [high, low], wait_ms: 20000}
+      responses:
+        "200":
+          description: Each record is delivered again unless it is acknowledged before its lock expires.
+          content: {application/json: {schema: {$ref: "#/components/schemas/ReceiveResponse"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/acknowledge:
+    post:
+      operationId: acknowledgeJobs
+      summary: Accept, release, reject or renew the jobs of any queues
+      description: Safe to retry on any broker.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/AcknowledgeRequest"}}}
+      responses:
+        "200":
+          description: Every acknowledgement is durable.
+          content: {application/json: {schema: {$ref: "#/components/schemas/AcknowledgeResponse"}}}
+        default:
+          description: Some or all acknowledgements failed. Has error, and results unless rejected as a whole.
+          content: {application/json: {schema: {$ref: "#/components/schemas/AcknowledgeResponse"}}}
   /v1/share-groups:
     get:
       operationId: listShareGroups
@@ -842,11 +877,21 @@ components:
         max_records: {type: integer, description: 1 by default and at most 1000.}
         wait_ms: {type: integer, description: How long to wait for a record; 0 by default and at most 20 s.}
         lock_ms: {type: integer, description: By default share.record.lock.duration.ms; at most 12 hours.}
+    ReceiveJobsRequest:
+      type: object
+      additionalProperties: false
+      required: [queues]
+      properties:
+        queues: {type: array, items: {type: string}, description: 1 to 16; highest priority first. Each is read by its own group.}
+        max_records: {type: integer, description: 1 by default and at most 1000.}
+        wait_ms: {type: integer, description: How long to wait for a record; 0 by default and at most 20 s.}
+        lock_ms: {type: integer, description: By default share.record.lock.duration.ms; at most 12 hours.}
     ReceiveResponse:
       type: object
       required: [records]
       properties:
         records: {type: array, items: {$ref: "#/components/schemas/ReceivedRecord"}, description: Empty if none became available in time.}
+        warnings: {type: array, items: {type: string}, description: Present if the request reads a queue with another group or a topic that is not a queue as one.}
     ReceivedRecord:
       type: object
       required: [receipt, delivery_count, topic, partition, offset, timestamp_ms, headers]
@@ -878,7 +923,7 @@ components:
               receipt: {type: string}
               type: {type: string, enum: [ACCEPT, RELEASE, REJECT, RENEW, POSTPONE], default: ACCEPT}
               delay_ms: {type: integer, description: For RELEASE and POSTPONE the wait before the next delivery; for RENEW the lock's duration. At most 12 hours.}
-              reason: {type: string, description: Why the record failed; for its dead letter. At most 256 bytes.}
+              reason: {type: string, description: Why the record failed; for its dead letter. Shortened to 256 bytes.}
     AcknowledgeResponse:
       type: object
       properties:

@@ -3,12 +3,9 @@ package io.flotilla.client;
 import io.flotilla.client.internal.config.ConfigValues;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.model.record.FailureReasons;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.QueueSubscription;
-import java.nio.ByteBuffer;
-import java.nio.CharBuffer;
-import java.nio.charset.CodingErrorAction;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.LinkedHashSet;
@@ -65,7 +62,6 @@ public final class QueueConsumer implements AutoCloseable {
 
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(30);
     private static final Duration DELAY_MAX = Duration.ofMillis(ShareGroupConfig.LOCK_MS_MAX);
-    private static final int REASON_BYTES_MAX = 256;
 
     /** Effectively infinite, yet small enough not to overflow a deadline. */
     private static final Duration TIMEOUT_MAX = Duration.ofDays(365);
@@ -108,22 +104,23 @@ public final class QueueConsumer implements AutoCloseable {
     }
 
     /**
-     * Subscribes to one queue or, with {@code group.id}, to 1 to 16 existing topics. A topic is read only while those
-     * before it have no records available. Receiving starts with the first {@link #poll}.
+     * Subscribes to 1 to 16 queues or, with {@code group.id}, existing topics, highest priority first: each is read
+     * only while those before it have no records available. Receiving starts with the first {@link #poll}.
      *
      * @throws IllegalStateException if the consumer is already subscribed
      */
     public void subscribe(Collection<String> topics) {
         checkOpen();
-        if (subscription.getTopicsCount() > 0) {
-            throw new IllegalStateException("already subscribed to " + subscription.getTopicsList()
+        if (!QueueConsumerCore.topics(subscription).isEmpty()) {
+            throw new IllegalStateException("already subscribed to " + QueueConsumerCore.topics(subscription)
                     + "; use another consumer for other topics");
         } else if (topics.isEmpty() || topics.size() > 16) {
             throw new IllegalArgumentException("the number of topics is " + topics.size() + "; use 1 to 16");
         } else if (topics.size() > 1 && subscription.getGroup().isEmpty()) {
-            throw new IllegalArgumentException(ConsumerConfig.GROUP_ID
-                    + " is missing; set it to the name of a share group, or subscribe to one queue");
+            subscription = subscription.toBuilder().addAllQueues(topics).build();
+            return;
         }
+        // A broker of version 0.4.0 does not know the field for queues.
         String group = subscription.getGroup().isEmpty() ? topics.iterator().next() : subscription.getGroup();
         subscription =
                 subscription.toBuilder().setGroup(group).addAllTopics(topics).build();
@@ -140,7 +137,7 @@ public final class QueueConsumer implements AutoCloseable {
     public List<QueueRecord> poll(Duration timeout) {
         checkOpen();
         QueueSubscription wanted = subscription;
-        if (wanted.getTopicsCount() == 0) {
+        if (QueueConsumerCore.topics(wanted).isEmpty()) {
             throw new IllegalStateException("the consumer has no subscription; call subscribe first");
         }
         commitAndLog(apiTimeout);
@@ -165,7 +162,8 @@ public final class QueueConsumer implements AutoCloseable {
      *
      * @param delay for RELEASE and POSTPONE, how long it waits, at most 12 hours; null for the group's back-off. Other
      *     types ignore it
-     * @param reason why the record failed, for its dead letter; may be empty. Only the first 256 bytes are kept
+     * @param reason why the record failed, for its dead letter; may be empty. It is shortened to 256 bytes, which keep
+     *     the exception and the root cause of a stack trace
      */
     public void acknowledge(QueueRecord record, AcknowledgeType type, @Nullable Duration delay, String reason) {
         checkOpen();
@@ -176,23 +174,13 @@ public final class QueueConsumer implements AutoCloseable {
                 record,
                 type,
                 type == AcknowledgeType.RELEASE || type == AcknowledgeType.POSTPONE ? delay : null,
-                reason.isEmpty() ? reason : truncate(reason));
+                FailureReasons.shorten(reason));
         if (wake) {
             core.engine.loop().wake();
         }
         if (type != AcknowledgeType.RENEW) {
             polled.remove(record);
         }
-    }
-
-    /** Cuts at a character boundary, and replaces unpaired surrogates, which are not valid in a request. */
-    private static String truncate(String reason) {
-        ByteBuffer bytes = ByteBuffer.allocate(REASON_BYTES_MAX);
-        StandardCharsets.UTF_8
-                .newEncoder()
-                .onMalformedInput(CodingErrorAction.REPLACE)
-                .encode(CharBuffer.wrap(reason), bytes, true);
-        return StandardCharsets.UTF_8.decode(bytes.flip()).toString();
     }
 
     /** Calls {@link #commitSync(Duration)} with {@code default.api.timeout.ms}. */

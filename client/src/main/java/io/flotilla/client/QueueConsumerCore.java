@@ -96,10 +96,15 @@ final class QueueConsumerCore implements ClientLoop.Body {
         this.resendNanos = connectNanos;
     }
 
+    /** Any thread. */
+    static List<String> topics(QueueSubscription wanted) {
+        return wanted.getQueuesCount() > 0 ? wanted.getQueuesList() : wanted.getTopicsList();
+    }
+
     void receive(QueueSubscription wanted) {
         subscription = wanted;
         paused = false;
-        wanted.getTopicsList().forEach(metadata::follow);
+        topics(wanted).forEach(metadata::follow);
     }
 
     /** Sets the deadline, and sends the acknowledgements unless the loop has done so. */
@@ -151,8 +156,9 @@ final class QueueConsumerCore implements ClientLoop.Body {
 
     private void connect(QueueSubscription wanted) {
         List<Endpoint> brokers = engine.brokers(metadata).stream().distinct().toList();
-        BrokerNode leader =
-                lastBroker == null || metadata.view().isFenced(lastBroker) ? nextLeader(wanted.getTopics(0)) : null;
+        BrokerNode leader = lastBroker == null || metadata.view().isFenced(lastBroker)
+                ? nextLeader(topics(wanted).get(0))
+                : null;
         Endpoint broker = leader != null ? leader.endpoint() : brokers.get(Math.floorMod(nextBroker++, brokers.size()));
         lastBroker = broker;
         metadata.dependOn(List.of(broker));
@@ -174,6 +180,7 @@ final class QueueConsumerCore implements ClientLoop.Body {
 
     private void onResponse(ReceiveStreamResponse response) {
         reconnects.reset();
+        response.getWarningsList().forEach(warning -> LOG.warn("The broker warns that {}", warning));
         if (response.getRecordsCount() > 0) {
             buffer.add(QueueRecord.of(response.getRecordsList()));
         }

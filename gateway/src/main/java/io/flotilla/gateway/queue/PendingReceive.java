@@ -32,6 +32,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -71,7 +73,7 @@ final class PendingReceive {
     private final Router<ShareRequest, ShareResponse> router;
     private final Map<Integer, Long> slowUntilNanos;
     private final Outages<Integer> outages;
-    private final LeaderRanking ranking;
+    private final Map<String, LeaderRanking> rankings;
     private final ReceiveRequest request;
     private final CallContext caller;
     private final Runnable checkGroup;
@@ -86,7 +88,7 @@ final class PendingReceive {
     /** Of the current round: whom to ask, the partitions without records by leader, and the last error. */
     private final List<Target> untried = new ArrayList<>();
 
-    private final Map<Integer, Set<SharePartitionId>> empty = new TreeMap<>();
+    private final Map<Leader, Set<SharePartitionId>> empty = new TreeMap<>(Leader.ORDER);
     private @Nullable FlotillaError error;
 
     /** Whether the round is waiting for a leader that is not overdue. */
@@ -95,8 +97,8 @@ final class PendingReceive {
     /** They outlast the wake-up by one leader, so that this request hears of those by the others. */
     private final List<CompletableFuture<ShareResponse>> waits = new ArrayList<>();
 
-    /** By broker id: the partitions that have woken this request, and are holding a record for it. */
-    private final Map<Integer, SharePartitionId> wokenBy = new TreeMap<>();
+    /** The partitions that have woken this request, and are holding a record for it. */
+    private final Map<Leader, SharePartitionId> wokenBy = new TreeMap<>(Leader.ORDER);
 
     /** Tells the current waits from those that ended just before they were cancelled. */
     private int waitGeneration;
@@ -104,16 +106,29 @@ final class PendingReceive {
     private ControlLoop.Timer waitTimer = ControlLoop.Timer.NONE;
     private final Backoff backoff = new Backoff(BACKOFF);
     private int rotation;
+    private List<String> warnings = List.of();
 
-    private record Target(int broker, Collection<SharePartitionId> partitions) {
-        InFlightCalls.Target asLeader() {
+    /** A call to a leader is for one group. */
+    private record Leader(int broker, String group) {
+        static final Comparator<Leader> ORDER =
+                Comparator.comparingInt(Leader::broker).thenComparing(Leader::group);
+
+        InFlightCalls.Target of(Collection<SharePartitionId> partitions) {
             return new InFlightCalls.Target(
                     broker, partitions.stream().map(ShareGroups::partitionId).toList());
         }
     }
 
+    /** A leader's partitions of one topic. */
+    private record Target(Leader leader, String topic, List<SharePartitionId> partitions) {
+        int broker() {
+            return leader.broker();
+        }
+    }
+
     /**
      * @param slowUntilNanos shared by all requests: by broker id, until when a leader is asked last
+     * @param rankings by topic; shared by the requests of a stream
      * @param checkGroup throws if the caller may no longer use the group
      */
     PendingReceive(
@@ -122,7 +137,7 @@ final class PendingReceive {
             Router<ShareRequest, ShareResponse> router,
             Map<Integer, Long> slowUntilNanos,
             Outages<Integer> outages,
-            LeaderRanking ranking,
+            Map<String, LeaderRanking> rankings,
             ReceiveRequest request,
             CallContext caller,
             Runnable checkGroup) {
@@ -131,7 +146,7 @@ final class PendingReceive {
         this.router = router;
         this.slowUntilNanos = slowUntilNanos;
         this.outages = outages;
-        this.ranking = ranking;
+        this.rankings = rankings;
         this.request = request;
         this.checkGroup = checkGroup;
         long nowNanos = context.clock().nanos();
@@ -143,14 +158,23 @@ final class PendingReceive {
         this.partialRetryEndNanos = nowNanos + Math.min(Math.max(waitNanos, PARTIAL_RETRY_NANOS_MAX), allowedNanos);
     }
 
-    /** @param number differs between calls, and selects the first leader */
-    CompletableFuture<ReceiveResponse> start(int number) {
+    /**
+     * @param number differs between calls, and selects the first leader
+     * @param warn called once the topics are known and authorized
+     */
+    CompletableFuture<ReceiveResponse> start(int number, Supplier<List<String>> warn) {
         // Hashed: the numbers of a consumer's calls can have a period, which would select the same leader every time.
         rotation = (number * 0x9E3779B9) >>> Short.SIZE;
         var topics = QueueApi.topics(request).stream()
                 .map(topic -> context.topics().resolve(topic, 0, AclOperation.READ, caller))
                 .toList();
-        then(CompletableFutures.allAsList(topics), resolved -> startRound(OptionalInt.empty()), this::fail);
+        then(
+                CompletableFutures.allAsList(topics),
+                resolved -> {
+                    warnings = warn.get();
+                    startRound(OptionalInt.empty());
+                },
+                this::fail);
         var unused = result.whenComplete((response, failure) -> loop.execute(this::cancelWaits));
         return result;
     }
@@ -166,7 +190,7 @@ final class PendingReceive {
         for (String topic : new LinkedHashSet<>(QueueApi.topics(request))) {
             List<Target> leaders = leaders(topic);
             Collections.rotate(leaders, -Math.floorMod(rotation, leaders.size()));
-            ranking.sort(leaders, Target::broker, nowNanos);
+            ranking(topic).sort(leaders, Target::broker, nowNanos);
             ready.ifPresent(broker -> leaders.sort(Comparator.comparing(target -> target.broker() != broker)));
             untried.addAll(leaders);
         }
@@ -174,6 +198,10 @@ final class PendingReceive {
         untried.sort(Comparator.comparing(target -> slow.getOrDefault(target.broker(), nowNanos) > nowNanos));
         rotation++;
         tryNext();
+    }
+
+    private LeaderRanking ranking(String topic) {
+        return rankings.computeIfAbsent(topic, name -> new LeaderRanking());
     }
 
     private List<Target> leaders(String name) {
@@ -188,7 +216,9 @@ final class PendingReceive {
         Map<Integer, Target> byLeader = new TreeMap<>();
         for (int number = 0; number < topic.partitions().size(); number++) {
             byLeader.computeIfAbsent(
-                            topic.partitions().get(number).leader(), broker -> new Target(broker, new ArrayList<>()))
+                            topic.partitions().get(number).leader(),
+                            broker -> new Target(
+                                    new Leader(broker, QueueApi.group(request, name)), name, new ArrayList<>()))
                     .partitions()
                     .add(ShareGroups.message(new PartitionId(topic.id(), number)));
         }
@@ -221,8 +251,10 @@ final class PendingReceive {
         }
         asking = true;
         long sentNanos = context.clock().nanos();
-        CompletableFuture<ShareResponse> call = call(target, Math.max(1, request.getMaxRecords()), 0);
-        CompletableFuture<ShareResponse> response = router.calls().failOnMove(target.asLeader(), call.copy());
+        CompletableFuture<ShareResponse> call =
+                call(target.leader(), target.partitions(), Math.max(1, request.getMaxRecords()), 0);
+        CompletableFuture<ShareResponse> response =
+                router.calls().failOnMove(target.leader().of(target.partitions()), call.copy());
         ControlLoop.Timer timer = loop.after(SLOW_NANOS, () -> {
             if (!response.isDone()) {
                 slowUntilNanos.put(
@@ -244,7 +276,7 @@ final class PendingReceive {
             if (failure.code() == ErrorCode.REQUEST_TIMED_OUT) {
                 outages.onFailure(target.broker(), sentNanos, context.clock().nanos());
             }
-            then(call, late -> deliver(late.getAcquired().getRecordsList()), same -> {});
+            then(call, late -> deliver(target, late.getAcquired().getRecordsList()), same -> {});
             onEnded.accept(() -> onFailure(failure));
         });
     }
@@ -256,10 +288,11 @@ final class PendingReceive {
                 .orElseThrow();
     }
 
-    private CompletableFuture<ShareResponse> call(Target target, int recordsMax, int waitMs) {
+    private CompletableFuture<ShareResponse> call(
+            Leader leader, Collection<SharePartitionId> partitions, int recordsMax, int waitMs) {
         var acquire = AcquireRecords.newBuilder()
                 .setPrincipal(caller.principal())
-                .addAllPartitions(target.partitions())
+                .addAllPartitions(partitions)
                 .setMaxRecords(recordsMax)
                 .setMaxRecordBytes(
                         request.getMaxMessageBytes() == 0
@@ -270,16 +303,16 @@ final class PendingReceive {
                 // Below that level, the acknowledgements could reach a broker that ignores their offsets.
                 .setCompact(request.getCompact() && context.image().get().featureLevel() >= FeatureRange.QUEUES)
                 .setWaitMs(waitMs);
-        SharePartitionId waker = wokenBy.get(target.broker());
-        if (waker != null && target.partitions().contains(waker)) {
-            wokenBy.remove(target.broker());
+        SharePartitionId waker = wokenBy.get(leader);
+        if (waker != null && partitions.contains(waker)) {
+            wokenBy.remove(leader);
             acquire.setWokenBy(waker);
         }
         return router.method()
                 .call(
-                        target.broker(),
+                        leader.broker(),
                         ShareRequest.newBuilder()
-                                .setGroup(request.getGroup())
+                                .setGroup(leader.group())
                                 .setAcquire(acquire)
                                 .build(),
                         waitMs + Router.TIMEOUT_MS);
@@ -288,14 +321,15 @@ final class PendingReceive {
     private void onAcquired(Target target, AcquiredRecords acquired) {
         slowUntilNanos.remove(target.broker());
         outages.onResponse(target.broker());
-        ranking.onResponse(
-                target.broker(),
-                isLocal(target.broker()),
-                acquired.getRecordsCount() >= Math.max(1, request.getMaxRecords()),
-                acquired.getSinceMs(),
-                context.clock().nanos());
+        ranking(target.topic())
+                .onResponse(
+                        target.broker(),
+                        isLocal(target.broker()),
+                        acquired.getRecordsCount() >= Math.max(1, request.getMaxRecords()),
+                        acquired.getSinceMs(),
+                        context.clock().nanos());
         if (acquired.getRecordsCount() > 0) {
-            deliver(acquired.getRecordsList());
+            deliver(target, acquired.getRecordsList());
             return;
         } else if (acquired.hasError()) {
             onFailure(Errors.ofMessage(acquired.getError()));
@@ -303,17 +337,19 @@ final class PendingReceive {
         if (acquired.getFound()) { // compaction has removed them, but there may be more
             untried.add(0, target);
         } else if (acquired.getFailedCount() < target.partitions().size()) {
-            Set<SharePartitionId> partitions = empty.computeIfAbsent(target.broker(), broker -> new LinkedHashSet<>());
+            Set<SharePartitionId> partitions = empty.computeIfAbsent(target.leader(), leader -> new LinkedHashSet<>());
             partitions.addAll(target.partitions());
             acquired.getFailedList().forEach(partitions::remove);
         }
     }
 
-    private void deliver(List<ReceivedRecord> records) {
+    private void deliver(Target target, List<ReceivedRecord> records) {
         if (!records.isEmpty()
-                && !result.complete(
-                        ReceiveResponse.newBuilder().addAllRecords(records).build())) {
-            undo(records);
+                && !result.complete(ReceiveResponse.newBuilder()
+                        .addAllRecords(records)
+                        .addAllWarnings(warnings)
+                        .build())) {
+            undo(target.leader().group(), records);
         }
     }
 
@@ -322,7 +358,7 @@ final class PendingReceive {
     }
 
     /** @param records all of one partition */
-    private void undo(List<ReceivedRecord> records) {
+    private void undo(String group, List<ReceivedRecord> records) {
         List<Receipt> receipts = QueueApi.receipts(records);
         PartitionId partition = receipts.get(0).partition();
         var undo = AcknowledgeRecords.newBuilder().setPartition(ShareGroups.message(partition));
@@ -330,10 +366,7 @@ final class PendingReceive {
                 undo.addAcknowledgementsBuilder().setOffset(receipt.offset()).setLockId(receipt.lockId()));
         var unused = router.toLeader(
                 partition,
-                ShareRequest.newBuilder()
-                        .setGroup(request.getGroup())
-                        .setAcknowledge(undo)
-                        .build());
+                ShareRequest.newBuilder().setGroup(group).setAcknowledge(undo).build());
     }
 
     private void onFailure(FlotillaError cause) {
@@ -357,7 +390,8 @@ final class PendingReceive {
         if (nowNanos < endNanos) {
             await(endNanos - nowNanos);
         } else if (!empty.isEmpty()) {
-            result.complete(ReceiveResponse.getDefaultInstance());
+            result.complete(
+                    ReceiveResponse.newBuilder().addAllWarnings(warnings).build());
         } else {
             fail(
                     error != null
@@ -371,20 +405,20 @@ final class PendingReceive {
     private void await(long leftNanos) {
         cancelWaits();
         int generation = waitGeneration;
-        empty.forEach((broker, partitions) -> {
-            var target = new Target(broker, partitions);
-            CompletableFuture<ShareResponse> wait = call(target, 0, (int) TimeUnit.NANOSECONDS.toMillis(leftNanos) + 1);
-            waits.add(router.calls().failOnMove(target.asLeader(), wait));
+        empty.forEach((leader, partitions) -> {
+            CompletableFuture<ShareResponse> wait =
+                    call(leader, partitions, 0, (int) TimeUnit.NANOSECONDS.toMillis(leftNanos) + 1);
+            waits.add(router.calls().failOnMove(leader.of(partitions), wait));
             Runnable onEnded = () -> {
                 if (generation == waitGeneration) {
-                    startRound(OptionalInt.of(broker));
+                    startRound(OptionalInt.of(leader.broker()));
                 }
             };
             then(
                     wait,
                     response -> {
                         if (response.getAcquired().hasWokenBy()) {
-                            wokenBy.put(broker, response.getAcquired().getWokenBy());
+                            wokenBy.put(leader, response.getAcquired().getWokenBy());
                             if (result.isDone()) {
                                 declineWakeUps();
                             }
@@ -415,8 +449,8 @@ final class PendingReceive {
 
     /** Lets the leaders wake their next requests at once. */
     private void declineWakeUps() {
-        new TreeMap<>(wokenBy).forEach((broker, partition) -> {
-            var unused = call(new Target(broker, List.of(partition)), 0, 0);
+        new LinkedHashMap<>(wokenBy).forEach((leader, partition) -> {
+            var unused = call(leader, List.of(partition), 0, 0);
         });
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.gateway.queue;
 
+import com.google.common.base.CharMatcher;
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
@@ -7,9 +8,11 @@ import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.request.network.ThrottledWarning;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.gateway.stream.Outages;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -33,6 +36,7 @@ import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceiveResponse;
 import io.flotilla.proto.v1.ReceivedRecord;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -57,6 +61,10 @@ public final class QueueApi {
 
     private static final int PARTITION_BYTES = 256;
 
+    private static final Comparator<Receipt> BY_SHARE_PARTITION =
+            Comparator.comparing(Receipt::partition).thenComparingInt(Receipt::groupHash);
+    private static final String OTHER_GROUP = "the receipt belongs to another group; use the group that received it";
+
     private final GatewayContext context;
     private final Router<ShareRequest, ShareResponse> router;
     private final Authorizer authorizer;
@@ -71,11 +79,13 @@ public final class QueueApi {
     private final Map<Integer, Long> slowUntilNanos = new ConcurrentHashMap<>();
 
     private final Outages<Integer> outages = new Outages<>();
+    private final ThrottledWarning misuse;
 
     public QueueApi(GatewayContext context, Router<ShareRequest, ShareResponse> router, Authorizer authorizer) {
         this.context = context;
         this.router = router;
         this.authorizer = authorizer;
+        this.misuse = new ThrottledWarning(QueueApi.class, context.clock());
         this.receives = new MemoryPool(context.budget().limitBytes() / 4, context.budget()::addPooled);
         this.acknowledgements = new MemoryPool(context.budget().limitBytes() / 16, context.budget()::addPooled);
     }
@@ -97,23 +107,38 @@ public final class QueueApi {
                 receives,
                 bytes,
                 "Receive requests may use 1/4",
-                () -> receiveForStream(request, new LeaderRanking(), nextLoop(), caller));
+                () -> pending(request, new TreeMap<>(), nextLoop(), caller)
+                        .start(calls.getAndIncrement(), () -> warn(request, caller)));
     }
 
     /** As {@link #receive}, for a stream, which has {@link #check checked} the request and reserved its memory. */
     public CompletableFuture<ReceiveResponse> receiveForStream(
-            ReceiveRequest request, LeaderRanking ranking, ControlLoop loop, CallContext caller) {
+            ReceiveRequest request, Map<String, LeaderRanking> rankings, ControlLoop loop, CallContext caller) {
+        return pending(request, rankings, loop, caller).start(calls.getAndIncrement(), List::of);
+    }
+
+    private PendingReceive pending(
+            ReceiveRequest request, Map<String, LeaderRanking> rankings, ControlLoop loop, CallContext caller) {
         return new PendingReceive(
-                        context,
-                        loop,
-                        router,
-                        slowUntilNanos,
-                        outages,
-                        ranking,
-                        request,
-                        caller,
-                        () -> checkGroup(request.getGroup(), caller))
-                .start(calls.getAndIncrement());
+                context,
+                loop,
+                router,
+                slowUntilNanos,
+                outages,
+                rankings,
+                request,
+                caller,
+                () -> checkGroups(request, caller));
+    }
+
+    /** Logs and returns the warnings about a request whose caller may read its topics. */
+    List<String> warn(ReceiveRequest request, CallContext caller) {
+        List<String> warnings = ReceiveWarnings.of(request, context.image().get());
+        if (!warnings.isEmpty()) {
+            misuse.warn("Receive from client " + caller.host() + ": "
+                    + CharMatcher.javaIsoControl().replaceFrom(String.join("; ", warnings), '?'));
+        }
+        return warnings;
     }
 
     /** Includes the leaders from which this broker replicates nothing, which takes longer. */
@@ -126,7 +151,19 @@ public final class QueueApi {
 
     /** A queue's topic has the name of its group, so a worker need not name it. */
     public static List<String> topics(ReceiveRequest request) {
+        if (request.getQueuesCount() > 0) {
+            return request.getQueuesList();
+        }
         return request.getTopicsCount() == 0 ? List.of(request.getGroup()) : request.getTopicsList();
+    }
+
+    /** The group that reads one of the request's topics. */
+    static String group(ReceiveRequest request, String topic) {
+        return request.getQueuesCount() > 0 ? topic : request.getGroup();
+    }
+
+    static List<String> groups(ReceiveRequest request) {
+        return request.getQueuesCount() > 0 ? request.getQueuesList() : List.of(request.getGroup());
     }
 
     /** The receipts of a response, compact or not, that has records. */
@@ -142,7 +179,7 @@ public final class QueueApi {
     /** Throws if the request is invalid, or the caller may not use its group. */
     public void check(ReceiveRequest request, CallContext caller) {
         QueueValidator.check(request);
-        checkGroup(request.getGroup(), caller);
+        checkGroups(request, caller);
     }
 
     public CompletableFuture<AcknowledgeResponse> acknowledge(AcknowledgeRequest request, CallContext caller) {
@@ -168,7 +205,9 @@ public final class QueueApi {
 
     private CompletableFuture<AcknowledgeResponse> acknowledge(
             AcknowledgeRequest request, AcknowledgeType defaultType, BooleanSupplier giveUp, CallContext caller) {
-        QueueValidator.checkGroup(request.getGroup());
+        if (!request.getGroup().isEmpty()) {
+            QueueValidator.checkGroup(request.getGroup());
+        }
         var acks = RecordAcknowledgement.decode(request.getAcknowledgementsList());
         var retrier = new Retrier(context, nextLoop(), deadlineNanos(caller), code -> giveUp.getAsBoolean());
         return sendAll(request.getGroup(), acks, defaultType, false, retrier, caller);
@@ -177,6 +216,7 @@ public final class QueueApi {
     /**
      * For a stream, which has checked the group's name and accounts for the memory.
      *
+     * @param group empty for the groups of the receipts' queues
      * @param defaultType for acknowledgements without one; unspecified undoes their deliveries
      * @param deferrable as in ReceiveStreamRequest
      * @param giveUp checked on the loop before each retry
@@ -200,27 +240,29 @@ public final class QueueApi {
             boolean deferrable,
             Retrier retrier,
             CallContext caller) {
-        checkGroup(group, caller);
+        if (!group.isEmpty()) {
+            checkGroup(group, caller);
+        }
         var results = new AcknowledgeResult[acks.size()];
         Optional<FlotillaError> cannotPostpone = FeatureRange.check(
                 "postponing a job needs",
                 FeatureRange.JOB_CONTROL,
                 context.image().get().featureLevel());
         int groupHash = Receipt.hash(group);
-        Map<PartitionId, Batch> batches = new TreeMap<>();
+        Map<Receipt, Batch> batches = new TreeMap<>(BY_SHARE_PARTITION);
         for (int i = 0; i < results.length; i++) {
             Acknowledgement ack = acks.get(i).message();
             Receipt receipt = acks.get(i).receipt();
-            if (receipt == null || receipt.groupHash() != groupHash) {
+            if (receipt == null || (!group.isEmpty() && receipt.groupHash() != groupHash)) {
                 results[i] = failed(FlotillaError.notApplied(
                         ErrorCode.INVALID_REQUEST,
                         receipt == null
                                 ? "the receipt is malformed; pass it exactly as it was received"
-                                : "the receipt belongs to another group; use the group that received it"));
+                                : OTHER_GROUP));
             } else if (ack.getType() == AcknowledgeType.ACKNOWLEDGE_TYPE_POSTPONE && cannotPostpone.isPresent()) {
                 results[i] = failed(cannotPostpone.get());
             } else {
-                batches.computeIfAbsent(receipt.partition(), Batch::new).add(i, receipt, ack, defaultType);
+                batches.computeIfAbsent(receipt, Batch::new).add(i, receipt, ack, defaultType);
             }
         }
         batches.values().forEach(batch -> batch.records.setDeferrable(deferrable));
@@ -247,6 +289,10 @@ public final class QueueApi {
         return nowNanos + (caller.until(nowNanos + TIMEOUT_NANOS).deadlineNanos() - nowNanos) / 10 * 9;
     }
 
+    private void checkGroups(ReceiveRequest request, CallContext caller) {
+        groups(request).forEach(group -> checkGroup(group, caller));
+    }
+
     private void checkGroup(String group, CallContext caller) {
         authorizer.require(caller, AclOperation.READ, Resource.group(group));
         ShareErrors.checkFeatureLevel(context.image().get().featureLevel()).ifPresent(error -> {
@@ -258,15 +304,25 @@ public final class QueueApi {
             String group, Batch batch, Retrier retrier, CallContext caller) {
         return context.topics()
                 .resolve(batch.partition, AclOperation.READ, caller.until(retrier.deadlineNanos()))
-                .thenCompose(topic -> retrier.call(
+                .thenApply(topic -> group.isEmpty() ? checkQueue(topic.name(), batch, caller) : group)
+                .thenCompose(owner -> retrier.call(
                         "the partition's leader",
                         () -> router.toLeader(
                                         batch.partition,
                                         ShareRequest.newBuilder()
-                                                .setGroup(group)
+                                                .setGroup(owner)
                                                 .setAcknowledge(batch.records)
                                                 .build())
                                 .thenApply(ShareResponse::getAcknowledged)));
+    }
+
+    /** Returns the queue's group. Throws unless the receipts are that group's, and the caller may use it. */
+    private String checkQueue(String queue, Batch batch, CallContext caller) {
+        if (batch.groupHash != Receipt.hash(queue)) {
+            throw Limits.invalid(OTHER_GROUP);
+        }
+        checkGroup(queue, caller);
+        return queue;
     }
 
     /** Leaves out all but the first 100 messages, so that the response fits into a stock client's limit. */
@@ -288,14 +344,16 @@ public final class QueueApi {
         return AcknowledgeResult.newBuilder().setError(Errors.toMessage(error)).build();
     }
 
-    /** A request's acknowledgements for one partition. */
+    /** A request's acknowledgements for one partition and group. */
     private static final class Batch {
         final PartitionId partition;
+        final int groupHash;
         final AcknowledgeRecords.Builder records;
         final List<Integer> indexes = new ArrayList<>();
 
-        Batch(PartitionId partition) {
-            this.partition = partition;
+        Batch(Receipt first) {
+            this.partition = first.partition();
+            this.groupHash = first.groupHash();
             this.records = AcknowledgeRecords.newBuilder().setPartition(ShareGroups.message(partition));
         }
 

@@ -13,6 +13,8 @@ import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
@@ -28,7 +30,9 @@ import io.flotilla.proto.v1.ReceiveStreamResponse;
 import io.flotilla.proto.v1.ReceivedRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -62,7 +66,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
 
     private final QueueApi queues;
     private final LeaderCheck leaders;
-    private final LeaderRanking ranking = new LeaderRanking();
+    private final Map<String, LeaderRanking> rankings = new TreeMap<>();
     private final PrefetchWindow window = new PrefetchWindow();
 
     /**
@@ -76,6 +80,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private int prefetch;
     private int processingTimeoutMs;
     private int unresolvedTopics;
+    private List<String> unsentWarnings = List.of();
     private @Nullable CompletableFuture<ReceiveResponse> receiving;
     private @Nullable Runnable readNext;
     private long requests;
@@ -113,7 +118,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         long bytes = REQUEST_BYTES
                 + request.getSerializedSize()
                 + RecordAcknowledgement.heapBytes(request.getAcknowledgementsList())
-                + (long) TOPIC_BYTES * request.getSubscribe().getTopicsCount();
+                + (long) TOPIC_BYTES
+                        * (request.getSubscribe().getTopicsCount()
+                                + request.getSubscribe().getQueuesCount());
         sink.memory().charge(bytes);
         execute(() -> {
             if (ending) {
@@ -137,27 +144,36 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         }
         QueueSubscription given = request.getSubscribe();
         int msMax = ShareGroupConfig.LOCK_MS_MAX;
-        int groupLockMs =
-                context.image().get().shareGroupConfig(given.getGroup()).lockMs();
         prefetch = Limits.inRange("prefetch", given.getPrefetch(), 1, PREFETCH_MAX, 100);
         processingTimeoutMs =
                 Limits.inRange("processing_timeout_ms", given.getProcessingTimeoutMs(), 1_000, msMax, 300_000);
         ReceiveRequest receive = ReceiveRequest.newBuilder()
                 .setGroup(given.getGroup())
                 .addAllTopics(given.getTopicsList())
+                .addAllQueues(given.getQueuesList())
                 .setWaitMs(RECEIVE_WAIT_MS)
-                .setLockMs(Limits.inRange("lock_ms", given.getLockMs(), 1_000, msMax, groupLockMs))
                 .setMaxMessageBytes(given.getMaxMessageBytes())
                 .setCompact(given.getCompact())
                 .build();
         queues.check(receive, caller);
+        int groupLockMs =
+                configs(receive).mapToInt(ShareGroupConfig::lockMs).min().orElseThrow();
+        int lockMs = Limits.inRange("lock_ms", given.getLockMs(), 1_000, msMax, groupLockMs);
+        if (!isRenewable(receive) && configs(receive).anyMatch(ShareGroupConfig::renewEnabled)) {
+            throw Limits.invalid("the queues differ in share.renew.acknowledge.enable; use a stream for each");
+        }
         List<String> topics = QueueApi.topics(receive);
         reserveStateBytes((long) prefetch * RECEIPT_BYTES, topics);
-        subscription = receive;
-        processingTimeoutMs =
-                config().renewEnabled() ? processingTimeoutMs : Math.min(processingTimeoutMs, receive.getLockMs());
+        subscription = receive.toBuilder().setLockMs(lockMs).build();
+        processingTimeoutMs = isRenewable(receive) ? processingTimeoutMs : Math.min(processingTimeoutMs, lockMs);
         unresolvedTopics = topics.size();
-        topics.forEach(name -> requireTopic(name, 0, topic -> unresolvedTopics--));
+        topics.forEach(name -> requireTopic(name, 0, topic -> onTopicResolved(receive)));
+    }
+
+    private void onTopicResolved(ReceiveRequest current) {
+        if (--unresolvedTopics == 0) {
+            unsentWarnings = queues.warn(current, caller);
+        }
     }
 
     /** A record's place in the prefetch window is free at once, so that the next Receive overlaps with the write. */
@@ -228,10 +244,22 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                         .mapToObj(number -> new PartitionName(topic.name(), number)));
     }
 
-    private ShareGroupConfig config() {
-        return context.image()
-                .get()
-                .shareGroupConfig(Objects.requireNonNull(subscription).getGroup());
+    private Stream<ShareGroupConfig> configs(ReceiveRequest current) {
+        return QueueApi.groups(current).stream().map(context.image().get()::shareGroupConfig);
+    }
+
+    private boolean isRenewable(ReceiveRequest current) {
+        return configs(current).allMatch(ShareGroupConfig::renewEnabled);
+    }
+
+    /** The config of the group that received the record; the defaults if its topic was deleted. */
+    private ShareGroupConfig config(Receipt receipt) {
+        MetadataImage image = context.image().get();
+        return image.topics()
+                .withId(receipt.partition().topic())
+                .map(topic ->
+                        image.shareGroupConfig(QueueApi.group(Objects.requireNonNull(subscription), topic.name())))
+                .orElse(ShareGroupConfig.DEFAULT);
     }
 
     @Override
@@ -277,7 +305,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 && leaders.error() == null
                 && unresolvedTopics == 0) {
             receiving = queues.receiveForStream(
-                    current.toBuilder().setMaxRecords(room).build(), ranking, loop, caller);
+                    current.toBuilder().setMaxRecords(room).build(), rankings, loop, caller);
             var unused = receiving.whenComplete((response, error) -> execute(() -> {
                 receiving = null;
                 if (error == null) {
@@ -300,7 +328,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             List<Receipt> receipts = QueueApi.receipts(records);
             window.onDelivered(receipts, now);
             int count = records.get(0).getDeliveryCount();
-            lastAttempt = count > 1 && count >= config().deliveriesMax() ? receipts.get(0) : null;
+            lastAttempt = count > 1 && count >= config(receipts.get(0)).deliveriesMax() ? receipts.get(0) : null;
             send(ReceiveStreamResponse.newBuilder().addAllRecords(records));
         }
     }
@@ -320,7 +348,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         if (now >= renewNanos) {
             renewNanos = now + intervalNanos;
             List<Receipt> expired =
-                    window.timeOut(now - TimeUnit.MILLISECONDS.toNanos(processingTimeoutMs), config().renewEnabled());
+                    window.timeOut(now - TimeUnit.MILLISECONDS.toNanos(processingTimeoutMs), isRenewable(current));
             if (!expired.isEmpty()) {
                 var unused = update(
                         expired,
@@ -350,10 +378,14 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
 
     /** Returns the outstanding records, and closes the stream once nothing is in flight. Locks that remain expire. */
     private void finish(long now) {
-        List<Receipt> receipts = window.removeLocked();
-        // The consumer may still be processing them, so their keys stay blocked until the locks expire.
-        boolean keepLocks = (cancelled || failure != null) && config().orderedByKey();
-        if (!receipts.isEmpty() && !keepLocks) {
+        List<Receipt> receipts = new ArrayList<>(window.removeLocked());
+        if (cancelled || failure != null) {
+            // The consumer may still be processing them, so their keys stay blocked until the locks expire.
+            Map<PartitionId, Boolean> ordered = new TreeMap<>();
+            receipts.removeIf(receipt -> ordered.computeIfAbsent(
+                    receipt.partition(), id -> config(receipt).orderedByKey()));
+        }
+        if (!receipts.isEmpty()) {
             CompletableFuture<AcknowledgeResponse> released = update(
                     receipts,
                     cancelled ? release("its consumer disconnected").setDelayMs(0) : Acknowledgement.newBuilder(),
@@ -400,7 +432,8 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
 
     private void send(ReceiveStreamResponse.Builder response) {
         sentNanos = context.clock().nanos();
-        sink.send(response.build());
+        sink.send(response.addAllWarnings(unsentWarnings).build());
+        unsentWarnings = List.of();
     }
 
     @Override

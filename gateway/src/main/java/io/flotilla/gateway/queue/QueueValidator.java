@@ -1,8 +1,7 @@
 package io.flotilla.gateway.queue;
 
-import com.google.common.base.Utf8;
 import io.flotilla.broker.coordinator.group.core.GroupRequestValidation;
-import io.flotilla.broker.coordinator.share.core.ShareErrors;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
@@ -25,8 +24,15 @@ final class QueueValidator {
     private QueueValidator() {}
 
     static void check(ReceiveRequest request) {
-        checkGroup(request.getGroup());
-        checkRange("the number of topics", QueueApi.topics(request).size(), 1, TOPICS_MAX);
+        if (request.getQueuesCount() > 0 && (!request.getGroup().isEmpty() || request.getTopicsCount() > 0)) {
+            throw Limits.invalid("set either queues, or group and topics: each queue is read by its own group");
+        }
+        checkRange(
+                request.getQueuesCount() > 0 ? "the number of queues" : "the number of topics",
+                QueueApi.topics(request).size(),
+                1,
+                TOPICS_MAX);
+        QueueApi.groups(request).forEach(QueueValidator::checkGroup);
         checkRange("max_records", request.getMaxRecords(), 0, RECORDS_MAX);
         checkRange("wait_ms", request.getWaitMs(), 0, WAIT_MS_MAX);
         checkRange("lock_ms", request.getLockMs(), 0, ShareGroupConfig.LOCK_MS_MAX);
@@ -51,11 +57,6 @@ final class QueueValidator {
                         .exception();
             }
             checkRange("delay_ms", ack.getDelayMs(), 0, ShareGroupConfig.LOCK_MS_MAX);
-            checkRange(
-                    "the size of a reason in bytes",
-                    Utf8.encodedLength(ack.getReason()),
-                    0,
-                    ShareErrors.REASON_BYTES_MAX);
         }
     }
 

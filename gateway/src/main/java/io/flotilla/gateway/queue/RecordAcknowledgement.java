@@ -1,6 +1,7 @@
 package io.flotilla.gateway.queue;
 
 import io.flotilla.broker.coordinator.share.core.Receipt;
+import io.flotilla.model.record.FailureReasons;
 import io.flotilla.proto.v1.Acknowledgement;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +35,12 @@ public record RecordAcknowledgement(@Nullable Receipt receipt, Acknowledgement m
     public static List<RecordAcknowledgement> decode(List<Acknowledgement> messages) {
         QueueValidator.check(messages);
         List<RecordAcknowledgement> acks = new ArrayList<>(count(messages));
-        for (Acknowledgement message : messages) {
+        for (Acknowledgement given : messages) {
+            Acknowledgement message = given.getReason().isEmpty()
+                    ? given
+                    : given.toBuilder()
+                            .setReason(FailureReasons.shorten(given.getReason()))
+                            .build();
             Receipt receipt = Receipt.decode(message.getReceipt()).orElse(null);
             if (message.getOffsetsCount() == 0) {
                 acks.add(new RecordAcknowledgement(receipt, message));

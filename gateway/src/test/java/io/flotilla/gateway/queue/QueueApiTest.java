@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.Receipt;
+import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.request.network.MemoryBudget;
@@ -37,6 +38,7 @@ import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceiveResponse;
 import io.flotilla.proto.v1.ReceiveStreamRequest;
 import io.flotilla.proto.v1.ReceiveStreamResponse;
+import io.flotilla.proto.v1.ReceivedRecord;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -51,11 +53,16 @@ import org.junit.jupiter.api.Test;
 /** Receive and Acknowledge against scripted leaders. Broker N leads partition N of the topic, for N from 0 to 2. */
 class QueueApiTest {
     private static final TopicId TOPIC_ID = new TopicId(new UUID(1, 2));
+    private static final TopicId HIGH_ID = new TopicId(new UUID(1, 3));
     private static final CallContext CALLER = CallContext.internal("test");
 
     private final ManualLoop loop = new ManualLoop();
     private final MemoryBudget budget = new MemoryBudget(64 << 20, 10_000, loop);
     private final List<Leader> leaders = List.of(new Leader(0), new Leader(1), new Leader(2));
+
+    /** The same brokers, as the group of the queue "high" sees them. */
+    private final List<Leader> highLeaders = List.of(new Leader(0), new Leader(1), new Leader(2));
+
     private MetadataImage image = MetadataImage.EMPTY;
     private final InFlightCalls calls = new InFlightCalls(() -> image);
     private List<Integer> unreachable = List.of();
@@ -68,6 +75,7 @@ class QueueApiTest {
         int records;
         int requests;
         int undone;
+        final List<String> reasons = new ArrayList<>();
         boolean askedForCompact;
         boolean frozen;
         boolean offline;
@@ -114,6 +122,7 @@ class QueueApiTest {
             ShareResponse.Builder response = ShareResponse.newBuilder();
             if (request.hasAcknowledge()) {
                 for (var ack : request.getAcknowledge().getAcknowledgementsList()) {
+                    reasons.add(ack.getReason());
                     undone += ack.getTypeValue() == 0 ? 1 : 0;
                     response.getAcknowledgedBuilder().addResultsBuilder();
                 }
@@ -122,8 +131,16 @@ class QueueApiTest {
                 records--;
                 response.getAcquiredBuilder()
                         .addRecordsBuilder()
-                        .setReceipt(receipt(id))
+                        .setReceipt(new Receipt(
+                                        ShareGroups.partitionId(request.getAcquire()
+                                                .getPartitions(
+                                                        request.getAcquire().getPartitionsCount() - 1)),
+                                        records,
+                                        1,
+                                        Receipt.hash(request.getGroup()))
+                                .encode())
                         .getRecordBuilder()
+                        .setOffset(records)
                         .setPartition(id);
             }
             return response.build();
@@ -416,6 +433,116 @@ class QueueApiTest {
         assertThat(partitionOf(receive(0))).isEqualTo(1);
     }
 
+    @Test
+    void queuesAreReadInOrderOfPriorityAcrossLeaders() {
+        leaders.get(0).records = 5;
+        highLeaders.get(1).records = 1;
+        highLeaders.get(2).records = 1;
+
+        assertThat(List.of(partitionOf(receiveByPriority()), partitionOf(receiveByPriority())))
+                .containsExactlyInAnyOrder(1, 2);
+        assertThat(partitionOf(receiveByPriority())).isZero();
+    }
+
+    @Test
+    void waitingReceiveWakesForAnyOfItsQueues() {
+        for (Leader leader : List.of(leaders.get(1), highLeaders.get(2))) {
+            var received = receiveByPriority();
+            loop.pass(1_000);
+
+            leader.thawWith(1);
+            loop.pass(0);
+
+            assertThat(partitionOf(received)).isEqualTo(leader.id);
+        }
+    }
+
+    @Test
+    void streamReturnsEachJobToItsOwnQueue() {
+        leaders.get(0).records = 2;
+        highLeaders.get(0).records = 1;
+        var worker = new Worker(QueueSubscription.newBuilder()
+                .addQueues("high")
+                .addQueues("jobs")
+                .setPrefetch(3));
+
+        worker.session.onHalfClose();
+        loop.pass(0);
+
+        assertThat(leaders.get(0).undone).isEqualTo(2);
+        assertThat(highLeaders.get(0).undone).isEqualTo(1);
+    }
+
+    @Test
+    void queuesExcludeAGroup() {
+        assertThat(new Worker(QueueSubscription.newBuilder().addQueues("high").setGroup("high")).status)
+                .contains("either queues, or group");
+    }
+
+    @Test
+    void acknowledgementWithoutAGroupTakesOnlyTheReceiptsOfQueues() {
+        var request = AcknowledgeRequest.newBuilder();
+        request.addAcknowledgementsBuilder().setReceipt(receipt(0));
+        request.addAcknowledgementsBuilder()
+                .setReceipt(new Receipt(new PartitionId(TOPIC_ID, 0), 0, 1, Receipt.hash("jobs")).encode());
+
+        var response = api.acknowledge(request.build(), CALLER);
+        loop.pass(0);
+
+        assertThat(response.join().getResults(0).getError().getMessage()).contains("another group");
+        assertThat(response.join().getResults(1).hasError()).isFalse();
+    }
+
+    @Test
+    void readingAQueueWithAnotherGroupWarns() {
+        var received = api.receive(
+                ReceiveRequest.newBuilder()
+                        .setGroup("workers")
+                        .addTopics("high")
+                        .build(),
+                CALLER);
+        var stranger =
+                new Worker(QueueSubscription.newBuilder().setGroup("workers").addTopics("high"));
+        var worker = new Worker(QueueSubscription.newBuilder().setGroup("high"));
+        loop.pass(60_000);
+
+        assertThat(stranger.warnings).singleElement().asString().contains("group 'workers'", "queue 'high'");
+        assertThat(received.join().getWarningsList()).isEqualTo(stranger.warnings);
+        assertThat(worker.warnings).isEmpty();
+    }
+
+    @Test
+    void tracebackAsAReasonIsShortenedInACallAndInAStream() {
+        var ack = Acknowledgement.newBuilder()
+                .setReceipt(receipt(0))
+                .setReason("Traceback (most recent call last):\n" + "  File \"a.py\", line 1\n".repeat(50)
+                        + "KeyError: 7\n");
+
+        var unused = api.acknowledge(
+                AcknowledgeRequest.newBuilder()
+                        .setGroup("workers")
+                        .addAcknowledgements(ack)
+                        .build(),
+                CALLER);
+        new Worker().send(ReceiveStreamRequest.newBuilder().addAcknowledgements(ack));
+
+        assertThat(leaders.get(0).reasons)
+                .hasSize(2)
+                .allMatch(reason -> reason.length() <= 256 && reason.endsWith("KeyError: 7"));
+    }
+
+    private CompletableFuture<ReceiveResponse> receiveByPriority() {
+        var response = api.receive(
+                ReceiveRequest.newBuilder()
+                        .addQueues("high")
+                        .addQueues("jobs")
+                        .setWaitMs(20_000)
+                        .build(),
+                CALLER);
+        loop.pass(0);
+        return response;
+    }
+
     /** A subscribed ReceiveStream. */
     private final class Worker implements ResponseSink<ReceiveStreamResponse> {
         private final CallMemory memory = budget.connect(reason -> {}).openAccount();
@@ -423,10 +550,18 @@ class QueueApiTest {
                 new QueueSession(context, ConsumeMemory.of(budget), loop, CALLER, this, api);
         String status = "open";
 
+        final List<ReceivedRecord> received = new ArrayList<>();
+        final List<String> warnings = new ArrayList<>();
+
         Worker() {
-            send(ReceiveStreamRequest.newBuilder()
-                    .setSubscribe(
-                            QueueSubscription.newBuilder().setGroup("workers").addTopics("jobs")));
+            this(QueueSubscription.newBuilder()
+                    .setGroup("workers")
+                    .addTopics("jobs")
+                    .setPrefetch(100));
+        }
+
+        Worker(QueueSubscription.Builder subscription) {
+            send(ReceiveStreamRequest.newBuilder().setSubscribe(subscription));
         }
 
         void send(ReceiveStreamRequest.Builder request) {
@@ -435,7 +570,10 @@ class QueueApiTest {
         }
 
         @Override
-        public void send(ReceiveStreamResponse response) {}
+        public void send(ReceiveStreamResponse response) {
+            received.addAll(response.getRecordsList());
+            warnings.addAll(response.getWarningsList());
+        }
 
         @Override
         public boolean isReady() {
@@ -495,12 +633,14 @@ class QueueApiTest {
     @SuppressWarnings("NullAway") // a gateway's queue requests do not use its transports
     private GatewayContext context() {
         TopicImage topic = TopicImage.empty("jobs", TOPIC_ID);
+        TopicImage high = TopicImage.empty("high", HIGH_ID).withConfig("retention.share.groups", Optional.of("high"));
         for (int id = 0; id < 3; id++) {
             topic = topic.withPartition(
                     id, new PartitionState(List.of(), List.of(), List.of(), id, 0, 0, -1, PartitionPlan.NONE));
+            high = high.withPartition(id, topic.partitions().get(id));
         }
         image = MetadataImage.EMPTY
-                .withTopics(MetadataImage.EMPTY.topics().with(topic))
+                .withTopics(MetadataImage.EMPTY.topics().with(topic).with(high))
                 .withFeatureLevel(FeatureRange.SHARE_GROUPS);
         var topics = new TopicResolver(
                 () -> image,
@@ -532,7 +672,9 @@ class QueueApiTest {
                         null,
                         null,
                         calls,
-                        (broker, request, timeoutMs) -> leaders.get(broker).call(request, timeoutMs)),
+                        (broker, request, timeoutMs) -> (request.getGroup().equals("high") ? highLeaders : leaders)
+                                .get(broker)
+                                .call(request, timeoutMs)),
                 Authorizer.DISABLED);
     }
 }

@@ -31,9 +31,11 @@ public final class HttpApi {
     private static final String NEWEST = "/v1/topics/{topic}/newest";
     private static final String TRANSACTIONS = "/v1/transactions";
     private static final String RECEIVE = "/v1/groups/{group}/receive";
+    private static final String RECEIVE_JOBS = "/v1/receive";
     private static final String KEY = "/v1/kv/entry";
     private static final String KEYS = "/v1/kv/entries";
-    private static final Set<String> UNDER_QUOTA = Set.of(RECORDS, NEWEST, TRANSACTIONS, RECEIVE, KEY, KEYS);
+    private static final Set<String> UNDER_QUOTA =
+            Set.of(RECORDS, NEWEST, TRANSACTIONS, RECEIVE, RECEIVE_JOBS, KEY, KEYS);
 
     private final HttpApiConfig config;
     private final boolean broker;
@@ -76,6 +78,8 @@ public final class HttpApi {
                 route("POST", TRANSACTIONS, List.of("encoding"), PublishRoutes::transact),
                 route("POST", RECEIVE, List.of("encoding"), call -> QueueRoutes.receive(call, longRequests)),
                 route("POST", "/v1/groups/{group}/acknowledge", List.of(), QueueRoutes::acknowledge),
+                route("POST", RECEIVE_JOBS, List.of("encoding"), call -> QueueRoutes.receive(call, longRequests)),
+                route("POST", "/v1/acknowledge", List.of(), QueueRoutes::acknowledge),
                 route("GET", KEY, List.of("key", "encoding"), KvRoutes::get),
                 route("PUT", KEY, List.of("key", "if_revision", "encoding"), KvRoutes::put),
                 route("DELETE", KEY, List.of("key", "if_revision"), KvRoutes::delete),
@@ -178,7 +182,7 @@ public final class HttpApi {
                         applyQuota(
                                 exchange,
                                 caller,
-                                method.equals("GET") || path.equals(RECEIVE)
+                                method.equals("GET") || path.equals(RECEIVE) || path.equals(RECEIVE_JOBS)
                                         ? QuotaKey.Type.CONSUMER_BYTE_RATE
                                         : QuotaKey.Type.PRODUCER_BYTE_RATE);
                     }

@@ -1,5 +1,6 @@
 package io.flotilla.server.http.api;
 
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.google.common.base.Ascii;
 import com.google.protobuf.ByteString;
 import io.flotilla.gateway.consume.EncodedRecord;
@@ -20,13 +21,16 @@ import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /** Receives and acknowledges the records of share groups. */
 final class QueueRoutes {
     private static final String RECEIVE_EXAMPLE = "{\"topics\":[\"jobs\"],\"wait_ms\":20000}";
+    private static final String JOBS_EXAMPLE = "{\"queues\":[\"high\",\"low\"],\"wait_ms\":20000}";
     private static final String ACK_EXAMPLE = "{\"receipt\":\"...\",\"type\":\"ACCEPT\"}";
     private static final String ACKS_EXAMPLE = "{\"acknowledgements\":[" + ACK_EXAMPLE + "]}";
     private static final List<String> RECEIVE_FIELDS = List.of("topics", "max_records", "wait_ms", "lock_ms");
+    private static final List<String> JOBS_FIELDS = List.of("queues", "max_records", "wait_ms", "lock_ms");
     private static final List<String> ACK_FIELDS = List.of("receipt", "type", "delay_ms", "reason");
     private static final List<String> TYPES = List.of("ACCEPT", "RELEASE", "REJECT", "RENEW", "POSTPONE");
 
@@ -47,8 +51,8 @@ final class QueueRoutes {
                         body -> call.then(
                                 CompletableFuture.completedFuture(body)
                                         .thenApplyAsync(
-                                                read -> BodyParser.parse(
-                                                        read.take(), RECEIVE_EXAMPLE, QueueRoutes::parseReceive),
+                                                read -> parseReceive(
+                                                        read, call.resource().isEmpty()),
                                                 call.workers())
                                         .whenComplete((request, failure) -> body.release()),
                                 request -> {
@@ -62,32 +66,43 @@ final class QueueRoutes {
                                                             .build(),
                                                     call.caller());
                                     call.exchange().onFinished(() -> pending.cancel(false));
-                                    call.then(pending, response -> respond(call, response.getRecordsList(), base64));
+                                    call.then(pending, response -> respond(call, response, base64));
                                 }));
     }
 
-    private static ReceiveRequest.Builder parseReceive(BodyParser parser) throws IOException {
+    /** @param ofQueues whether the path lacks a group */
+    private static ReceiveRequest.Builder parseReceive(RequestBody body, boolean ofQueues) {
         ReceiveRequest.Builder request = ReceiveRequest.newBuilder().setMaxMessageBytes(Integer.MAX_VALUE);
-        parser.object(RECEIVE_FIELDS, RECEIVE_EXAMPLE, name -> {
-            switch (name) {
-                case "topics" -> parser.array(name, ELEMENTS_MAX, unused -> request.addTopics(parser.text()));
-                case "max_records" -> request.setMaxRecords((int) parser.integer(Integer.MAX_VALUE));
-                case "wait_ms" -> request.setWaitMs((int) parser.integer(Integer.MAX_VALUE));
-                default -> request.setLockMs((int) parser.integer(Integer.MAX_VALUE));
-            }
-        });
+        String example = ofQueues ? JOBS_EXAMPLE : RECEIVE_EXAMPLE;
+        var unused = BodyParser.parse(
+                body.take(),
+                example,
+                parser -> parser.object(ofQueues ? JOBS_FIELDS : RECEIVE_FIELDS, example, name -> {
+                    switch (name) {
+                        case "queues" -> parser.array(name, ELEMENTS_MAX, element -> request.addQueues(parser.text()));
+                        case "topics" -> parser.array(name, ELEMENTS_MAX, element -> request.addTopics(parser.text()));
+                        case "max_records" -> request.setMaxRecords((int) parser.integer(Integer.MAX_VALUE));
+                        case "wait_ms" -> request.setWaitMs((int) parser.integer(Integer.MAX_VALUE));
+                        default -> request.setLockMs((int) parser.integer(Integer.MAX_VALUE));
+                    }
+                }));
+        if (ofQueues && request.getQueuesCount() == 0) {
+            throw HttpException.invalid(400, "queues is missing; send JSON such as " + example);
+        }
         return request;
     }
 
     /** A large record is the only one of its response. */
-    private static void respond(ApiCall call, List<ReceivedRecord> records, boolean base64) {
+    private static void respond(ApiCall call, ReceiveResponse response, boolean base64) {
+        List<ReceivedRecord> records = response.getRecordsList();
+        String warnings = warningsField(response.getWarningsList());
         if (records.size() == 1 && LargeRecordJson.isLarge(records.get(0).getRecord())) {
             ReceivedRecord only = records.get(0);
             Exchange exchange = call.exchange();
             exchange.startStream(Json.CONTENT_TYPE, () -> {}, responseIsComplete -> {});
             exchange.send(RecordJson.START);
             new LargeRecordJson(EncodedRecord.of(only.getRecord()), deliveryFields(only), base64).sendTo(exchange);
-            exchange.send(ByteString.copyFromUtf8("]}\n"));
+            exchange.send(ByteString.copyFromUtf8("]" + warnings + "}\n"));
             exchange.endStream();
             return;
         }
@@ -97,7 +112,18 @@ final class QueueRoutes {
                 RecordJson.write(json, record.getRecord(), deliveryFields(record), base64);
             }
             json.writeEndArray();
+            json.writeRaw(warnings);
         });
+    }
+
+    /** As text, since the response with a large record has no generator. */
+    private static String warningsField(List<String> warnings) {
+        return warnings.isEmpty()
+                ? ""
+                : warnings.stream()
+                        .map(warning ->
+                                new String(JsonStringEncoder.getInstance().quoteAsString(warning)))
+                        .collect(Collectors.joining("\",\"", ",\"warnings\":[\"", "\"]"));
     }
 
     private static Json.Content deliveryFields(ReceivedRecord record) {

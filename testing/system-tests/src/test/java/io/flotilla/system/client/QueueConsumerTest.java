@@ -123,9 +123,7 @@ class QueueConsumerTest {
     void workerWithoutAGroupIdUsesTheGroupOfItsQueue() {
         publish("named", 1, 2);
         try (var worker = new QueueConsumer(Map.of("bootstrap.servers", CLUSTER.bootstrapServers()))) {
-            assertThatThrownBy(() -> worker.subscribe(List.of("named", "other")))
-                    .isInstanceOf(IllegalArgumentException.class)
-                    .hasMessageContaining("group.id is missing");
+
             worker.subscribe(List.of("named"));
             List<QueueRecord> jobs = poll(worker, 2);
             assertThat(jobs).extracting(QueueRecord::topic).containsOnly("named");
@@ -134,6 +132,30 @@ class QueueConsumerTest {
 
         try (QueueConsumer consumer = consumer("named", Map.of())) {
             assertThat(describe(poll(consumer, 1))).containsExactly("0#2");
+        }
+    }
+
+    @Test
+    void workerOfTwoQueuesGetsUrgentJobsFirstAndDeadLettersEachInItsOwnQueue() {
+        try (var admin = new Admin(Map.of("bootstrap.servers", CLUSTER.bootstrapServers()));
+                var worker = new QueueConsumer(Map.of("bootstrap.servers", CLUSTER.bootstrapServers()))) {
+            for (String queue : List.of("low", "high")) {
+                admin.queues().createQueue(queue, 1, 1, Map.of());
+                send(queue, 0, 2);
+            }
+            worker.subscribe(List.of("high", "low"));
+
+            List<QueueRecord> jobs = poll(worker, 4);
+            String trace = "Failed" + "\n\tat Job.run(Job.java:1)".repeat(50) + "\nCaused by: disk full";
+            jobs.forEach(job -> worker.acknowledge(job, AcknowledgeType.REJECT, null, trace));
+
+            assertThat(jobs).extracting(QueueRecord::topic).containsExactly("high", "high", "low", "low");
+            assertThat(worker.commitSync()).allMatch(outcome -> outcome.error().isEmpty());
+        }
+        try (QueueConsumer letters = consumer("low.dlq", Map.of())) {
+            assertThat(poll(letters, 2).get(0).headers())
+                    .extracting(header -> UTF_8.decode(header.value()).toString())
+                    .anyMatch(value -> value.endsWith("Caused by: disk full"));
         }
     }
 

@@ -82,7 +82,9 @@ class QueueHttpTest {
         post(409, "/v1/queues", "{'name':'mail','partitions':7}");
         post(200, queue + "/alter", "{'changes':[{'key':'share.ordering','value':'key'}]}");
         post(200, "/v1/topics/mail.dlq/records", "{'records':[{'value':'v'}]}");
-        assertThat(send(200, "GET", "/v1/queues", "").findValuesAsText("name")).containsExactly("mail");
+        assertThat(send(200, "GET", "/v1/queues", "").findValuesAsText("name"))
+                .containsOnlyOnce("mail")
+                .doesNotContain("mail.dlq");
         assertThat(send(200, "GET", queue, "").get("dead_letters").asInt()).isEqualTo(1);
         assertThat(post(200, queue + "/redrive", "{}").get("redriven").asInt()).isEqualTo(1);
         assertThat(post(200, "/v1/groups/mail/receive", "{'wait_ms':20000}").findValuesAsText("value"))
@@ -91,6 +93,35 @@ class QueueHttpTest {
         assertThat(post(200, queue + "/purge", "{}").get("purged").asInt()).isEqualTo(1);
         assertThat(send(200, "DELETE", queue, "").get("deleted").asBoolean()).isTrue();
         send(404, "GET", queue, "");
+    }
+
+    @Test
+    void workerOfTwoQueuesGetsTheUrgentJobFirstAndFinishesBoth() throws Exception {
+        for (String queue : List.of("low", "high")) {
+            post(200, "/v1/queues", "{'name':'" + queue + "','partitions':1}");
+            post(200, "/v1/topics/" + queue + "/records", "{'records':[{'value':'v'}]}");
+        }
+        for (String queue : List.of("high", "low")) {
+            JsonNode received = post(200, "/v1/receive", "{'queues':['high','low'],'wait_ms':20000}");
+            assertThat(received.findValuesAsText("topic")).containsExactly(queue);
+            assertThat(received.has("warnings")).isFalse();
+            post(
+                    200,
+                    "/v1/acknowledge",
+                    "{'acknowledgements':[{'receipt':" + received.at("/records/0/receipt") + "}]}");
+            assertThat(send(200, "GET", "/v1/queues/" + queue, "").get("depth").asInt())
+                    .isZero();
+        }
+        assertThat(post(400, "/v1/receive", "{}").toString()).contains("queues");
+    }
+
+    @Test
+    void receiveFromATopicThatIsNoQueueWarns() throws Exception {
+        CLUSTER.createTopic("plain", 1);
+
+        assertThat(post(200, "/v1/groups/plain/receive", "{}").at("/warnings/0").asText())
+                .contains(
+                        "'plain' is not a queue", "dropped after 5 attempts", "flotilla queues --create --queue plain");
     }
 
     @Test

@@ -20,8 +20,10 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.ConsumedRecord;
+import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.FlotillaCluster;
@@ -133,9 +135,7 @@ class QueueTest {
                         "delay_ms is -1; use 0 to 43200000",
                                 ack(held, ACKNOWLEDGE_TYPE_RELEASE).setDelayMs(-1),
                         "delay_ms is 43200001",
-                                ack(held, ACKNOWLEDGE_TYPE_RENEW).setDelayMs(43_200_001),
-                        "reason in bytes is 258; use 0 to 256",
-                                ack(held, ACKNOWLEDGE_TYPE_REJECT).setReason("é".repeat(129)))
+                                ack(held, ACKNOWLEDGE_TYPE_RENEW).setDelayMs(43_200_001))
                 .forEach((message, invalid) -> assertThatThrownBy(
                                 () -> queue.tryAcknowledge(ack(held, ACKNOWLEDGE_TYPE_ACCEPT), invalid))
                         .hasMessageContaining(message));
@@ -331,6 +331,17 @@ class QueueTest {
 
         whileReadIsDenied(Resource.group(queue.name), () -> {
             assertThatThrownBy(queue::expect).hasMessageContainingAll("PERMISSION_DENIED", "READ", "group");
+            assertThatThrownBy(() -> queue.receive(
+                            ReceiveRequest.newBuilder().addQueues("other").addQueues(queue.name)))
+                    .hasMessageContainingAll("PERMISSION_DENIED", "READ", "group");
+            var withoutGroup = AcknowledgeRequest.newBuilder().addAcknowledgements(ack(held, ACKNOWLEDGE_TYPE_ACCEPT));
+            assertThat(queue.stubs
+                            .streams()
+                            .acknowledge(withoutGroup.build())
+                            .getResults(0)
+                            .getError()
+                            .getMessage())
+                    .contains("READ", "group");
             assertThatThrownBy(() -> queue.acknowledge(ACKNOWLEDGE_TYPE_ACCEPT, held))
                     .hasMessageContainingAll("PERMISSION_DENIED", "READ", "group");
         });

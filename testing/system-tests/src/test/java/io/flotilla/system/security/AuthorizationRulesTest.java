@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.base.Ascii;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
+import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
@@ -205,6 +208,7 @@ class AuthorizationRulesTest {
             topic.DESCRIBE_CONFIGS: GET /v1/topics/{topic}/configs
             group.READ topic.READ: POST /v1/groups/{group}/offsets, POST /v1/groups/{group}/receive
             group.READ: POST /v1/groups/{group}/acknowledge
+            listed.READ listers.READ: POST /v1/receive, POST /v1/acknowledge
             cluster.DESCRIBE shows=voters: GET /v1/cluster quorum
             topic.DESCRIBE shows=subject: GET /v1/topics
             group.DESCRIBE shows=subject: GET /v1/groups
@@ -253,6 +257,7 @@ class AuthorizationRulesTest {
                 case "workers" -> Resource.group("chores");
                 case "redrivers" -> Resource.group("chores.dlq");
                 case "listed" -> Resource.topic("listed");
+                case "listers" -> Resource.group("listed");
                 case "key" -> Resource.key(NAME);
                 case "id" -> Resource.transactionalId(NAME);
                 default -> Resource.CLUSTER;
@@ -366,7 +371,7 @@ class AuthorizationRulesTest {
     private static Reply kafka(TlsClient client, SupportedApi api, String group, String variant) throws IOException {
         boolean byId =
                 Set.of(ApiKeys.FETCH, ApiKeys.PRODUCE, ApiKeys.SHARE_FETCH).contains(api.key());
-        var samples = new KafkaSamples(NAME, byId ? topicId() : Uuid.ZERO_UUID, group, SASL_USER);
+        var samples = new KafkaSamples(NAME, byId ? topicId(NAME) : Uuid.ZERO_UUID, group, SASL_USER);
         short version = api == SupportedApi.ADD_PARTITIONS_TO_TXN ? 3 : api.maxVersion(); // later ones are for brokers
         ApiMessage request = samples.request(api.key(), version, variant);
         try (Socket socket = client.socket(CLUSTER.client())) {
@@ -384,11 +389,17 @@ class AuthorizationRulesTest {
         }
     }
 
-    private static Uuid topicId() throws IOException {
+    private static Uuid topicId(String name) throws IOException {
         try (Socket socket = CLUSTER.as("admin").socket(CLUSTER.client())) {
-            var metadata = (MetadataResponseData) TlsClient.call(socket, KafkaRequests.metadata(NAME), (short) 12);
-            return metadata.topics().find(NAME).topicId();
+            var metadata = (MetadataResponseData) TlsClient.call(socket, KafkaRequests.metadata(name), (short) 12);
+            return metadata.topics().find(name).topicId();
         }
+    }
+
+    private static String receipt(String queue) throws IOException {
+        Uuid id = topicId(queue);
+        var topic = new TopicId(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()));
+        return new Receipt(new PartitionId(topic, 0), 0, 1, Receipt.hash(queue)).encode();
     }
 
     @Test
@@ -407,7 +418,7 @@ class AuthorizationRulesTest {
         check(HTTP, calls);
     }
 
-    private static Reply http(TlsClient client, String route, String group) {
+    private static Reply http(TlsClient client, String route, String group) throws IOException {
         String[] request = route.split(" ", 2);
         String path = request[1]
                 .replace("{topic}", NAME)
@@ -430,6 +441,8 @@ class AuthorizationRulesTest {
             case "POST /v1/groups/{group}/offsets" -> "{'topic':'subject','offsets':{'0':0}}";
             case "POST /v1/groups/{group}/receive" -> "{'topics':['subject']}";
             case "POST /v1/groups/{group}/acknowledge" -> "{'acknowledgements':[{}]}";
+            case "POST /v1/receive" -> "{'queues':['listed']}";
+            case "POST /v1/acknowledge" -> "{'acknowledgements':[{'receipt':'" + receipt("listed") + "'}]}";
             default -> request[0].equals("POST") ? "{}" : "";
         };
         Scrape.Response response = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
@@ -442,6 +455,7 @@ class AuthorizationRulesTest {
                                 "COORDINATOR_LOAD_IN_PROGRESS",
                                 "there is no queue",
                                 "the receipt is malformed",
+                                "INVALID_RECORD_STATE",
                                 "key 'subject' does not exist")
                         .anyMatch(response.body()::contains);
         Verdict verdict = admitted ? Verdict.ADMITTED : Verdict.NO_RESPONSE;

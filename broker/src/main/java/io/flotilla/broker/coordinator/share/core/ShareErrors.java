@@ -3,13 +3,14 @@ package io.flotilla.broker.coordinator.share.core;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.record.FailureReasons;
 import java.util.Optional;
 
 /** The errors of share groups. All have the outcome NOT_APPLIED. */
 public final class ShareErrors {
 
     /** The longest reason of an acknowledgement, in UTF-8. */
-    public static final int REASON_BYTES_MAX = 256;
+    public static final int REASON_BYTES_MAX = FailureReasons.BYTES_MAX;
 
     static final FlotillaError RENEW_DISABLED = FlotillaError.notApplied(
             ErrorCode.INVALID_REQUEST, "the group does not allow renewals; set share.renew.acknowledge.enable=true");
