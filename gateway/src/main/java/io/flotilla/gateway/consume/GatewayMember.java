@@ -56,6 +56,7 @@ final class GatewayMember implements RecordFeed.Listener {
     private final GroupCore group;
     private final RecordFeed feed;
     private final AckWindow window;
+    private final DeliveryPacer pacer;
     private final LeaderCheck leaders;
     /** Null unless the stream is transactional. */
     private final @Nullable TransactionalOffsets transactional;
@@ -96,6 +97,7 @@ final class GatewayMember implements RecordFeed.Listener {
                 settings.readCommitted(),
                 this);
         this.window = new AckWindow(session.sink.memory(), this::onAcked);
+        this.pacer = new DeliveryPacer(settings);
         this.leaders = new LeaderCheck(context, context.unreachable(), this::neededPartitions);
         String memberId = context.uuids().get().toString();
         this.transactional =
@@ -433,6 +435,10 @@ final class GatewayMember implements RecordFeed.Listener {
 
     AckWindow window() {
         return window;
+    }
+
+    DeliveryPacer pacer() {
+        return pacer;
     }
 
     void close() {

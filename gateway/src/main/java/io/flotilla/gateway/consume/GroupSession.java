@@ -100,13 +100,18 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             resolveAndJoin(member, settings.subscription().topics().iterator());
             return;
         }
+        AckWindow window = member.window();
+        long unacked = window.unackedRecords();
+        long ackedId = window.ackedDeliveryId();
+        long elapsedNanos = now - window.progressNanos();
         switch (request.getKindCase()) {
-            case ACK -> member.window().ack(request.getAck(), now);
-            case ACK_RECORD -> member.window().ack(request.getAckRecord(), now);
+            case ACK -> window.ack(request.getAck(), now);
+            case ACK_RECORD -> window.ack(request.getAckRecord(), now);
             case SUBSCRIBE ->
                 throw Limits.invalid("the stream is already subscribed; open a new stream to change the subscription");
             case KIND_NOT_SET -> throw Limits.invalid("the request is empty; set ack or ack_record");
         }
+        member.pacer().onAck(unacked - window.unackedRecords(), window.ackedDeliveryId() - ackedId, elapsedNanos);
     }
 
     private void resolveAndJoin(GatewayMember joining, Iterator<String> topics) {
@@ -139,7 +144,8 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
         long wait = sink.isReady() ? respond(current, now) : NEVER;
         wait = Math.min(wait, checkProgress(current, now));
         wait = Math.min(wait, current.advance(now));
-        return Math.min(wait, current.feed().advance(now, room(current) == 0 || !sink.isReady()));
+        wait = Math.min(wait, current.pacer().waitNanos(current.window(), now));
+        return Math.min(wait, current.feed().advance(now, room(current, now) == 0 || !sink.isReady()));
     }
 
     /** Enforces the join and ack timeouts. Throws a read failure once all delivered records are acked or overdue. */
@@ -170,17 +176,14 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
     }
 
     /** How many records the next response may have. */
-    private int room(GatewayMember current) {
+    private int room(GatewayMember current, long now) {
         if (current.assignmentVersion() != sentAssignmentVersion
                 || current.hasUncommittedStart()
                 || current.isSuspended()
                 || current.readFailure() != null) {
             return 0;
         }
-        SubscribeSettings settings = current.settings();
-        return (int) Math.min(
-                settings.batchRecordsMax(),
-                settings.unackedRecordsMax() - current.window().unackedRecords());
+        return current.pacer().room(current.window(), now);
     }
 
     private long respond(GatewayMember current, long now) {
@@ -197,9 +200,9 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
         ConsumeResponse.Builder response = ConsumeResponse.newBuilder();
         RegionBytes records = RegionBytes.NONE;
         boolean hasRecords = false;
-        if (room(current) > 0) {
+        if (room(current, now) > 0) {
             Delivery delivery =
-                    current.feed().poll(room(current), current.settings().messageBytesMax());
+                    current.feed().poll(room(current, now), current.settings().messageBytesMax());
             hasRecords = delivery.recordCount() > 0;
             records = delivery.takeRecords();
             response.addAllRecords(delivery.largeRecord())

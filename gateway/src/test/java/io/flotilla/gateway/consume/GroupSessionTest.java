@@ -62,6 +62,54 @@ class GroupSessionTest {
         assertThat(sink.last().getCommittedDeliveryId()).isEqualTo(3);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {1, 150, 2_000, 30_000})
+    void handlerOfAnySpeedCommitsItsBacklogAndHoldsAtMostAMinuteOfIt(int recordMs) {
+        leader.append(0, 1_000, 1);
+        join(subscribe.clearMaxBatchRecords());
+
+        int processed = 0;
+        for (int next = 0; processed < Math.min(1_000, 600_000 / recordMs); next++) {
+            ConsumeResponse response = sink.responses.get(next);
+            gateway.pass((long) recordMs * response.getRecordsCount());
+            assertThat(sink.status).isEqualTo("open");
+            assertThat((offsets().size() - processed) * recordMs).isLessThanOrEqualTo(60_000);
+            processed += response.getRecordsCount();
+            send(ack(response.getDeliveryId()));
+            gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
+            if (response.getRecordsCount() > 0) {
+                assertThat(commit()).containsEntry(0, (long) processed);
+            }
+        }
+    }
+
+    @Test
+    void fastHandlerReachesTheLimitsWithinThirtyDeliveries() {
+        leader.append(0, 20_000, 1);
+        join(subscribe.clearMaxBatchRecords());
+
+        LongStream.rangeClosed(1, 30).forEach(id -> send(ack(id)));
+
+        assertThat(sink.responses)
+                .filteredOn(response -> response.getDeliveryId() > 30)
+                .extracting(ConsumeResponse::getRecordsCount)
+                .hasSize(10)
+                .containsOnly(500);
+    }
+
+    @Test
+    void clientThatCollectsDeliveriesBeforeItAcknowledgesGetsTheWholeWindow() {
+        leader.append(0, 20_000, 1);
+        join(subscribe.clearMaxBatchRecords());
+
+        gateway.pass(10_000);
+        int collected = offsets().size();
+        send(ack(sink.last().getDeliveryId()));
+
+        assertThat(collected).isGreaterThan(1_000);
+        assertThat(offsets()).hasSize(collected + 5_000);
+    }
+
     @Test
     void aMemberWaitsForPendingOffsetsLongerThanItsRequestTimeout() {
         leader.append(0, 4, 1);
