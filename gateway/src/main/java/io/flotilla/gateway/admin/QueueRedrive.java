@@ -235,7 +235,8 @@ final class QueueRedrive {
                 refuse(
                         letter,
                         ErrorCode.INVALID_RECORD,
-                        "it comes from another group or topic; use flotilla share-groups --redrive, or purge it");
+                        "it comes from another group or topic; to retry it, run flotilla share-groups --redrive"
+                                + " for its group; then remove it with flotilla queues --purge --dead-letters");
             } else {
                 own.add(letter);
             }

@@ -125,6 +125,41 @@ class QueueHttpTest {
     }
 
     @Test
+    void jobThatAQueuesGroupFailedInAnotherTopicIsRedrivenByTheCommandThatTheErrorNames() throws Exception {
+        String group = "/v1/groups/first";
+        String both = "{'topics':['first','second'],'wait_ms':20000}";
+        List<String> queues = List.of("first", "second");
+        for (String queue : queues) {
+            post(200, "/v1/queues", "{'name':'" + queue + "','partitions':1}");
+        }
+        assertThat(post(400, "/v1/share-groups/first/redrive", "{'topic':'first.dlq'}")
+                        .toString())
+                .contains("flotilla queues --redrive");
+        for (String queue : queues) {
+            post(200, "/v1/topics/" + queue + "/records", "{'records':[{'value':'v'}]}");
+            JsonNode receipt = post(200, group + "/receive", both).at("/records/0/receipt");
+            post(200, group + "/acknowledge", "{'acknowledgements':[{'type':'REJECT','receipt':" + receipt + "}]}");
+        }
+        Awaitility.await()
+                .atMost(Duration.ofSeconds(20))
+                .untilAsserted(() -> assertThat(send(200, "GET", "/v1/share-groups/first", "")
+                                .get("partitions")
+                                .findValuesAsText("dead_lettered"))
+                        .containsExactly("1", "1"));
+        post(200, "/v1/queues/first/redrive", "{}");
+        assertThat(post(400, "/v1/queues/first/redrive", "{}").toString()).contains("share-groups --redrive");
+
+        JsonNode redriven = post(200, "/v1/share-groups/first/redrive", "{'topic':'first.dlq'}");
+
+        assertThat(redriven.get("reopened").asInt()).isOne();
+        assertThat(redriven.path("gone_offsets")).isEmpty();
+        for (String queue : queues) {
+            assertThat(post(200, group + "/receive", both).findValuesAsText("topic"))
+                    .containsExactly(queue);
+        }
+    }
+
+    @Test
     void recordAboveTheDefaultGrpcLimitIsStreamed() throws Exception {
         CLUSTER.createTopic(new NewTopic("large", 1, 1).withConfigs(Map.of("max.message.bytes", "8000000")));
         post(200, "/v1/topics/large/records", "{'records':[{'value':'" + "x".repeat(5_000_000) + "'}]}");

@@ -48,15 +48,11 @@ record PendingRedrive(
     static final int RECORDS_MAX = 1_000;
 
     CompletableFuture<RedriveResponse> start(PartitionId letters) {
-        if (router.image()
-                        .topics()
-                        .named(request.getGroup())
-                        .filter(Queues::isQueue)
-                        .isPresent()
-                && request.getTopic().equals(Queues.deadLetters(request.getGroup()))) {
+        if (isQueue() && !hasReadOtherTopics()) {
             throw FlotillaError.notApplied(
                             ErrorCode.INVALID_REQUEST,
-                            "'" + request.getGroup() + "' is a queue; use 'flotilla queues --redrive'")
+                            "'" + request.getGroup() + "' is a queue; use 'flotilla queues --redrive'. Its group reads"
+                                    + " no other topic, so its dead letters from one can only be read or purged")
                     .exception();
         }
         long remembered = stored.getRedrivenList().stream()
@@ -77,6 +73,27 @@ record PendingRedrive(
                                                 .setRedriven(ShareGroups.position(letters, result.getNextOffset()))
                                                 .build())
                                 .thenApply(done -> result));
+    }
+
+    /** The letters of the queue's own jobs are left to its redrive, which in turn leaves those from other topics. */
+    private boolean isQueue() {
+        return router.image()
+                        .topics()
+                        .named(request.getGroup())
+                        .filter(Queues::isQueue)
+                        .isPresent()
+                && request.getTopic().equals(Queues.deadLetters(request.getGroup()));
+    }
+
+    private boolean hasReadOtherTopics() {
+        return stored.getPartitionsList().stream()
+                .flatMap(each ->
+                        router
+                                .image()
+                                .topics()
+                                .withId(ShareGroups.partitionId(each.getNext()).topic())
+                                .stream())
+                .anyMatch(topic -> !topic.name().equals(request.getGroup()));
     }
 
     private CompletableFuture<RedriveResponse> reopen(DeadLetterSources letters) {
@@ -118,6 +135,7 @@ record PendingRedrive(
             }
             Set<DeadLetterSource> seen = new LinkedHashSet<>();
             List<Long> gone = letters.getSourcesList().stream()
+                    .filter(source -> !(source.getTopic().equals(request.getGroup()) && isQueue()))
                     .filter(source -> !present.contains(source.getLetterOffset()))
                     .filter(source -> seen.add(source.toBuilder()
                             .clearLetterOffset()
