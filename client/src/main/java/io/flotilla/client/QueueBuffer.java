@@ -47,6 +47,10 @@ final class QueueBuffer {
         notifyAll();
     }
 
+    synchronized boolean isEmpty() {
+        return records.isEmpty();
+    }
+
     synchronized List<QueueRecord> take(int max) {
         List<QueueRecord> taken = new ArrayList<>(Math.min(max, records.size()));
         while (taken.size() < max && !records.isEmpty()) {

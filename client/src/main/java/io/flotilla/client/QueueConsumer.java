@@ -37,9 +37,10 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>The consumer holds up to {@code queue.prefetch.records} unacknowledged records, polled or not. The broker keeps
- * them locked while the consumer finishes one per {@code queue.processing.timeout.ms}, in order. Delivery is at least
- * once: a record comes again if it times out, or if the connection breaks before it is acknowledged.
+ * <p>The consumer holds up to {@code queue.prefetch.records} unacknowledged records, polled or not; by default 1 to
+ * 100, depending on its pace. The broker keeps them locked while the consumer finishes one per
+ * {@code queue.processing.timeout.ms}, in order. Delivery is at least once: a record comes again if it times out, or if
+ * the connection breaks before it is acknowledged.
  */
 public final class QueueConsumer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(QueueConsumer.class);
@@ -54,7 +55,7 @@ public final class QueueConsumer implements AutoCloseable {
             ClientConfig.DEFAULT_API_TIMEOUT_MS,
             "60000",
             PREFETCH_RECORDS,
-            "100",
+            "",
             LOCK_MS,
             "",
             PROCESSING_TIMEOUT_MS,
@@ -90,7 +91,9 @@ public final class QueueConsumer implements AutoCloseable {
         ConfigValues values = new ConfigValues(DEFAULTS, config);
         this.subscription = QueueSubscription.newBuilder()
                 .setGroup(values.text(ConsumerConfig.GROUP_ID))
-                .setPrefetch((int) values.number(PREFETCH_RECORDS, 1, 10_000))
+                .setReportsIdle(true)
+                .setPrefetch(
+                        values.text(PREFETCH_RECORDS).isEmpty() ? 0 : (int) values.number(PREFETCH_RECORDS, 1, 10_000))
                 .setLockMs(
                         values.text(LOCK_MS).isEmpty() ? 0 : (int) values.number(LOCK_MS, 1_000, DELAY_MAX.toMillis()))
                 .setProcessingTimeoutMs((int) values.number(PROCESSING_TIMEOUT_MS, 1_000, DELAY_MAX.toMillis()))
@@ -141,7 +144,8 @@ public final class QueueConsumer implements AutoCloseable {
             throw new IllegalStateException("the consumer has no subscription; call subscribe first");
         }
         commitAndLog(apiTimeout);
-        core.engine.loop().execute(() -> core.receive(wanted));
+        boolean wantsMore = !polled.isEmpty() && buffer.isEmpty();
+        core.engine.loop().execute(() -> core.receive(wanted, wantsMore));
         List<QueueRecord> records = buffer.poll(maxPollRecords, deadline(timeout));
         polled.addAll(records);
         return records;

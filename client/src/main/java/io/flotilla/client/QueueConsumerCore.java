@@ -77,6 +77,14 @@ final class QueueConsumerCore implements ClientLoop.Body {
     /** After a permanent error, the stream stays closed until the next poll or commit. */
     private boolean paused;
 
+    /** Whether the application waits for records although it holds some. */
+    private boolean idle;
+
+    /** Whether the stream takes idle reports, and whether one was sent since its last response. */
+    private boolean adaptive;
+
+    private boolean idleReported;
+
     private boolean leaving;
     private boolean halfClosed;
 
@@ -101,7 +109,8 @@ final class QueueConsumerCore implements ClientLoop.Body {
         return wanted.getQueuesCount() > 0 ? wanted.getQueuesList() : wanted.getTopicsList();
     }
 
-    void receive(QueueSubscription wanted) {
+    void receive(QueueSubscription wanted, boolean wantsMore) {
+        idle = wantsMore;
         subscription = wanted;
         paused = false;
         topics(wanted).forEach(metadata::follow);
@@ -142,6 +151,10 @@ final class QueueConsumerCore implements ClientLoop.Body {
             halfClosed = true;
             stream.halfClose();
         }
+        if (stream != null && adaptive && idle && !idleReported && !leaving) {
+            idleReported = true;
+            stream.send(ReceiveStreamRequest.newBuilder().setIdle(true).build());
+        }
         while (stream != null && !unsent.isEmpty()) {
             if (now < resendNanos) {
                 return Math.min(wait, resendNanos - now);
@@ -163,6 +176,7 @@ final class QueueConsumerCore implements ClientLoop.Body {
         lastBroker = broker;
         metadata.dependOn(List.of(broker));
         requests = 0;
+        adaptive = false;
         stream = new GrpcQueueStream(engine.channels(), broker, engine.loop(), this::onResponse, this::onEnded);
         stream.send(ReceiveStreamRequest.newBuilder().setSubscribe(wanted).build());
     }
@@ -181,7 +195,10 @@ final class QueueConsumerCore implements ClientLoop.Body {
     private void onResponse(ReceiveStreamResponse response) {
         reconnects.reset();
         response.getWarningsList().forEach(warning -> LOG.warn("The broker warns that {}", warning));
+        idleReported = false;
         if (response.getRecordsCount() > 0) {
+            idle = false;
+            adaptive = response.getAdaptive();
             buffer.add(QueueRecord.of(response.getRecordsList()));
         }
         QueueCommit commit = sent.remove(response.getConfirmedRequest());

@@ -17,6 +17,11 @@ import org.jspecify.annotations.Nullable;
  * consumer's other threads would keep a stuck record locked for ever. One thread.
  */
 final class PrefetchWindow {
+    /** Bounds the cost of finishing a record. */
+    private static final int OVERTAKEN_MAX = 100;
+
+    private final PrefetchLimit limit;
+
     /** In order of delivery. */
     private final Map<Receipt, Outstanding> locked = new LinkedHashMap<>();
 
@@ -33,14 +38,26 @@ final class PrefetchWindow {
 
     private static final class Outstanding {
         final long response;
+        final long deliveredNanos;
+        final int windowSize;
         long lockedNanos;
         long startNanos;
 
-        Outstanding(long response, long nowNanos) {
+        Outstanding(long response, int windowSize, long nowNanos) {
             this.response = response;
+            this.deliveredNanos = nowNanos;
+            this.windowSize = windowSize;
             this.lockedNanos = nowNanos;
             this.startNanos = nowNanos;
         }
+    }
+
+    PrefetchWindow(PrefetchLimit limit) {
+        this.limit = limit;
+    }
+
+    PrefetchLimit limit() {
+        return limit;
     }
 
     int size() {
@@ -58,11 +75,13 @@ final class PrefetchWindow {
     /** @param response at least one receipt, all of one partition */
     void onDelivered(List<Receipt> response, long nowNanos) {
         responses++;
+        limit.onDelivered(nowNanos);
+        int windowSize = size() + response.size();
         PartitionId partition = partitions.computeIfAbsent(response.get(0).partition(), id -> id);
         for (Receipt receipt : response) {
             locked.put(
                     new Receipt(partition, receipt.offset(), receipt.lockId(), receipt.groupHash()),
-                    new Outstanding(responses, nowNanos));
+                    new Outstanding(responses, windowSize, nowNanos));
         }
     }
 
@@ -78,6 +97,9 @@ final class PrefetchWindow {
     void onFinished(List<Receipt> receipts, long nowNanos) {
         long first = Long.MAX_VALUE;
         for (Receipt receipt : receipts) {
+            if (limit.isAdaptive()) {
+                adapt(receipt, nowNanos);
+            }
             Outstanding record = locked.remove(receipt);
             record = record == null ? timedOut.remove(receipt) : record;
             first = record == null ? first : Math.min(first, record.response);
@@ -87,6 +109,20 @@ final class PrefetchWindow {
         if (restarts.size() > locked.size() / 16) { // bounds their memory, at a constant cost per request
             applyRestarts();
         }
+    }
+
+    private void adapt(Receipt finished, long nowNanos) {
+        Outstanding record = locked.get(finished);
+        if (record == null) {
+            return;
+        }
+        int overtaken = 0;
+        for (Outstanding older : locked.values()) {
+            if (older.equals(record) || ++overtaken == OVERTAKEN_MAX) {
+                break;
+            }
+        }
+        limit.onFinished(nowNanos - record.deliveredNanos, record.windowSize, size(), overtaken, nowNanos);
     }
 
     private void applyRestarts() {

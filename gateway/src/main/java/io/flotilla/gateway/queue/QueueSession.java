@@ -40,12 +40,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves one ReceiveStream. It has one Receive in flight while fewer than {@code prefetch} records are outstanding, and
- * any number of Acknowledge requests beside it. Confined to the loop.
+ * Serves one ReceiveStream. It has one Receive in flight while its prefetch window has room, and any number of
+ * Acknowledge requests beside it. Confined to the loop.
  */
 public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         implements ConsumeSession<ReceiveStreamRequest> {
     private static final int PREFETCH_MAX = 10_000;
+
+    /** Where an explicit prefetch starts with several queues. An urgent job waits behind the jobs in the window. */
+    private static final int PRIORITY_PREFETCH = 8;
+
     private static final int RECEIVE_RECORDS_MAX = 1_000;
     private static final int RECEIVE_WAIT_MS = 20_000;
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -53,7 +57,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private static final long RELEASE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** Heap estimates: per outstanding record, per request in flight, and per topic in it. */
-    private static final int RECEIPT_BYTES = 160;
+    private static final int RECEIPT_BYTES = 168;
 
     private static final int REQUEST_BYTES = 1_024;
     private static final int TOPIC_BYTES = 256;
@@ -67,7 +71,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private final QueueApi queues;
     private final LeaderCheck leaders;
     private final Map<String, LeaderRanking> rankings = new TreeMap<>();
-    private final PrefetchWindow window = new PrefetchWindow();
+
+    /** Has no room until the subscription arrives. */
+    private PrefetchWindow window = new PrefetchWindow(PrefetchLimit.fixed(0));
 
     /**
      * The receipt of a record on its last attempt. No other record is received while it is outstanding and not renewed.
@@ -77,7 +83,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     /** Lacks max_records. Null until the subscription arrives. */
     private @Nullable ReceiveRequest subscription;
 
-    private int prefetch;
+    private boolean reportsIdle;
     private int processingTimeoutMs;
     private int unresolvedTopics;
     private List<String> unsentWarnings = List.of();
@@ -132,6 +138,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 subscribe(request);
             } else if (request.hasSubscribe()) {
                 throw Limits.invalid("the stream is already subscribed; open a new stream to change the subscription");
+            } else if (request.getIdle() && request.getAcknowledgementsCount() == 0) {
+                sink.memory().release(bytes);
+                window.limit().onIdle(window.size());
             } else {
                 acknowledge(subscription, request, bytes);
             }
@@ -144,7 +153,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         }
         QueueSubscription given = request.getSubscribe();
         int msMax = ShareGroupConfig.LOCK_MS_MAX;
-        prefetch = Limits.inRange("prefetch", given.getPrefetch(), 1, PREFETCH_MAX, 100);
+        int prefetch = Limits.inRange("prefetch", given.getPrefetch(), 1, PREFETCH_MAX, 100);
         processingTimeoutMs =
                 Limits.inRange("processing_timeout_ms", given.getProcessingTimeoutMs(), 1_000, msMax, 300_000);
         ReceiveRequest receive = ReceiveRequest.newBuilder()
@@ -166,6 +175,10 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         reserveStateBytes((long) prefetch * RECEIPT_BYTES, topics);
         subscription = receive.toBuilder().setLockMs(lockMs).build();
         processingTimeoutMs = isRenewable(receive) ? processingTimeoutMs : Math.min(processingTimeoutMs, lockMs);
+        int initial = given.getQueuesCount() > 1 ? Math.min(prefetch, PRIORITY_PREFETCH) : prefetch;
+        window = new PrefetchWindow(
+                new PrefetchLimit(given.getPrefetch() == 0 ? 1 : initial, prefetch, processingTimeoutMs));
+        reportsIdle = given.getReportsIdle();
         unresolvedTopics = topics.size();
         topics.forEach(name -> requireTopic(name, 0, topic -> onTopicResolved(receive)));
     }
@@ -291,11 +304,14 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         } else if (now - sentNanos >= KEEPALIVE_NANOS) {
             send(ReceiveStreamResponse.newBuilder());
         }
+        if (!reportsIdle && window.hasLocks()) {
+            wait = Math.min(wait, window.limit().probe(window.size(), now));
+        }
         return Math.min(Math.min(wait, receive(current, now)), sentNanos + KEEPALIVE_NANOS - now);
     }
 
     private long receive(ReceiveRequest current, long now) {
-        int room = Math.min(RECEIVE_RECORDS_MAX, prefetch - window.size());
+        int room = Math.min(RECEIVE_RECORDS_MAX, window.limit().records() - window.size());
         if (now < receiveNanos) {
             return receiveNanos - now;
         } else if (room > 0
@@ -329,7 +345,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             window.onDelivered(receipts, now);
             int count = records.get(0).getDeliveryCount();
             lastAttempt = count > 1 && count >= config(receipts.get(0)).deliveriesMax() ? receipts.get(0) : null;
-            send(ReceiveStreamResponse.newBuilder().addAllRecords(records));
+            send(ReceiveStreamResponse.newBuilder()
+                    .addAllRecords(records)
+                    .setAdaptive(window.limit().isAdaptive()));
         }
     }
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class PrefetchWindowTest {
     private static final Receipt FIRST = new Receipt(new PartitionId(new TopicId(new UUID(1, 2)), 0), 0, 1, 0);
 
-    private final PrefetchWindow window = new PrefetchWindow();
+    private final PrefetchWindow window = new PrefetchWindow(PrefetchLimit.fixed(100));
 
     PrefetchWindowTest() {
         window.onDelivered(records(0, 50), 0);

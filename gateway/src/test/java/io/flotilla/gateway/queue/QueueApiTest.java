@@ -45,10 +45,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Receive and Acknowledge against scripted leaders. Broker N leads partition N of the topic, for N from 0 to 2. */
 class QueueApiTest {
@@ -531,6 +536,128 @@ class QueueApiTest {
                 .allMatch(reason -> reason.length() <= 256 && reason.endsWith("KeyError: 7"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"500, 0", "500, 300", "3000, 2000", "30000, 0", "30000, 3000"})
+    void defaultStreamsShareSlowJobsEvenIfTheyJoinLater(int jobMs, int joinMs) {
+        leaders.get(0).records = 40;
+        List<Worker> workers = new ArrayList<>();
+        for (int i = 0; i < 4; i++) {
+            workers.add(defaultWorker().working(1, 1, () -> jobMs));
+            loop.pass(i == 0 ? joinMs : 0);
+        }
+
+        loop.pass(40L * jobMs);
+
+        assertThat(workers).extracting(worker -> worker.finished).allMatch(count -> count >= 6 && count <= 18);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 30_000})
+    void workerHoldsFewJobsOnceTheyHaveProvedSlow(int firstJobsMs) {
+        leaders.get(0).records = 1_000;
+        var worker = defaultWorker();
+        worker.working(1, 1, () -> worker.finished < 200 ? firstJobsMs : 30_000);
+        loop.pass(150 * 30_000);
+
+        for (int i = 0; i < 20; i++) {
+            loop.pass(10_000);
+            assertThat(worker.held()).isBetween(1, 3);
+        }
+    }
+
+    @Test
+    void trickleOfJobsDoesNotOpenTheWindow() {
+        var worker = defaultWorker().working(1, 1, () -> 800);
+        for (int i = 0; i < 50; i++) {
+            leaders.get(0).thawWith(1);
+            loop.pass(2_000);
+        }
+
+        leaders.get(0).thawWith(40);
+        loop.pass(0);
+
+        assertThat(worker.held()).isEqualTo(2);
+    }
+
+    @Test
+    void fastWorkerGetsTheWholeWindowWithinTenRoundTrips() {
+        leaders.get(0).records = 10_000;
+        var worker = defaultWorker().working(100, 1, () -> 1);
+
+        loop.pass(10);
+
+        assertThat(worker.held()).isEqualTo(100);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10000, 10001", "1, 20000"})
+    void concurrentWorkerKeepsItsThreadsBusyWithSlowJobs(int fromMs, int toMs) {
+        leaders.get(0).records = 2_000;
+        var random = new Random(1);
+        var worker = defaultWorker().working(50, 1, () -> random.nextInt(fromMs, toMs));
+        loop.pass(120_000);
+
+        for (int i = 0; i < 30; i++) {
+            loop.pass(3_000);
+            assertThat(worker.held()).isGreaterThanOrEqualTo(50);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, 1, 0", "10, 300, 0", "100, 5, 0", "100, 1, 2000"})
+    void workerThatCollectsJobsBeforeItAcknowledgesAnyKeepsItsRate(int batch, int jobMs, int timeoutMs) {
+        leaders.get(0).records = 10 * batch;
+        var worker = new Worker(QueueSubscription.newBuilder().setGroup("jobs").setProcessingTimeoutMs(timeoutMs))
+                .working(1, batch, () -> jobMs);
+
+        loop.pass(25_000 + 10L * batch * jobMs);
+
+        assertThat(worker.finished).isEqualTo(10 * batch);
+        assertThat(leaders.get(0).reasons).as("timeouts").containsOnly("");
+    }
+
+    @Test
+    void workerThatReportsWhenItIsIdleGetsMoreOnlyThen() {
+        leaders.get(0).records = 40;
+        var worker = new Worker(QueueSubscription.newBuilder().setGroup("jobs").setReportsIdle(true));
+        loop.pass(200_000);
+        assertThat(worker.held()).isOne();
+
+        worker.send(ReceiveStreamRequest.newBuilder().setIdle(true));
+
+        assertThat(worker.held()).isEqualTo(2);
+    }
+
+    @Test
+    void explicitPrefetchIsFilledAtOnce() {
+        leaders.get(0).records = 1_000;
+
+        assertThat(new Worker().held()).isEqualTo(100);
+    }
+
+    @Test
+    void urgentJobWaitsForFewOthersDespiteALargePrefetch() {
+        leaders.get(0).records = 2_000;
+        var worker = new Worker(QueueSubscription.newBuilder()
+                        .addQueues("high")
+                        .addQueues("jobs")
+                        .setPrefetch(1_000))
+                .working(1, 1, () -> 500);
+        loop.pass(100_000);
+
+        highLeaders.get(2).thawWith(1);
+        loop.pass(10_000);
+
+        assertThat(worker.received.stream()
+                        .limit(worker.finished)
+                        .filter(job -> job.getRecord().getPartition() == 2))
+                .hasSize(1);
+    }
+
+    private Worker defaultWorker() {
+        return new Worker(QueueSubscription.newBuilder().setGroup("jobs"));
+    }
+
     private CompletableFuture<ReceiveResponse> receiveByPriority() {
         var response = api.receive(
                 ReceiveRequest.newBuilder()
@@ -552,6 +679,9 @@ class QueueApiTest {
 
         final List<ReceivedRecord> received = new ArrayList<>();
         final List<String> warnings = new ArrayList<>();
+        int finished;
+        private int started;
+        private Runnable startJobs = () -> {};
 
         Worker() {
             this(QueueSubscription.newBuilder()
@@ -564,6 +694,28 @@ class QueueApiTest {
             send(ReceiveStreamRequest.newBuilder().setSubscribe(subscription));
         }
 
+        /** Starts the jobs in order, once their batch is complete, and accepts each when it ends. */
+        Worker working(int threads, int batch, IntSupplier jobMs) {
+            startJobs = () -> {
+                while (started < received.size() / batch * batch && started - finished < threads) {
+                    var accept = ReceiveStreamRequest.newBuilder();
+                    accept.addAcknowledgementsBuilder()
+                            .setReceipt(received.get(started++).getReceipt());
+                    loop.after(jobMs.getAsInt() * 1_000_000L, () -> {
+                        finished++;
+                        session.onRequest(accept.build(), () -> {});
+                        startJobs.run();
+                    });
+                }
+            };
+            startJobs.run();
+            return this;
+        }
+
+        int held() {
+            return received.size() - finished;
+        }
+
         void send(ReceiveStreamRequest.Builder request) {
             session.onRequest(request.build(), () -> {});
             loop.pass(0);
@@ -573,6 +725,7 @@ class QueueApiTest {
         public void send(ReceiveStreamResponse response) {
             received.addAll(response.getRecordsList());
             warnings.addAll(response.getWarningsList());
+            startJobs.run();
         }
 
         @Override

@@ -160,9 +160,20 @@ class QueueConsumerTest {
     }
 
     @Test
+    void busyWorkerLeavesTheOtherJobsToOneThatJoinsLater() {
+        publish("shared", 1, 40);
+        try (QueueConsumer busy = consumer("shared", Map.of());
+                QueueConsumer late = consumer("shared", Map.of())) {
+            assertThat(poll(busy, 1).size()).isOne();
+
+            assertThat(poll(late, 39)).hasSize(39);
+        }
+    }
+
+    @Test
     void closeCommitsAndCountsADeliveryOnlyForPolledRecords() {
         publish("close", 1, 4);
-        try (QueueConsumer consumer = consumer("close", Map.of("max.poll.records", 1))) {
+        try (QueueConsumer consumer = consumer("close", Map.of("max.poll.records", 1, "queue.prefetch.records", 100))) {
             consumer.acknowledge(poll(consumer, 2).get(0));
         }
 

@@ -77,7 +77,7 @@ class ReceiveStreamTest {
     @Test
     void halfCloseConfirmsEveryRequestAndReturnsTheOtherRecordsUncounted() throws Exception {
         publish("leave", 50, 1);
-        var stream = open(subscription("leave"));
+        var stream = open(subscription("leave").setPrefetch(100));
         for (ReceivedRecord record : read(stream, 50).subList(0, 48)) {
             stream.write(acknowledgement(record.getReceipt()));
         }
@@ -207,7 +207,7 @@ class ReceiveStreamTest {
             stream.cancel("the worker crashed", null);
         }
 
-        var last = open(subscription("poison"));
+        var last = open(subscription("poison").setPrefetch(100));
         assertThat(describe(read(last, 1))).containsExactly("0#5");
 
         assertThat(describe(receive("poison", 20_000))).containsExactly("1#5");
