@@ -451,7 +451,7 @@ paths:
       requestBody:
         description: At most 512 KiB.
         required: true
-        content: {application/json: {schema: {$ref: "#/components/schemas/NewTopic"}}}
+        content: {application/json: {schema: {$ref: "#/components/schemas/NewQueue"}}}
       responses:
         "200":
           description: The queue exists with these settings. Safe to repeat.
@@ -463,6 +463,8 @@ paths:
     get:
       operationId: describeQueue
       summary: Describe a queue
+      parameters:
+        - {name: details, in: query, description: Adds the workers and the oldest dead letters., schema: {type: boolean, default: false}}
       responses:
         "200":
           description: Its settings and counts.
@@ -520,6 +522,36 @@ paths:
         "200":
           description: Until it is done, repeat the request with these end_offsets.
           content: {application/json: {schema: {$ref: "#/components/schemas/RedrivenQueue"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/queues/{queue}/redrive-dead-letter:
+    parameters:
+      - {name: queue, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: redriveDeadLetter
+      summary: Move one dead letter back into the queue
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/DeadLetterId"}}}
+      responses:
+        "200":
+          description: It is finished. Safe to repeat.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RedrivenDeadLetter"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/queues/{queue}/cancel:
+    parameters:
+      - {name: queue, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: cancelJob
+      summary: Remove one job or dead letter
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/JobCancellation"}}}
+      responses:
+        "200":
+          description: It is finished. Safe to repeat.
+          content: {application/json: {schema: {$ref: "#/components/schemas/CancelledJob"}}}
         default: {$ref: "#/components/responses/Failure"}
   /v1/transactional-ids:
     get:
@@ -1279,6 +1311,8 @@ components:
         dropped: {type: integer, format: int64, description: Failed while there was no dead-letter topic.}
         lost: {type: integer, format: int64, description: Deleted before they were finished.}
         purged: {type: integer, format: int64}
+        end_offset: {type: integer, format: int64, description: The high watermark. Absent as depth is.}
+        full: {type: boolean, description: It has reached partition.max.bytes.}
     RedriveRequest:
       type: object
       required: [topic]
@@ -1323,6 +1357,8 @@ components:
         waiting: {type: integer, format: int64}
         dead_lettering: {type: integer, format: int64}
         dead_letters: {type: integer, format: int64, description: Neither redriven nor purged.}
+        workers: {type: array, items: {$ref: "#/components/schemas/QueueWorker"}}
+        oldest_dead_letters: {type: array, items: {$ref: "#/components/schemas/DeadLetterId"}}
         share_partitions: {type: array, items: {$ref: "#/components/schemas/SharePartition"}}
         warnings: {type: array, items: {type: string}}
     CreatedQueue:
@@ -1330,6 +1366,49 @@ components:
       required: [created]
       properties:
         created: {type: boolean, description: False if it existed.}
+        adopted: {type: boolean, description: An existing topic became the queue.}
+        warnings: {type: array, items: {type: string}}
+    NewQueue:
+      type: object
+      required: [name]
+      properties:
+        name: {type: string}
+        partitions: {type: integer, description: By default num.partitions.}
+        replication_factor: {type: integer, description: By default default.replication.factor.}
+        configs: {type: object, additionalProperties: {type: string}}
+        adopt: {type: boolean, description: Turns the records of an existing topic into jobs.}
+    QueueWorker:
+      type: object
+      required: [protocol, client_id, host, last_request_age_ms]
+      properties:
+        protocol: {type: string}
+        client_id: {type: string}
+        host: {type: string}
+        last_request_age_ms: {type: integer, format: int64}
+    DeadLetterId:
+      type: object
+      required: [offset]
+      properties:
+        partition: {type: integer, description: Required if the dead-letter topic has several.}
+        offset: {type: integer, format: int64, description: In the dead-letter topic.}
+    RedrivenDeadLetter:
+      type: object
+      required: [redriven]
+      properties:
+        redriven: {type: boolean, description: False if it was already redriven or removed.}
+    JobCancellation:
+      type: object
+      required: [offset]
+      properties:
+        partition: {type: integer, description: Required if the topic has several.}
+        offset: {type: integer, format: int64}
+        dead_letter: {type: boolean, description: The offset is one of the dead-letter topic.}
+    CancelledJob:
+      type: object
+      required: [cancelled, locked]
+      properties:
+        cancelled: {type: boolean, description: False if it was already finished.}
+        locked: {type: boolean, description: A worker held it and is not interrupted.}
     DeletedQueue:
       type: object
       required: [deleted]

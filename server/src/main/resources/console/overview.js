@@ -38,15 +38,16 @@ export function showOverview(page) {
     ],
     "",
   );
+  let fullQueues = 0;
   page.start("Overview", id);
-  page.add(health, stats, queueProblems(page), reassignments(page), throughput(page));
+  page.add(health, stats, queueProblems(page, (full) => (fullQueues = full)), reassignments(page), throughput(page));
   page.add(div("columns", card("Brokers", brokers.element), card("Metadata quorum", voters.element)), disks(page));
   page.poll(async () => {
     health.hidden = !page.alert.element.hidden;
     /** @type {[Cluster, {topics: ListedTopic[]}]} */
     const [cluster, { topics }] = await Promise.all([get(["cluster"]), get(["topics"])]);
     id.textContent = `Cluster ${cluster.cluster_id}`;
-    summarize(cluster, topics, health, stats);
+    summarize(cluster, topics, fullQueues, health, stats);
     brokers.show(cluster.brokers);
     voters.empty = isLeaderless(cluster) ? "No controller responds. Most of them are down or unreachable." : "Seeing the quorum needs Describe on the cluster.";
     voters.show(
@@ -80,8 +81,8 @@ function brokerState(broker) {
   return badge("good", broker.cordoned ? "serving, cordoned" : "serving");
 }
 
-/** @param {Cluster} cluster @param {ListedTopic[]} topics @param {HTMLElement} health @param {HTMLElement} stats */
-function summarize(cluster, topics, health, stats) {
+/** @param {Cluster} cluster @param {ListedTopic[]} topics @param {number} fullQueues @param {HTMLElement} health @param {HTMLElement} stats */
+function summarize(cluster, topics, fullQueues, health, stats) {
   /** @param {(topic: ListedTopic) => number} part */
   const sum = (part) => topics.reduce((total, topic) => total + part(topic), 0);
   const offline = sum((topic) => topic.offline_partitions);
@@ -95,6 +96,7 @@ function summarize(cluster, topics, health, stats) {
     offline > 0 && `${plural(offline, "partition")} offline`,
     fenced > 0 && `${plural(fenced, "broker")} down`,
     under > 0 && `${plural(under, "partition")} under-replicated`,
+    fullQueues > 0 && `${plural(fullQueues, "queue")} full`,
   ].filter(Boolean);
   const [tone, verdict] = leaderless || offline > 0 ? ["bad", "Partly unavailable"] : ["warn", "Degraded"];
   health.hidden = false;

@@ -1,6 +1,6 @@
 // The dialogs that change a queue.
 import { request, url } from "./api.js";
-import { confirmByName, confirmLoss, dialog, field, fill, h, href, muted } from "./dom.js";
+import { confirmByName, confirmLoss, dialog, div, field, fill, h, href, muted } from "./dom.js";
 import { plural } from "./format.js";
 import { creationDialog, keyValueLines } from "./topics.js";
 
@@ -10,10 +10,14 @@ import { creationDialog, keyValueLines } from "./topics.js";
 const rangeOf = ({ end_offsets, topic_id }) => ({ end_offsets, topic_id });
 
 export function createQueue() {
+  const adopt = h("input", { type: "checkbox" });
   creationDialog("Create queue", "share.delivery.count.limit=10", async (queue) => {
-    await request("POST", url(["queues"]), queue);
-    location.hash = href("queues", queue.name);
-  });
+    /** @type {{warnings: string[]}} */
+    const { warnings } = await request("POST", url(["queues"]), { ...queue, adopt: adopt.checked });
+    const open = async () => (location.hash = href("queues", queue.name));
+    if (!warnings.length) await open();
+    else dialog(`Adopted ${queue.name}`, warnings.map((warning) => div("notice warn", warning)), { label: "Open queue", submit: open });
+  }, [h("label", { className: "check" }, adopt, "Adopt an existing topic, and turn its records into jobs")]);
 }
 
 /** Sends only what the user has edited, which keeps concurrent changes. @param {import("./queue.js").Queue} queue @param {Report} report */
@@ -72,6 +76,29 @@ export function redriveQueue(name, report) {
         fill(status, `Redrove ${plural(redriven, "dead letter")} so far.`).hidden = false;
       }
       report(`Redrove ${plural(redriven, "dead letter")}${done ? "" : ", then stopped"}.`);
+    },
+  });
+}
+
+/** @param {string} name @param {import("./queue.js").LetterId} letter @param {Report} report */
+export function retryLetter(name, { partition, offset }, report) {
+  dialog(`Retry dead letter ${offset}`, [h("p", {}, `Publishes it to ${name} as a new job.`)], {
+    label: "Retry",
+    async submit() {
+      const { redriven } = await request("POST", url(["queues", name, "redrive-dead-letter"]), { partition, offset });
+      report(redriven ? `Retried dead letter ${offset}.` : `Dead letter ${offset} was already retried or deleted.`);
+    },
+  });
+}
+
+/** @param {string} name @param {import("./queue.js").LetterId} letter @param {Report} report */
+export function deleteLetter(name, { partition, offset }, report) {
+  dialog(`Delete dead letter ${offset}`, [h("p", {}, "Its job can never be retried afterwards.")], {
+    label: "Delete",
+    className: "danger",
+    async submit() {
+      const { cancelled } = await request("POST", url(["queues", name, "cancel"]), { partition, offset, dead_letter: true });
+      report(cancelled ? `Deleted dead letter ${offset}.` : `Dead letter ${offset} was already retried or deleted.`);
     },
   });
 }

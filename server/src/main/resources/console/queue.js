@@ -1,19 +1,24 @@
 // The page of a queue.
 import { get } from "./api.js";
+import { Chart } from "./chart.js";
 import { Decoding } from "./decoding.js";
-import { Alert, button, card, fill } from "./dom.js";
-import { time } from "./format.js";
+import { Alert, button, card, div, fill, muted } from "./dom.js";
+import { compact, duration, time, total } from "./format.js";
 import { preview } from "./payload.js";
-import { deleteQueue, editQueue, purgeQueue, redriveQueue } from "./queue-dialogs.js";
+import { deleteLetter, deleteQueue, editQueue, purgeQueue, redriveQueue, retryLetter } from "./queue-dialogs.js";
 import { failureReason, publish, showRecord } from "./record.js";
-import { Progress } from "./share-group.js";
+import { Progress, sum } from "./share-group.js";
 import { Table } from "./table.js";
 
 /** @import {Page} from "./page.js" */
-/** @import {ShareGroup, SharePartition, Summary} from "./share-group.js" */
-/** @typedef {Summary & {name: string, partitions: number, configs: Record<string, string>, share_partitions: SharePartition[]}} Queue */
+/** @import {StoredRecord} from "./reader.js" */
+/** @import {SharePartition, Summary} from "./share-group.js" */
+/** @typedef {{protocol: string, client_id: string, host: string, last_request_age_ms: number}} Worker */
+/** @typedef {{partition: number, offset: number}} LetterId */
+/** @typedef {Summary & {name: string, partitions: number, configs: Record<string, string>, share_partitions: SharePartition[], workers: Worker[], oldest_dead_letters: LetterId[]}} Queue */
 
-const LETTERS_MAX = 10;
+/** A refresh can follow a poll at once, and would show a spike. */
+const SAMPLE_MIN_MS = 1000;
 
 /** Returns the function that loads the page. @param {Page} page @param {string} name @param {HTMLElement} actions */
 export function showQueue(page, name, actions) {
@@ -36,56 +41,93 @@ export function showQueue(page, name, actions) {
     button("Delete queue", () => deleteQueue(name), "danger"),
   );
   actions.onclick = () => outcome.show(null);
-  const letters = oldestLetters(page, name);
-  page.add(outcome.element, progress.totals, letters, progress.partitions, card("Configs", configs.element));
+  const letters = oldestLetters(page, name, () => latest?.oldest_dead_letters ?? [], report);
+  const charts = rates();
+  /** @type {Table<Worker>} */
+  const workers = new Table(
+    [
+      ["Client ID", (worker) => worker.client_id || muted("none"), "key"],
+      ["Host", (worker) => worker.host],
+      ["Protocol", (worker) => worker.protocol],
+      ["Last request", (worker) => `${duration(worker.last_request_age_ms)} ago`, "number"],
+    ],
+    "No worker has asked for a job in the last 5 minutes.",
+    10,
+  );
+  page.add(outcome.element, progress.totals, charts.element, letters, card("Workers", workers.element), progress.partitions, card("Configs", configs.element));
   return async () => {
     /** @type {Queue} */
-    const queue = (latest = await get(["queues", name]));
+    const queue = (latest = await get(["queues", name], { details: "true" }));
     const seesGroupConfigs = Object.keys(queue.configs).some((key) => key.startsWith("share."));
     progress.show(queue, queue.share_partitions, queue.configs["errors.deadletterqueue.topic.name"] ?? (seesGroupConfigs ? "" : undefined));
     configs.show(Object.entries(queue.configs).sort());
     edit.disabled = false;
+    charts.add(queue);
+    workers.show(queue.workers.sort((a, b) => `${a.client_id} ${a.host}`.localeCompare(`${b.client_id} ${b.host}`)));
     if (letters.hidden && queue.dead_letters) page.refresh();
     letters.hidden = !queue.dead_letters;
   };
 }
 
+/** A chart of the differences between successive descriptions. */
+function rates() {
+  const chart = new Chart(["Published", "Finished"], (rate) => `${compact(rate)}/s`);
+  const failures = new Chart(["Retried", "Dead-lettered"], (rate) => `${compact(rate)}/s`);
+  /** @type {{atMs: number, counts: number[]} | undefined} */
+  let last;
+  /** @param {Queue} queue */
+  function add({ depth, share_partitions: partitions }) {
+    const [before, atMs] = [last, performance.now()];
+    const published = total(partitions.map((partition) => partition.end_offset));
+    if (depth === undefined || published === undefined || (before && atMs - before.atMs < SAMPLE_MIN_MS)) return;
+    last = { atMs, counts: [published, published - depth, sum(partitions, "redelivered"), sum(partitions, "dead_lettered")] };
+    if (!before) return;
+    const perSecond = last.counts.map((now, i) => (Math.max(0, now - before.counts[i]) * 1000) / (atMs - before.atMs));
+    chart.add(perSecond.slice(0, 2));
+    failures.add(perSecond.slice(2));
+  }
+  return { element: div("columns", card("Jobs", chart.element), card("Failures", failures.element)), add };
+}
+
 /**
- * A card that loads unless it is hidden. It reads from the start offset of the dead letters' group, because their topic
- * keeps redriven and purged ones for a while.
- * @param {Page} page @param {string} queue
+ * A card that loads unless it is hidden. It reads the letters one by one, because their topic keeps redriven and deleted
+ * ones for a while.
+ * @param {Page} page @param {string} queue @param {() => LetterId[]} oldest @param {(outcome: string) => void} report
  */
-function oldestLetters(page, queue) {
+function oldestLetters(page, queue, oldest, report) {
   const topic = `${queue}.dlq`;
   const alert = new Alert();
   const decoding = new Decoding(queue, () => {});
-  /** @type {Table<import("./reader.js").StoredRecord>} */
+  /** @type {Table<StoredRecord>} */
   const table = new Table(
     [
+      ["Offset", (letter) => letter.offset, "number"],
       ["Failed at", (letter) => time(letter.timestamp_ms), "nowrap"],
       ["Reason", failureReason, "key"],
       ["Value", (letter) => preview(letter.value, decoding.value.value, decoding.schema), "wide"],
       ["", (letter) => button("Open", () => showRecord(topic, letter, decoding), "link"), "number"],
+      ["", (letter) => button("Retry", () => retryLetter(queue, letter, report), "link"), "number"],
+      ["", (letter) => button("Delete", () => deleteLetter(queue, letter, report), "link"), "number"],
     ],
     "No dead letters.",
   );
   const element = card("Oldest dead letters", alert.element, table.element);
   element.hidden = true;
+  /** @type {StoredRecord[]} */
+  let letters = [];
   let shown = "";
   page.poll(async () => {
-    if (element.hidden) return;
-    /** @type {[ShareGroup, import("./api.js").Offsets]} */
-    const [{ partitions }, logStart] = await Promise.all([get(["share-groups", topic]), get(["topics", topic, "offsets"])]);
-    const first = partitions.find((partition) => partition.topic === topic && partition.depth);
-    if (!first?.depth) return;
-    const range = {
-      partition: String(first.partition),
-      offset: String(Math.max(first.start_offset, logStart.offsets[first.partition])),
-      max_records: String(Math.min(first.depth, LETTERS_MAX)),
-    };
-    if (JSON.stringify(range) === shown) return;
-    table.show((await get(["topics", topic, "records"], { ...range, encoding: "base64" })).records);
-    shown = JSON.stringify(range);
+    const ids = oldest();
+    if (element.hidden || JSON.stringify(ids) === shown) return;
+    const loaded = [];
+    for (const { partition, offset } of ids) {
+      /** @param {StoredRecord} letter */
+      const matches = (letter) => letter.partition === partition && letter.offset === offset;
+      const query = { partition: String(partition), offset: String(offset), max_records: "1", encoding: "base64" };
+      loaded.push(letters.find(matches) ?? (await get(["topics", topic, "records"], query)).records.find(matches));
+    }
+    table.show((letters = loaded.filter(Boolean)));
+    shown = JSON.stringify(ids);
   }, alert);
   return element;
 }

@@ -29,7 +29,7 @@ async function list() {
 export function showQueues(page) {
   /** @type {import("./table.js").Column<Row>[]} */
   const columns = [
-    ["Type", (row) => div("row", row.isQueue ? "queue" : "share group", !!row.warnings?.length && badge("warn", "misconfigured"))],
+    ["Type", (row) => div("row", row.isQueue ? "queue" : "share group", !!row.warnings?.length && badge("warn", row.warnings.some((warning) => warning.includes("partition.max.bytes")) ? "full" : "misconfigured"))],
     ["Depth", (row) => known(row.depth), "number"],
     ["Oldest record", (row) => age(row.depth, row.oldest_age_ms), "number"],
     ["In progress", (row) => known(row.locked), "number"],

@@ -7,7 +7,7 @@ import { redrive } from "./redrive.js";
 import { Table } from "./table.js";
 
 /** @typedef {"locked" | "waiting" | "redelivered" | "dead_lettering" | "dead_lettered" | "dropped" | "lost" | "purged"} Counter */
-/** @typedef {{topic: string, partition: number, start_offset: number, depth?: number, oldest_age_ms?: number} & Record<Counter, number>} SharePartition */
+/** @typedef {{topic: string, partition: number, start_offset: number, end_offset?: number, full: boolean, depth?: number, oldest_age_ms?: number} & Record<Counter, number>} SharePartition */
 /** @typedef {{partitions: SharePartition[], warnings: string[], dead_letter_topic?: string}} ShareGroup */
 /** @typedef {{depth?: number, oldest_age_ms?: number, locked: number, waiting: number, dead_letters?: number, warnings: string[]}} Summary */
 

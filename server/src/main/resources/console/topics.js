@@ -87,7 +87,7 @@ function create() {
  * @param {string} exampleConfig
  * @param {(settings: {name: string, partitions: number, replication_factor: number, configs: object}) => Promise<void>} send
  */
-export function creationDialog(title, exampleConfig, send) {
+export function creationDialog(title, exampleConfig, send, /** @type {HTMLElement[]} */ options = []) {
   const name = h("input", { required: true });
   const partitions = h("input", { type: "number", min: "1", placeholder: "cluster default" });
   const replicas = h("input", { type: "number", min: "1", placeholder: "cluster default" });
@@ -98,7 +98,7 @@ export function creationDialog(title, exampleConfig, send) {
     field("Replication factor", replicas),
     field("Configs, one KEY=VALUE per line", configs),
   ];
-  dialog(title, fields, {
+  dialog(title, [...fields, ...options], {
     label: "Create",
     async submit() {
       await send({

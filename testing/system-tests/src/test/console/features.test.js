@@ -195,6 +195,47 @@ test("the overview shows a job whose dead letter does not fit, until it is writt
   await page.getByText("Stuck and dropped jobs").waitFor({ state: "hidden" });
 });
 
+test("an adopted queue shows its rates and workers, and retries or deletes one dead letter", async () => {
+  await cluster.api("topics", { name: "videos", partitions: 1 });
+  await publish("videos", "cut-0", "cut-1", "cut-2");
+  await open("queues");
+  await click("Create queue");
+  await field("Name").fill("videos");
+  await page.getByLabel("Adopt an existing topic").check();
+  await click("Create");
+  await see("the topic has no size limit");
+  await click("Open queue");
+  await see("No worker has asked");
+  await Promise.all([see(/Finished [0.]*[1-9][\d.]*\/s/), fail("videos", "videos", 3)]);
+  await row(/127.0.0.1HTTP\d+ s ago/).waitFor();
+
+  await row("cut-1").getByRole("button", { name: "Retry" }).click();
+  await Promise.all([see(/Published [0.]*[1-9][\d.]*\/s/), click("Retry")]);
+  await row("cut-1").waitFor({ state: "detached" });
+  await row("HTTP").scrollIntoViewIfNeeded();
+  await shoot("queue-workers");
+  await row("cut-2").getByRole("button", { name: "Delete" }).click();
+  await click("Delete");
+  await row("cut-2").waitFor({ state: "detached" });
+  await click("Redrive dead letters");
+  await click("Redrive");
+  await see("Redrove 1 dead letter.");
+  await stat("Depth, records", "2");
+});
+
+test("a full queue shows on its page, in the list and in the overview", async () => {
+  await publish("videos", "x".repeat(5000));
+  await cluster.api("queues/videos/alter", { changes: [{ key: "partition.max.bytes", value: "4000" }] });
+  await see("partition videos-0 is full");
+  await open("queues");
+  await row(/^videosqueuefull/).waitFor();
+  await open("");
+  await see("Degraded: 1 queue full");
+  await shoot("overview-full");
+  await cluster.flotilla("queues", "--delete", "--queue=videos");
+  await see("Healthy");
+});
+
 test("the overview shows dropped, lost and stuck jobs behind many healthy groups, and a group shows its warning", async () => {
   await cluster.api("topics", { name: "texts", partitions: 1 });
   await cluster.api("topics", { name: "idle", partitions: 1 });

@@ -4,13 +4,16 @@ import io.flotilla.client.internal.rpc.AdminCalls;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.AlterQueueRequest;
+import io.flotilla.proto.v1.CancelJobRequest;
 import io.flotilla.proto.v1.CreateQueueRequest;
 import io.flotilla.proto.v1.DeleteQueueRequest;
 import io.flotilla.proto.v1.DescribeQueueRequest;
+import io.flotilla.proto.v1.DescribeQueueResponse;
 import io.flotilla.proto.v1.ListQueuesRequest;
 import io.flotilla.proto.v1.ListedQueue;
 import io.flotilla.proto.v1.PurgeQueueRequest;
 import io.flotilla.proto.v1.QueuesServiceGrpc;
+import io.flotilla.proto.v1.RedriveDeadLetterRequest;
 import io.flotilla.proto.v1.RedriveQueueRequest;
 import io.flotilla.proto.v1.RedriveQueueResponse;
 import java.util.List;
@@ -39,20 +42,32 @@ public final class QueueAdmin {
 
     /**
      * Creates a queue; false if it existed. Fails with TOPIC_ALREADY_EXISTS if it differs from a given setting, or an
-     * unrelated topic or group has its name.
+     * unrelated topic or group has its name. Adopts an auto-created topic that no other group reads.
      *
      * @param partitions 0 for the cluster's default
      * @param replicationFactor 0 for the cluster's default
      * @param configs topic configs and share.* group configs
      */
     public boolean createQueue(String name, int partitions, int replicationFactor, Map<String, String> configs) {
+        return createQueue(name, partitions, replicationFactor, configs, false).created();
+    }
+
+    /**
+     * As {@link #createQueue(String, int, int, Map)}.
+     *
+     * @param adopt whether to turn the records of any existing topic of this name into jobs
+     */
+    public CreateQueueResult createQueue(
+            String name, int partitions, int replicationFactor, Map<String, String> configs, boolean adopt) {
         var request = CreateQueueRequest.newBuilder()
                 .setName(name)
                 .setPartitions(partitions)
                 .setReplicationFactor(replicationFactor)
-                .putAllConfigs(configs);
-        return calls.call(QueuesServiceGrpc.getCreateQueueMethod(), request.build())
-                .getCreated();
+                .putAllConfigs(configs)
+                .setAdopt(adopt);
+        var response = calls.call(QueuesServiceGrpc.getCreateQueueMethod(), request.build());
+        return new CreateQueueResult(
+                response.getCreated(), response.getAdopted(), List.copyOf(response.getWarningsList()));
     }
 
     /** The sorted names of the queues that the caller may describe. */
@@ -144,6 +159,56 @@ public final class QueueAdmin {
                                             + e.error().message())
                             .exception();
         }
+    }
+
+    /** Removes one job in any state. Its partition and offset are those that its producer got. */
+    public CancelResult cancelJob(String name, int partition, long offset) {
+        return cancel(name, partition, offset, false);
+    }
+
+    /** Removes one dead letter; false if it was already redriven or removed. */
+    public boolean deleteDeadLetter(String name, DeadLetterId letter) {
+        return cancel(name, letter.partition(), letter.offset(), true).cancelled();
+    }
+
+    private CancelResult cancel(String name, int partition, long offset, boolean deadLetter) {
+        var request = CancelJobRequest.newBuilder()
+                .setName(name)
+                .setPartition(partition)
+                .setOffset(offset)
+                .setDeadLetter(deadLetter);
+        var response = calls.call(QueuesServiceGrpc.getCancelJobMethod(), request.build());
+        return new CancelResult(response.getCancelled(), response.getLocked());
+    }
+
+    /** Moves one dead letter back into the queue; false if it was already redriven or removed. */
+    public boolean redriveDeadLetter(String name, DeadLetterId letter) {
+        var request = RedriveDeadLetterRequest.newBuilder()
+                .setName(name)
+                .setPartition(letter.partition())
+                .setOffset(letter.offset());
+        return calls.call(QueuesServiceGrpc.getRedriveDeadLetterMethod(), request.build())
+                .getRedriven();
+    }
+
+    /** Up to 10 dead letters that are neither redriven nor removed. */
+    public List<DeadLetterId> oldestDeadLetters(String name) {
+        return details(name).getOldestDeadLettersList().stream()
+                .map(letter -> new DeadLetterId(letter.getPartition(), letter.getOffset()))
+                .toList();
+    }
+
+    /** Up to 1,000 workers that asked for jobs in the last 5 minutes, the most recent first. */
+    public List<QueueWorker> listWorkers(String name) {
+        return details(name).getWorkersList().stream()
+                .map(worker -> new QueueWorker(
+                        worker.getProtocol(), worker.getClientId(), worker.getHost(), worker.getLastRequestAgeMs()))
+                .toList();
+    }
+
+    private DescribeQueueResponse details(String name) {
+        var request = DescribeQueueRequest.newBuilder().setName(name).setDetails(true);
+        return calls.call(QueuesServiceGrpc.getDescribeQueueMethod(), request.build());
     }
 
     /** Deletes a queue with its jobs, dead letters and configs; false if no part of it existed. */

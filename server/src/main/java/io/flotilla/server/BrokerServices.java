@@ -131,7 +131,7 @@ final class BrokerServices {
         this.admin = adminApi(base, remote);
         this.queues = new QueueApi(gateway, shares.router, base.security.authorizer());
 
-        this.queueAdmin = new QueueAdminApi(gateway, admin, shares.admin, queues, publish);
+        this.queueAdmin = new QueueAdminApi(gateway, admin, groups, shares.admin, queues, publish);
         this.kv = new KvApi(gateway, kvStore, base.security.authorizer());
         this.clientPath = path(base, lookups, rpc, CLIENT, base.traffic.ofClients());
         this.client = clientServices(base);

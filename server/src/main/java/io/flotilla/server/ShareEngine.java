@@ -9,6 +9,7 @@ import io.flotilla.broker.request.api.group.PartitionLagClient;
 import io.flotilla.broker.request.api.share.KafkaShareApi;
 import io.flotilla.broker.request.api.share.PeerShareHandler;
 import io.flotilla.broker.request.api.share.ShareAdminApi;
+import io.flotilla.broker.request.api.share.ShareWorkers;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.rpc.share.ShareServices;
 import io.flotilla.gateway.publish.DeadLetterPublisher;
@@ -46,12 +47,14 @@ final class ShareEngine {
                         quota),
                 base.ports.gatewayLoops());
         this.retention = new RetentionPoller(this::toCoordinator, base.ports.lookups(), quota.limitBytes() / 4);
-        this.kafka = new KafkaShareApi(groups.shards, partitions, base.security.authorizer(), base.image);
+        var workers = new ShareWorkers(base.clock);
+        this.kafka = new KafkaShareApi(groups.shards, partitions, base.security.authorizer(), base.image, workers);
         this.handler = new PeerShareHandler(
                 groups.shards,
                 partitions,
                 base.ports.readers(),
-                new MemoryPool(base.budget.limitBytes() / 16, base.budget::addPooled));
+                new MemoryPool(base.budget.limitBytes() / 16, base.budget::addPooled),
+                workers);
         base.coordinators.addService(ShareServices.forPeers(handler, base.admission::checkCluster, base.clock));
         this.admin = new ShareAdminApi(
                 base.config.nodeId(),

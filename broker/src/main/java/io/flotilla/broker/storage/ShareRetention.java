@@ -180,7 +180,11 @@ public final class ShareRetention {
      * accepted.
      */
     public boolean isFullFor(CallContext caller) {
-        return isFull() && !log.followsSource() && (!isRedrive(caller) || sizeBytes() - bytesMax >= bytesMax / 4);
+        return rejectsProducers() && (!isRedrive(caller) || sizeBytes() - bytesMax >= bytesMax / 4);
+    }
+
+    public boolean rejectsProducers() {
+        return isFull() && !log.followsSource();
     }
 
     private static boolean isRedrive(CallContext caller) {

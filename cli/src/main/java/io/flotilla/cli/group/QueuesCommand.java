@@ -5,7 +5,10 @@ import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Progress;
 import io.flotilla.client.Admin;
+import io.flotilla.client.CancelResult;
 import io.flotilla.client.ConfigChange;
+import io.flotilla.client.CreateQueueResult;
+import io.flotilla.client.DeadLetterId;
 import io.flotilla.client.QueueAdmin;
 import io.flotilla.client.QueueDescription;
 import io.flotilla.model.error.FlotillaException;
@@ -26,7 +29,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "queues",
         description = {
-            "Create, list, describe, alter, purge, redrive or delete work queues.",
+            "Create, list, describe, alter, purge, redrive or delete work queues, or cancel a job.",
             "Queue NAME is the topic NAME, the share group NAME and the dead-letter topic NAME.dlq."
         },
         mixinStandardHelpOptions = true)
@@ -64,7 +67,10 @@ public final class QueuesCommand implements Callable<Integer> {
         @Option(names = "--purge", description = "remove all unfinished jobs, even locked ones")
         private boolean purge;
 
-        @Option(names = "--redrive", description = "move the dead letters back into the queue")
+        @Option(names = "--cancel", description = "remove the job at --partition and --offset, even if it is locked")
+        private boolean cancel;
+
+        @Option(names = "--redrive", description = "move the dead letters, or the one at --offset, back into the queue")
         private boolean redrive;
 
         @Option(names = "--delete", description = "delete a queue with its jobs, dead letters and configs")
@@ -92,8 +98,23 @@ public final class QueuesCommand implements Callable<Integer> {
             description = "with --alter: restore a config's default; repeatable")
     private List<String> deletedConfigs = List.of();
 
-    @Option(names = "--dead-letters", description = "with --purge: remove the dead letters instead of the jobs")
+    @Option(names = "--dead-letters", description = "with --purge or --cancel: remove dead letters instead of jobs")
     private boolean deadLetters;
+
+    @Option(names = "--adopt", description = "with --create: turn the records of an existing topic into jobs")
+    private boolean adopt;
+
+    @Option(
+            names = "--partition",
+            paramLabel = "N",
+            description = "with --offset: the partition; 0 by default for a dead letter")
+    private int partition;
+
+    @Option(
+            names = "--offset",
+            paramLabel = "N",
+            description = "with --cancel or --redrive: the offset of a job, or of a dead letter in NAME.dlq")
+    private long offset;
 
     @Option(names = "--if-exists", description = "with --delete: succeed if there is no such queue")
     private boolean ifExists;
@@ -124,7 +145,11 @@ public final class QueuesCommand implements Callable<Integer> {
                 "--partitions and --config require --create or --alter");
         require(action.create || !given("--replication-factor"), "--replication-factor requires --create");
         require(action.alter || deletedConfigs.isEmpty(), "--delete-config requires --alter");
-        require(action.purge || !deadLetters, "--dead-letters requires --purge");
+        require(action.purge || action.cancel || !deadLetters, "--dead-letters requires --purge or --cancel");
+        require(action.create || !adopt, "--adopt requires --create");
+        require(action.cancel || action.redrive || !given("--offset"), "--offset requires --cancel or --redrive");
+        require(given("--offset") || !(action.cancel || given("--partition")), "specify --offset");
+        require(!action.cancel || deadLetters || given("--partition"), "specify the job's --partition");
         require(action.delete || !ifExists, "--if-exists requires --delete");
         require(action.describe || !verbose, "--verbose requires --describe");
         require(partitions > 0 || !given("--partitions"), "--partitions is " + partitions + "; use at least 1");
@@ -154,8 +179,11 @@ public final class QueuesCommand implements Callable<Integer> {
         } else if (action.describe) {
             return describe(queues);
         } else if (action.create) {
-            return result(
-                    "result", queues.createQueue(queue, partitions, replicationFactor, configs) ? "created" : "exists");
+            CreateQueueResult made = queues.createQueue(queue, partitions, replicationFactor, configs, adopt);
+            made.warnings().forEach(warning -> warn(queue, warning));
+            return result("result", made.adopted() ? "adopted" : made.created() ? "created" : "exists");
+        } else if (given("--offset")) {
+            return action.redrive || deadLetters ? finishDeadLetter(queues) : cancelJob(queues);
         } else if (action.alter) {
             List<ConfigChange> changes = new ArrayList<>();
             configs.forEach((key, value) -> changes.add(ConfigChange.set(key, value)));
@@ -172,6 +200,25 @@ public final class QueuesCommand implements Callable<Integer> {
             throw new CommandFailure("there is no queue '" + queue + "'; see --list, or add --if-exists");
         }
         return result("result", deleted ? "deleted" : "absent");
+    }
+
+    private RowsReport cancelJob(QueueAdmin queues) throws CommandFailure {
+        CancelResult job = queues.cancelJob(queue, partition, offset);
+        if (!job.cancelled()) {
+            throw new CommandFailure(
+                    "the job at offset " + offset + " of " + queue + "-" + partition + " is already finished");
+        } else if (job.locked()) {
+            warn(queue, "a worker held the job, and may still complete it");
+        }
+        return result("result", "cancelled");
+    }
+
+    private RowsReport finishDeadLetter(QueueAdmin queues) throws CommandFailure {
+        var letter = new DeadLetterId(partition, offset);
+        if (!(action.redrive ? queues.redriveDeadLetter(queue, letter) : queues.deleteDeadLetter(queue, letter))) {
+            throw new CommandFailure("the dead letter at offset " + offset + " is already redriven or removed");
+        }
+        return action.redrive ? result("redriven", 1) : result("result", "cancelled");
     }
 
     private RowsReport result(String key, Object value) {

@@ -2,7 +2,9 @@ package io.flotilla.gateway.admin;
 
 import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.api.admin.AdminApi;
+import io.flotilla.broker.request.api.group.GroupApi;
 import io.flotilla.broker.request.api.share.ShareAdminApi;
 import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.gateway.cluster.GatewayContext;
@@ -18,12 +20,14 @@ import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareState;
 import io.flotilla.proto.v1.AlterQueueRequest;
 import io.flotilla.proto.v1.AlterQueueResponse;
+import io.flotilla.proto.v1.CancelJobRequest;
+import io.flotilla.proto.v1.CancelJobResponse;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigChange;
 import io.flotilla.proto.v1.ConfigResourceType;
-import io.flotilla.proto.v1.CreatePartitionsRequest;
 import io.flotilla.proto.v1.CreateQueueRequest;
 import io.flotilla.proto.v1.CreateQueueResponse;
 import io.flotilla.proto.v1.DeleteQueueRequest;
@@ -35,6 +39,8 @@ import io.flotilla.proto.v1.DescribeShareGroupResponse;
 import io.flotilla.proto.v1.ListQueuesResponse;
 import io.flotilla.proto.v1.PurgeQueueRequest;
 import io.flotilla.proto.v1.PurgeQueueResponse;
+import io.flotilla.proto.v1.RedriveDeadLetterRequest;
+import io.flotilla.proto.v1.RedriveDeadLetterResponse;
 import io.flotilla.proto.v1.RedriveQueueRequest;
 import io.flotilla.proto.v1.RedriveQueueResponse;
 import io.flotilla.proto.v1.SharePartitionDescription;
@@ -53,15 +59,22 @@ public final class QueueAdminApi {
 
     private final GatewayContext context;
     private final AdminApi admin;
+    private final GroupApi groups;
     private final ShareAdminApi shares;
     private final QueueApi queues;
     private final PublishApi publish;
     private final MemoryPool redrives;
 
     public QueueAdminApi(
-            GatewayContext context, AdminApi admin, ShareAdminApi shares, QueueApi queues, PublishApi publish) {
+            GatewayContext context,
+            AdminApi admin,
+            GroupApi groups,
+            ShareAdminApi shares,
+            QueueApi queues,
+            PublishApi publish) {
         this.context = context;
         this.admin = admin;
+        this.groups = groups;
         this.shares = shares;
         this.queues = queues;
         this.publish = publish;
@@ -69,7 +82,7 @@ public final class QueueAdminApi {
     }
 
     public CompletableFuture<CreateQueueResponse> create(CreateQueueRequest request, CallContext caller) {
-        return audited(request, caller, new QueueCreation(call(request.getName(), caller), request).start());
+        return audited(request, caller, new QueueCreation(call(request.getName(), caller), groups, request).start());
     }
 
     public CompletableFuture<DeleteQueueResponse> delete(DeleteQueueRequest request, CallContext caller) {
@@ -99,15 +112,34 @@ public final class QueueAdminApi {
         QueueCall call = call(request.getName(), caller);
         call.require(AclOperation.DESCRIBE, Resource.topic(call.name()), Resource.group(call.name()));
         return call.topic()
-                .thenCompose(topic -> group(call, topic.name())
-                        .thenCombine(
-                                group(call, call.deadLetters()),
-                                (jobs, letters) -> description(call, topic, jobs, letters)));
+                .thenCompose(topic -> CompletableFutures.allAsList(
+                                List.of(group(call, topic.name()), group(call, call.deadLetters())))
+                        .thenCompose(both -> {
+                            DescribeShareGroupResponse letters = both.get(1);
+                            DescribeQueueResponse queue = description(call, topic, both.get(0), letters);
+                            return request.getDetails()
+                                    ? withDetails(call, topic, letters, queue)
+                                    : CompletableFuture.completedFuture(queue);
+                        }));
+    }
+
+    private static CompletableFuture<DescribeQueueResponse> withDetails(
+            QueueCall call, TopicImage topic, DescribeShareGroupResponse letters, DescribeQueueResponse queue) {
+        var details = new QueueDetails(call);
+        return details.workers(topic)
+                .thenCombine(
+                        details.oldestLetters(letters),
+                        (workers, oldest) -> queue.toBuilder()
+                                .addAllWorkers(workers)
+                                .addAllOldestDeadLetters(oldest)
+                                .build());
     }
 
     private static DescribeQueueResponse description(
             QueueCall call, TopicImage topic, DescribeShareGroupResponse jobs, DescribeShareGroupResponse letters) {
-        DescribeQueueResponse.Builder queue = settings(call, topic).addAllWarnings(jobs.getWarningsList());
+        DescribeQueueResponse.Builder queue = settings(call, topic)
+                .addAllWarnings(jobs.getWarningsList())
+                .addAllWarnings(ShareAdminApi.fullWarnings(letters.getPartitionsList()));
         for (SharePartitionDescription partition : partitions(topic, jobs)) {
             queue.addSharePartitions(partition)
                     .setLocked(queue.getLocked() + partition.getLocked())
@@ -211,18 +243,14 @@ public final class QueueAdminApi {
         return List.of(group.build(), jobs.build(), letters.build());
     }
 
-    private CompletableFuture<?> grow(QueueCall call, TopicImage topic, int partitions) {
+    private static CompletableFuture<?> grow(QueueCall call, TopicImage topic, int partitions) {
         if (partitions == 0) {
             return QueueCall.done();
         } else if (partitions == topic.partitions().size()) {
             return call.createSharePartitions(topic);
         }
-        CreatePartitionsRequest.Builder request = CreatePartitionsRequest.newBuilder();
-        request.addTopicsBuilder().setTopic(topic.name()).setCount(partitions);
-        return admin.createPartitions(request.build(), call.caller()).thenCompose(response -> {
-            QueueCall.throwIfSet(response.getResults(0).getError());
-            return QueueCall.partlyApplied(call.topic().thenCompose(call::createSharePartitions));
-        });
+        return call.addPartitions(partitions)
+                .thenCompose(grown -> QueueCall.partlyApplied(call.topic().thenCompose(call::createSharePartitions)));
     }
 
     public CompletableFuture<PurgeQueueResponse> purge(PurgeQueueRequest request, CallContext caller) {
@@ -268,6 +296,44 @@ public final class QueueAdminApi {
             topic.requireWritable();
             return new QueueRedrive(call, queues, publish, redrives, topic).start(request);
         }));
+    }
+
+    public CompletableFuture<RedriveDeadLetterResponse> redriveOne(
+            RedriveDeadLetterRequest request, CallContext caller) {
+        QueueCall call = call(request.getName(), caller);
+        call.require(AclOperation.READ, Resource.topic(call.deadLetters()), Resource.group(call.deadLetters()));
+        call.require(AclOperation.WRITE, Resource.topic(call.name()));
+        return audited(request, caller, call.topic().thenCompose(topic -> {
+            topic.requireWritable();
+            var letter = QueueRecord.of(
+                    call,
+                    call.requireDeadLetterTopic(),
+                    request.hasPartition() ? request.getPartition() : null,
+                    request.hasOffset() ? request.getOffset() : null);
+            return new QueueRedrive(call, queues, publish, redrives, topic)
+                    .moveOne(letter)
+                    .thenApply(moved -> RedriveDeadLetterResponse.newBuilder()
+                            .setRedriven(moved)
+                            .build());
+        }));
+    }
+
+    public CompletableFuture<CancelJobResponse> cancel(CancelJobRequest request, CallContext caller) {
+        QueueCall call = call(request.getName(), caller);
+        String target = request.getDeadLetter() ? call.deadLetters() : call.name();
+        call.require(AclOperation.READ, Resource.topic(target), Resource.group(target));
+        CompletableFuture<CancelJobResponse> cancelled = call.topic()
+                .thenApply(jobs -> QueueRecord.of(
+                        call,
+                        request.getDeadLetter() ? call.requireDeadLetterTopic() : jobs,
+                        request.hasPartition() ? request.getPartition() : null,
+                        request.hasOffset() ? request.getOffset() : null))
+                .thenCompose(QueueRecord::cancel)
+                .thenApply(state -> CancelJobResponse.newBuilder()
+                        .setCancelled(state != ShareState.SHARE_STATE_UNSPECIFIED)
+                        .setLocked(state == ShareState.SHARE_STATE_LOCKED)
+                        .build());
+        return audited(request, caller, cancelled);
     }
 
     private QueueCall call(String name, CallContext caller) {

@@ -34,6 +34,7 @@ import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigResource;
 import io.flotilla.proto.v1.ConfigResourceType;
+import io.flotilla.proto.v1.CreatePartitionsRequest;
 import io.flotilla.proto.v1.DescribeShareGroupRequest;
 import java.util.ArrayList;
 import java.util.List;
@@ -206,6 +207,11 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
      * disturb a worker that came first: the coordinator rejects it, and the retry finds the partition.
      */
     CompletableFuture<?> createSharePartitions(TopicImage topic) {
+        return createSharePartitions(topic, Map.of());
+    }
+
+    /** @param starts the first offset of each partition, if it is not 0 */
+    CompletableFuture<?> createSharePartitions(TopicImage topic, Map<PartitionId, Long> starts) {
         if (topic.isMirrored()) { // its mirror creates them
             return done();
         }
@@ -217,7 +223,7 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
                                 .setLoad(LoadShareState.newBuilder()
                                         .setPartition(ShareGroups.message(id))
                                         .setLeaderEpoch(-1)
-                                        .setInitialOffset(0))
+                                        .setInitialOffset(starts.getOrDefault(id, 0L)))
                                 .build());
         return retry(
                 "the coordinator of group '" + topic.name() + "'",
@@ -227,6 +233,24 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
                                         .filter(id -> !existing.containsKey(id))
                                         .toList(),
                                 create)));
+    }
+
+    /** Omits the partitions whose leader does not respond. */
+    CompletableFuture<Map<PartitionId, Long>> logStarts(TopicImage topic) {
+        return shares.lags()
+                .measure(Lists.transform(partitions(topic), id -> new PartitionLagClient.PartitionOffset(id, 0)))
+                .thenApply(logs -> {
+                    Map<PartitionId, Long> starts = new TreeMap<>();
+                    logs.forEach((at, log) -> starts.put(at.partition(), log.getLogStartOffset()));
+                    return starts;
+                });
+    }
+
+    CompletableFuture<Void> addPartitions(int total) {
+        CreatePartitionsRequest.Builder request = CreatePartitionsRequest.newBuilder();
+        request.addTopicsBuilder().setTopic(name).setCount(total);
+        return admin.createPartitions(request.build(), caller)
+                .thenAccept(response -> throwIfSet(response.getResults(0).getError()));
     }
 
     /** Skips the alterations that have no changes. */

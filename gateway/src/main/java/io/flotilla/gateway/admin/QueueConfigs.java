@@ -112,6 +112,10 @@ final class QueueConfigs {
         return key.startsWith("share.") || GroupConfigKey.named(key).isPresent();
     }
 
+    static boolean isFixed(String key) {
+        return FIXED.contains(key);
+    }
+
     static boolean isOfBothTopics(String key) {
         return OF_BOTH_TOPICS.contains(key);
     }

@@ -3,6 +3,7 @@ package io.flotilla.gateway.admin;
 import com.google.common.base.Ascii;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
+import io.flotilla.broker.request.api.group.GroupApi;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.GroupConfigKey;
@@ -30,9 +31,10 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Creates the parts that a queue lacks. The queue's topic follows the dead-letter topic and the group's configs, so
- * that no job can arrive while a failure would drop it.
+ * that no job can arrive while a failure would drop it. An existing topic is {@linkplain TopicAdoption adopted} at that
+ * point instead.
  */
-record QueueCreation(QueueCall call, CreateQueueRequest request) {
+record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request) {
     CompletableFuture<CreateQueueResponse> start() {
         if (!call.allows(AclOperation.CREATE, Resource.CLUSTER)) {
             call.require(AclOperation.CREATE, Resource.topic(call.name()), Resource.topic(call.deadLetters()));
@@ -49,17 +51,24 @@ record QueueCreation(QueueCall call, CreateQueueRequest request) {
                 .thenAccept(this::checkMetadata)
                 .thenCompose(
                         checked -> CompletableFuture.allOf(checkGroup(call.name()), checkGroup(call.deadLetters())))
-                .thenCompose(checked -> create())
-                .thenApply(created ->
-                        CreateQueueResponse.newBuilder().setCreated(created).build());
+                .thenCompose(checked -> adoption().map(TopicAdoption::check).orElseGet(QueueCall::done))
+                .thenCompose(checked -> create());
+    }
+
+    /** Present while the topic exists, and is not a queue. */
+    private Optional<TopicAdoption> adoption() {
+        return call.image()
+                .topics()
+                .named(call.name())
+                .filter(topic -> !Queues.isQueue(topic))
+                .map(topic -> new TopicAdoption(call, groups, request, topic));
     }
 
     private void checkMetadata(MetadataImage image) {
         Optional<TopicImage> topic = image.topics().named(call.name());
         Optional<TopicImage> letters = image.topics().named(call.deadLetters());
-        if (topic.isPresent() && !Queues.isQueue(topic.get())) {
-            throw taken("topic '" + call.name() + "' exists, and is not a queue");
-        } else if (letters.isPresent() && !Queues.isDeadLetterTopic(letters.get())) {
+        adoption().ifPresent(TopicAdoption::checkMetadata);
+        if (letters.isPresent() && !Queues.isDeadLetterTopic(letters.get())) {
             throw taken("topic '" + call.deadLetters() + "' exists, and does not belong to a queue");
         }
         Map<String, String> ofGroup = image.groupOverrides(call.name());
@@ -67,7 +76,7 @@ record QueueCreation(QueueCall call, CreateQueueRequest request) {
         if (!target.equals(call.deadLetters()) && (topic.isPresent() ? !target.isEmpty() : !ofGroup.isEmpty())) {
             throw taken("group '" + call.name() + "' has configs that are not a queue's");
         }
-        topic.ifPresent(existing -> checkSettings(existing, image));
+        topic.filter(Queues::isQueue).ifPresent(existing -> checkSettings(existing, image));
     }
 
     private void checkSettings(TopicImage topic, MetadataImage image) {
@@ -117,17 +126,22 @@ record QueueCreation(QueueCall call, CreateQueueRequest request) {
                         })
                 .thenCompose(usable -> call.stored(group))
                 .thenAccept(stored -> {
-                    if (call.image().topics().named(group).isEmpty() && call.readsOtherTopics(group, stored)) {
+                    if (call.image()
+                                    .topics()
+                                    .named(group)
+                                    .filter(topic -> Queues.isQueue(topic) || Queues.isDeadLetterTopic(topic))
+                                    .isEmpty()
+                            && call.readsOtherTopics(group, stored)) {
                         throw taken("share group '" + group + "' reads other topics");
                     }
                 });
     }
 
-    private CompletableFuture<Boolean> create() {
+    private CompletableFuture<CreateQueueResponse> create() {
         Optional<TopicImage> existing = call.image().topics().named(call.name());
         Map<String, String> configs = QueueConfigs.defaults(call.name());
-        configs.putAll(request.getConfigsMap());
         existing.ifPresent(topic -> configs.putAll(topic.configs()));
+        configs.putAll(request.getConfigsMap());
         NewTopic jobs = NewTopic.newBuilder()
                 .setName(call.name())
                 .setPartitions(request.getPartitions())
@@ -145,12 +159,36 @@ record QueueCreation(QueueCall call, CreateQueueRequest request) {
         // The dead-letter topic does not exist yet, so its name cannot be validated.
         ConfigAlteration trial = call.replaceGroupConfigs(
                 call.name(), Maps.filterKeys(ofGroup, key -> !key.equals(QueueConfigs.DEAD_LETTER_TOPIC)));
-        return call.alterConfigs(existing.isPresent() ? List.of() : List.of(trial), true)
+        return call.alterConfigs(existing.filter(Queues::isQueue).isPresent() ? List.of() : List.of(trial), true)
                 .thenCompose(valid -> createIfAbsent(jobs, true))
                 .thenCompose(valid -> createIfAbsent(letters, false))
                 .thenCompose(first -> QueueCall.partlyApplied(configureGroup(ofGroup)
                         .thenCompose(configured -> createIfAbsent(jobs, false))
-                        .thenCompose(created -> finish().thenApply(finished -> created))));
+                        .thenCompose(created -> created
+                                ? CompletableFuture.completedFuture(CreateQueueResponse.newBuilder()
+                                        .setCreated(true)
+                                        .build())
+                                : adoptIfNeeded())
+                        .thenCompose(response -> finish(existing.isPresent()).thenApply(finished -> response))));
+    }
+
+    /** Checks again, because a producer may have auto-created the topic during this request. */
+    private CompletableFuture<CreateQueueResponse> adoptIfNeeded() {
+        return call.latestImage()
+                .thenCompose(image -> adoption()
+                        .map(this::adopt)
+                        .orElseGet(() -> CompletableFuture.completedFuture(CreateQueueResponse.getDefaultInstance())));
+    }
+
+    private CompletableFuture<CreateQueueResponse> adopt(TopicAdoption adoption) {
+        return adoption.check()
+                .thenCompose(checked -> adoption.apply())
+                .thenCompose(applied -> call.stored(call.name()))
+                .thenApply(group -> CreateQueueResponse.newBuilder()
+                        .setCreated(true)
+                        .setAdopted(true)
+                        .addAllWarnings(adoption.warnings(group))
+                        .build());
     }
 
     /** An existing queue keeps its configs, and gains the defaults only if it would drop failed jobs. */
@@ -158,7 +196,11 @@ record QueueCreation(QueueCall call, CreateQueueRequest request) {
         return call.latestImage().thenCompose(image -> {
             checkMetadata(image);
             Map<String, String> configs = new TreeMap<>(wanted);
-            if (image.topics().named(call.name()).isPresent()) {
+            if (adoption().isPresent()) {
+                configs.putAll(Maps.filterKeys(
+                        call.groupConfigs(call.name()),
+                        key -> !QueueConfigs.isFixed(key) && !request.containsConfigs(key)));
+            } else if (image.topics().named(call.name()).isPresent()) {
                 if (image.shareGroupConfig(call.name()).deadLetterTopic().equals(call.deadLetters())) {
                     return QueueCall.done();
                 }
@@ -169,11 +211,15 @@ record QueueCreation(QueueCall call, CreateQueueRequest request) {
         });
     }
 
-    private CompletableFuture<Void> finish() {
+    /** @param existed whether the topic may have deleted records, which must not count as lost jobs */
+    private CompletableFuture<Void> finish(boolean existed) {
         return call.topic().thenCompose(topic -> {
             checkMetadata(call.image()); // a concurrent request may have won
             return CompletableFuture.allOf(
-                    call.createSharePartitions(topic), call.createSharePartitions(call.requireDeadLetterTopic()));
+                    existed
+                            ? call.logStarts(topic).thenCompose(starts -> call.createSharePartitions(topic, starts))
+                            : call.createSharePartitions(topic),
+                    call.createSharePartitions(call.requireDeadLetterTopic()));
         });
     }
 

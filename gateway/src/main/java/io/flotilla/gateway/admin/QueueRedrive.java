@@ -28,6 +28,7 @@ import io.flotilla.proto.v1.RedriveQueueRequest;
 import io.flotilla.proto.v1.RedriveQueueResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -35,9 +36,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One RedriveQueue request. It locks dead letters as their share group, publishes them to the queue, and accepts those
- * that the queue has acknowledged. A letter that the queue refuses stays locked until the request ends, so that those
- * behind it move. Confined to the call's loop.
+ * One redrive request. It locks dead letters as their share group, publishes them to the queue, and accepts those that
+ * the queue has acknowledged. A letter that the queue refuses stays locked until the request ends, so that those behind
+ * it move. Confined to the call's loop.
  */
 final class QueueRedrive {
     private static final int BATCH_BYTES = 1 << 20;
@@ -100,6 +101,53 @@ final class QueueRedrive {
                         call.loop())
                 .handle((moved, failure) -> failure)
                 .thenComposeAsync(this::finish, call.loop());
+    }
+
+    /** Instead of {@link #start}: moves one letter, without locking it. False if it is already finished. */
+    CompletableFuture<Boolean> moveOne(QueueRecord letter) {
+        return call.retry("the dead letter, or memory for it", () -> readIfUnfinished(letter))
+                .thenComposeAsync(
+                        found -> found.isEmpty()
+                                ? CompletableFuture.completedFuture(false)
+                                : publishAndCancel(letter, found),
+                        call.loop())
+                .whenCompleteAsync((moved, failure) -> lease.release(), call.loop());
+    }
+
+    private CompletableFuture<List<ReceivedRecord>> readIfUnfinished(QueueRecord letter) {
+        return reserve()
+                .thenCompose(reserved -> letter.nextUnfinished(1))
+                .thenCompose(next -> next.contains(letter.offset())
+                        ? letter.read(bytesMax)
+                        : CompletableFuture.completedFuture(AcquiredRecords.getDefaultInstance()))
+                .thenApplyAsync(
+                        read -> {
+                            checkRead(read);
+                            return read.getRecordsList();
+                        },
+                        call.loop());
+    }
+
+    private CompletableFuture<Boolean> publishAndCancel(QueueRecord letter, List<ReceivedRecord> found) {
+        if (refuseForeign(found).isEmpty()) {
+            throw Objects.requireNonNull(firstRefusal);
+        }
+        return publish.republish(
+                        jobs,
+                        List.of(job(found.get(0).getRecord()).build()),
+                        mover.until(nowNanos() + PUBLISH_TIMEOUT_NANOS))
+                .thenCompose(published -> {
+                    QueueCall.throwIfSet(published.getError());
+                    var patient = new QueueCall(
+                            call.context(),
+                            call.admin(),
+                            call.shares(),
+                            call.name(),
+                            mover.until(nowNanos() + TimeUnit.MILLISECONDS.toNanos(LOCK_MS)));
+                    return QueueCall.partlyApplied(
+                            new QueueRecord(patient, letters, letter.id(), letter.offset()).cancel());
+                })
+                .thenApply(state -> true);
     }
 
     /** After progress the caller needs the count and the end offsets. Its next request gets a lasting error. */
@@ -188,9 +236,8 @@ final class QueueRedrive {
         return awaited;
     }
 
-    /** Fails unless it has letters to move. */
-    private CompletableFuture<List<ReceivedRecord>> onLocked(PartitionId id, AcquiredRecords locked) {
-        if (locked.getError().getCode() == ErrorCode.MESSAGE_TOO_LARGE.number()) {
+    private void checkRead(AcquiredRecords read) {
+        if (read.getError().getCode() == ErrorCode.MESSAGE_TOO_LARGE.number()) {
             if (bytesMax >= call.image().batchBytesMax()) {
                 throw QueueCall.error(
                         ErrorCode.MESSAGE_TOO_LARGE,
@@ -201,7 +248,12 @@ final class QueueRedrive {
             bytesMax *= 2;
             throw QueueCall.error(ErrorCode.OVERLOADED, "a large letter needs a larger reservation");
         }
-        QueueCall.throwIfSet(locked.getError());
+        QueueCall.throwIfSet(read.getError());
+    }
+
+    /** Fails unless it has letters to move. */
+    private CompletableFuture<List<ReceivedRecord>> onLocked(PartitionId id, AcquiredRecords locked) {
+        checkRead(locked);
         List<ReceivedRecord> covered = new ArrayList<>();
         List<String> others = new ArrayList<>();
         for (ReceivedRecord letter : locked.getRecordsList()) {

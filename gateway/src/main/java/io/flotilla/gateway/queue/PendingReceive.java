@@ -7,6 +7,7 @@ import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.CallLoop;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.request.api.share.ShareWorkers;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.stream.Outages;
 import io.flotilla.model.call.CallContext;
@@ -292,6 +293,7 @@ final class PendingReceive {
             Leader leader, Collection<SharePartitionId> partitions, int recordsMax, int waitMs) {
         var acquire = AcquireRecords.newBuilder()
                 .setPrincipal(caller.principal())
+                .setWorker(ShareWorkers.worker(caller))
                 .addAllPartitions(partitions)
                 .setMaxRecords(recordsMax)
                 .setMaxRecordBytes(

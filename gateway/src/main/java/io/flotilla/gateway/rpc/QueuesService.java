@@ -18,6 +18,8 @@ public final class QueuesService {
                 .unary(QueuesServiceGrpc.getAlterQueueMethod(), api::alter)
                 .unary(QueuesServiceGrpc.getPurgeQueueMethod(), api::purge)
                 .unary(QueuesServiceGrpc.getRedriveQueueMethod(), api::redrive)
+                .unary(QueuesServiceGrpc.getCancelJobMethod(), api::cancel)
+                .unary(QueuesServiceGrpc.getRedriveDeadLetterMethod(), api::redriveOne)
                 .unary(QueuesServiceGrpc.getDeleteQueueMethod(), api::delete)
                 .build();
     }

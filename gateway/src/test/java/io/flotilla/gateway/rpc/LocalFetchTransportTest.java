@@ -267,6 +267,7 @@ class LocalFetchTransportTest implements FetchTransport.StreamListener, LastCont
         var partition = new Partition(
                 new PartitionConfig(
                         new PartitionId(ConsumeFixture.TOPIC_ID, 0),
+                        "orders",
                         log,
                         new Flusher(fsync -> {}, health, () -> {}),
                         new DirectorySpace(files, 0),

@@ -157,7 +157,7 @@ record MetadataHandler(KafkaContext context) {
         CreateTopicsRequest.Builder request = CreateTopicsRequest.newBuilder();
         names.stream()
                 .limit(AUTO_CREATED_MAX)
-                .forEach(name -> request.addTopicsBuilder().setName(name));
+                .forEach(name -> request.addTopicsBuilder().setName(name).setAutoCreated(true));
         return context.admin()
                 .createTopics(request.build(), caller.until(context.nowNanos() + WAIT_NANOS))
                 .handle((created, failure) -> failure != null

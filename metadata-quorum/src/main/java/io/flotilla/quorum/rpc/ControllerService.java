@@ -169,6 +169,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
                 .setId(Ids.bytes(new TopicId(origin.ids().get())))
                 .setPartitions(topic.getPartitions())
                 .setReplicationFactor(topic.getReplicationFactor())
+                .setAutoCreated(topic.getAutoCreated())
                 .putAllConfigs(topic.getConfigsMap());
         topic.getAssignmentsList()
                 .forEach(assigned -> requested.addAssignments(AssignedReplicas.newBuilder()

@@ -27,6 +27,9 @@ public record CallContext(
     /** Principal of the broker itself. No client can have it, since theirs start with "User:". */
     public static final String INTERNAL = "flotilla";
 
+    /** The listener of the HTTP API. */
+    public static final String HTTP_LISTENER = "HTTP";
+
     /** A caller that gets the addresses of the brokers' default client listeners. */
     public CallContext(
             String principal, String clientId, String host, String listener, long deadlineNanos, String traceId) {

@@ -36,7 +36,11 @@ public sealed interface MetadataRecord {
     record BrokerRemoved(int brokerId) implements MetadataRecord {}
 
     /** A topic was created; its configs and partitions follow as separate records. */
-    record TopicCreated(String name, TopicId id) implements MetadataRecord {}
+    record TopicCreated(String name, TopicId id, boolean autoCreated) implements MetadataRecord {
+        public TopicCreated(String name, TopicId id) {
+            this(name, id, false);
+        }
+    }
 
     /** A topic was deleted, with its configs and partitions. */
     record TopicRemoved(TopicId id) implements MetadataRecord {}

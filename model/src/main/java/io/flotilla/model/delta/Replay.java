@@ -77,7 +77,8 @@ public final class Replay {
         } else if (record instanceof BrokerRemoved removed) {
             return image.withBrokers(image.brokers().without(removed.brokerId()));
         } else if (record instanceof TopicCreated created) {
-            return image.withTopics(image.topics().with(TopicImage.empty(created.name(), created.id())));
+            return image.withTopics(
+                    image.topics().with(TopicImage.empty(created.name(), created.id(), created.autoCreated())));
         } else if (record instanceof TopicRemoved removed) {
             return image.withTopics(image.topics().without(removed.id()));
         } else if (record instanceof BrokerConfigSet set) {

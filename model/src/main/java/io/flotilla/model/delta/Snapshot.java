@@ -89,7 +89,7 @@ public final class Snapshot {
     }
 
     private static void topic(TopicImage topic, Consumer<MetadataRecord> sink) {
-        sink.accept(new TopicCreated(topic.name(), topic.id()));
+        sink.accept(new TopicCreated(topic.name(), topic.id(), topic.autoCreated()));
         if (topic.tiering().isEnabled()) {
             sink.accept(new TopicTieringSet(topic.id(), topic.tiering()));
         }

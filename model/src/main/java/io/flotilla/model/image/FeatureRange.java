@@ -146,6 +146,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: one topic can be restored from a checkpoint. */
     public static final int TOPIC_RESTORE = 16;
 
+    /** From this level on: auto-created topics are marked, and leaders list workers and read single dead letters. */
+    public static final int QUEUE_OPERATIONS = 16;
+
     /** From this level on: mirrors copy the state of each record of a share group. */
     public static final int MIRRORED_SHARE_STATE = 16;
 

@@ -18,6 +18,7 @@ import org.pcollections.TreePVector;
  *
  * @param configs the overrides set on this topic
  * @param defaults the cluster defaults that it inherits; maintained by {@link TopicsImage}
+ * @param autoCreated whether it was created only because a client used its name
  */
 public record TopicImage(
         String name,
@@ -27,8 +28,13 @@ public record TopicImage(
         PVector<PartitionState> partitions,
         Optional<TopicMirror> mirror,
         TopicTiering tiering,
-        Optional<TopicRestore> restore) {
+        Optional<TopicRestore> restore,
+        boolean autoCreated) {
     public static TopicImage empty(String name, TopicId id) {
+        return empty(name, id, false);
+    }
+
+    public static TopicImage empty(String name, TopicId id, boolean autoCreated) {
         return new TopicImage(
                 name,
                 id,
@@ -37,7 +43,8 @@ public record TopicImage(
                 TreePVector.empty(),
                 Optional.empty(),
                 TopicTiering.NONE,
-                Optional.empty());
+                Optional.empty(),
+                autoCreated);
     }
 
     public Optional<PartitionState> partition(int number) {
@@ -105,7 +112,7 @@ public record TopicImage(
     TopicImage withDefaults(PMap<String, String> newDefaults) {
         return defaults.equals(newDefaults)
                 ? this
-                : new TopicImage(name, id, configs, newDefaults, partitions, mirror, tiering, restore);
+                : new TopicImage(name, id, configs, newDefaults, partitions, mirror, tiering, restore, autoCreated);
     }
 
     /** Replaces partition {@code number}, or appends it if {@code number} equals the partition count. */
@@ -122,7 +129,8 @@ public record TopicImage(
                 number == partitions.size() ? partitions.plus(state) : partitions.with(number, state),
                 mirror,
                 tiering,
-                restore);
+                restore,
+                autoCreated);
     }
 
     public TopicImage withConfig(String key, Optional<String> value) {
@@ -134,19 +142,22 @@ public record TopicImage(
                 partitions,
                 mirror,
                 tiering,
-                restore);
+                restore,
+                autoCreated);
     }
 
     public TopicImage withTiering(TopicTiering change) {
-        return new TopicImage(name, id, configs, defaults, partitions, mirror, tiering.with(change), restore);
+        return new TopicImage(
+                name, id, configs, defaults, partitions, mirror, tiering.with(change), restore, autoCreated);
     }
 
     public TopicImage withMirror(Optional<TopicMirror> newMirror) {
-        return new TopicImage(name, id, configs, defaults, partitions, newMirror, tiering, restore);
+        return new TopicImage(name, id, configs, defaults, partitions, newMirror, tiering, restore, autoCreated);
     }
 
     public TopicImage withRestore(TopicRestore state) {
-        return new TopicImage(name, id, configs, defaults, partitions, mirror, tiering, Optional.of(state));
+        return new TopicImage(
+                name, id, configs, defaults, partitions, mirror, tiering, Optional.of(state), autoCreated);
     }
 
     /** Whether only its restore may write to it. */

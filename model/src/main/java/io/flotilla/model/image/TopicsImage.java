@@ -41,6 +41,13 @@ public record TopicsImage(
         return withId(id.topic()).flatMap(topic -> topic.partition(id.partition()));
     }
 
+    /** For messages, as in "orders-3". Has the id instead of the name if the topic is unknown. */
+    public String nameOf(PartitionId id) {
+        return withId(id.topic())
+                .map(topic -> topic.name() + "-" + id.partition())
+                .orElseGet(id::toString);
+    }
+
     /** The names from this one on, in order. */
     public Set<String> namesFrom(String first) {
         return ((NavigableMap<String, TopicImage>) byName).tailMap(first, true).keySet();

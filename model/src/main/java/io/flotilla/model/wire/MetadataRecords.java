@@ -65,7 +65,7 @@ public final class MetadataRecords {
         } else if (record instanceof BrokerRemoved removed) {
             message.setBrokerRemoved(BrokerRemovedRecord.newBuilder().setBrokerId(removed.brokerId()));
         } else if (record instanceof TopicCreated created) {
-            message.setTopic(TopicRecord.newBuilder().setName(created.name()).setId(Ids.bytes(created.id())));
+            message.setTopic(topic(created));
         } else if (record instanceof TopicRemoved removed) {
             message.setTopicRemoved(TopicRemovedRecord.newBuilder().setId(Ids.bytes(removed.id())));
         } else if (record instanceof TopicConfigSet set) {
@@ -115,6 +115,13 @@ public final class MetadataRecords {
         return message.build();
     }
 
+    private static TopicRecord.Builder topic(TopicCreated created) {
+        return TopicRecord.newBuilder()
+                .setName(created.name())
+                .setId(Ids.bytes(created.id()))
+                .setAutoCreated(created.autoCreated());
+    }
+
     private static TopicConfigRecord.Builder topicConfig(TopicConfigSet set) {
         TopicConfigRecord.Builder config = TopicConfigRecord.newBuilder()
                 .setTopicId(Ids.bytes(set.topic()))
@@ -140,7 +147,8 @@ public final class MetadataRecords {
             case TOPIC ->
                 new TopicCreated(
                         message.getTopic().getName(),
-                        Ids.topic(message.getTopic().getId()));
+                        Ids.topic(message.getTopic().getId()),
+                        message.getTopic().getAutoCreated());
             case TOPIC_REMOVED ->
                 new TopicRemoved(Ids.topic(message.getTopicRemoved().getId()));
             case TOPIC_CONFIG -> config(message.getTopicConfig());

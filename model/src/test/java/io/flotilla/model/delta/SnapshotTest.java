@@ -43,7 +43,7 @@ class SnapshotTest {
             new BrokerSet(broker(1, true)),
             new BrokerSet(broker(2, false)),
             new BrokerSet(broker(3, false)),
-            new TopicCreated("orders", ORDERS),
+            new TopicCreated("orders", ORDERS, true),
             new TopicConfigSet(ORDERS, "min.insync.replicas", Optional.of("1")),
             new TopicConfigSet(ORDERS, "segment.bytes", Optional.of("1048576")),
             new PartitionSet(ORDERS, 0, partition(1, 0)),

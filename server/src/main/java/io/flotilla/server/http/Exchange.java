@@ -45,7 +45,6 @@ import org.jspecify.annotations.Nullable;
 /** One request and its response. Only the first response is sent. Thread-safe, unless a method says otherwise. */
 public final class Exchange {
     private static final int WRITE_BYTES_MAX = 32 << 10;
-    private static final String LISTENER = "HTTP";
 
     private final HttpConnection connection;
     private final HttpRequest request;
@@ -115,7 +114,12 @@ public final class Exchange {
         Runnable resume = () -> run(() -> {
             Identity identity = pending.join();
             var caller = new CallContext(
-                    identity.principal(), clientId(), remoteAddress().getHostAddress(), LISTENER, Long.MAX_VALUE, "");
+                    identity.principal(),
+                    clientId(),
+                    remoteAddress().getHostAddress(),
+                    CallContext.HTTP_LISTENER,
+                    Long.MAX_VALUE,
+                    "");
             if (!identity.equals(Identity.ANONYMOUS)) {
                 every(Identity.CHECK_INTERVAL_MS, () -> {
                     if (!identity.isValid()) {

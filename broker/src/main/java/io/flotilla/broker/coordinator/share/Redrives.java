@@ -13,9 +13,11 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.record.DeadLetterHeaders;
+import io.flotilla.proto.internal.v1.AcquiredRecords;
 import io.flotilla.proto.internal.v1.DeadLetterSource;
 import io.flotilla.proto.internal.v1.DeadLetterSources;
 import io.flotilla.proto.internal.v1.ReadDeadLetters;
+import io.flotilla.proto.internal.v1.ReadShareRecord;
 import io.flotilla.proto.internal.v1.ReopenRecords;
 import io.flotilla.proto.internal.v1.ReopenedRecords;
 import io.flotilla.proto.internal.v1.ShareHead;
@@ -33,7 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 
 /**
- * The two steps of a redrive that run on partition leaders. Futures fail with a FlotillaException.
+ * The steps of a redrive that run on partition leaders. Futures fail with a FlotillaException.
  *
  * <p>Only a group's last reset is remembered, so a record that an earlier reset delivered again can still be redriven.
  */
@@ -46,6 +48,34 @@ public final class Redrives {
     /** @param present those of the request's sources that the log still has */
     private record Found(
             List<ScannedRecord> records, Set<DeadLetterSource> present, long logStart, long readableEnd, long logEnd) {}
+
+    /** Reads one dead letter, whatever its state. */
+    public static CompletableFuture<AcquiredRecords> readRecord(
+            SharePartitionManager partitions, String group, ReadShareRecord request) {
+        long offset = request.getAt().getOffset();
+        return partitions.read(group, ShareGroups.partitionId(request.getAt()), (reader, config) -> {
+            if (offset < reader.log().logStart()) {
+                return CompletableFuture.completedFuture(AcquiredRecords.getDefaultInstance());
+            } else if (offset >= reader.readableEnd()) {
+                return CompletableFuture.failedFuture(FlotillaError.notApplied(
+                                offset < reader.log().view().logEnd()
+                                        ? ErrorCode.OFFSET_NOT_AVAILABLE
+                                        : ErrorCode.OFFSET_OUT_OF_RANGE,
+                                "there is no dead letter at offset " + offset + "; use an offset below "
+                                        + reader.readableEnd())
+                        .exception());
+            }
+            return reader.readAt(partitions.readers(), offset, part -> {
+                ShareLogReader.Read read = part.read(List.of(offset), "", LETTER_BYTES, request.getMaxBytes());
+                AcquiredRecords.Builder result = AcquiredRecords.newBuilder();
+                read.records().forEach(record -> result.addRecordsBuilder().setRecord(record));
+                if (!read.tooLarge().isEmpty()) {
+                    result.getErrorBuilder().setCode(ErrorCode.MESSAGE_TOO_LARGE.number());
+                }
+                return result.build();
+            });
+        });
+    }
 
     /** Reads which records the group's dead letters name. Counts all other records as skipped. */
     public static CompletableFuture<DeadLetterSources> readSources(

@@ -170,8 +170,9 @@ public final class SharePartitionManager {
                 .orElse(null);
         ShareGroupConfig config = ports.image().get().shareGroupConfig(group);
         return log == null
-                ? CompletableFuture.failedFuture(
-                        ShareErrors.unloaded("it does not lead " + id).exception())
+                ? CompletableFuture.failedFuture(ShareErrors.unloaded("it does not lead "
+                                + ports.image().get().topics().nameOf(id))
+                        .exception())
                 : log.logStart() < 0
                         ? CompletableFuture.failedFuture(TieredLog.LOADING.exception())
                         : read.apply(new ShareLogReader(log, true), config);
@@ -214,7 +215,8 @@ public final class SharePartitionManager {
         if (topic == null || state == null) {
             onFailure.accept(FlotillaError.notApplied(
                     topic == null ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                    "this broker does not know partition " + id));
+                    "this broker does not know partition "
+                            + ports.image().get().topics().nameOf(id)));
             return;
         } else if (state.leader() != ports.brokerId() || partition == null || stopped) {
             onFailure.accept(ShareErrors.unloaded("it does not lead " + topic.name() + "-" + id.partition()));

@@ -54,7 +54,6 @@ import io.flotilla.broker.storage.segment.ReadClass;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
-import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
@@ -924,8 +923,7 @@ public final class Partition implements FollowerPartition {
     }
 
     private FlotillaError overloaded() {
-        return FlotillaError.notApplied(ErrorCode.OVERLOADED, "the event loop queue for partition " + id() + " is full")
-                .withRetryAfterMs(50);
+        return context.errors().loopFull();
     }
 
     private void publishStatus() {

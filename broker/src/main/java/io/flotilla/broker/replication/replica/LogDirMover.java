@@ -145,7 +145,8 @@ public final class LogDirMover {
             if (!ensureStarted(partition, move)) {
                 return Optional.of(FlotillaError.notApplied(
                         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-                        "broker " + context.brokerId() + " has no replica of partition " + partition));
+                        "broker " + context.brokerId() + " has no replica of partition "
+                                + context.image().get().topics().nameOf(partition)));
             }
         } catch (DiskException e) {
             return Optional.of(FlotillaError.notApplied(

@@ -251,7 +251,14 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
             }
             partition = new Partition(
                     new PartitionConfig(
-                            id, log.log(), log.flusher(), log.space(), loopOf(id), context.ports(), context.settings()),
+                            id,
+                            local.topic(),
+                            log.log(),
+                            log.flusher(),
+                            log.space(),
+                            loopOf(id),
+                            context.ports(),
+                            context.settings()),
                     local.bounds());
             if (role instanceof BecomeLeader) { // apply the role first, or a request could find it without a leader
                 applyRole(partition, role);

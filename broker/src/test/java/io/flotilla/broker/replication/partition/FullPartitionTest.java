@@ -2,6 +2,8 @@ package io.flotilla.broker.replication.partition;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.membership.clock.CapturedLog;
+import io.flotilla.broker.replication.partition.context.PartitionContext;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.request.Acks;
 import io.flotilla.model.error.ErrorCode;
@@ -9,6 +11,7 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.record.TransactionMarker;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
@@ -57,6 +60,21 @@ class FullPartitionTest {
                 .get();
 
         assertThat(leader.log().logEnd()).isEqualTo(2);
+    }
+
+    @Test
+    void rejectionsAreLoggedOnceAMinute() {
+        configure(Map.of("partition.max.bytes", "10"));
+        leader.produce(Acks.ALL, 1).get();
+
+        List<String> lines = CapturedLog.during(PartitionContext.class, () -> {
+            for (int i = 0; i < 3; i++) {
+                leader.produce(Acks.ALL, 2).error();
+                leader.clock.passMs(30_000);
+            }
+        });
+
+        assertThat(lines).hasSize(2).allMatch(line -> line.matches("\\[WARN].* orders-\\d+ is full.*"));
     }
 
     private void configure(Map<String, String> configs) {

@@ -128,6 +128,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 leader -> tiering.accept(leader));
         PartitionConfig config = new PartitionConfig(
                 new PartitionId(new TopicId(new UUID(1, 1)), 0),
+                "orders",
                 storage.log(),
                 flusher,
                 space,

@@ -122,6 +122,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         this.partition = new Partition(
                 new PartitionConfig(
                         TwoBrokers.PARTITION,
+                        "orders",
                         storage.log(),
                         new Flusher(flushing, storage.health(), () -> {}),
                         new DirectorySpace(storage.disk(), 0),

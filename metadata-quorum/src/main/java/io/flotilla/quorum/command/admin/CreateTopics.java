@@ -99,7 +99,7 @@ public final class CreateTopics {
 
     private static void create(Draft draft, NewTopic plan, List<List<Integer>> assignments) {
         TopicId id = plan.id();
-        draft.add(new TopicCreated(plan.name(), id));
+        draft.add(new TopicCreated(plan.name(), id, plan.isAutoCreated()));
         List<MetadataRecord> configs = new ArrayList<>();
         plan.configs().forEach((key, value) -> configs.add(new TopicConfigSet(id, key, Optional.of(value))));
         draft.add(configs);

@@ -5,6 +5,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.BackupRules;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TieringRules;
@@ -51,6 +52,10 @@ final class NewTopic {
 
     String name() {
         return requested.getName();
+    }
+
+    boolean isAutoCreated() {
+        return requested.getAutoCreated() && image.featureLevel() >= FeatureRange.QUEUE_OPERATIONS;
     }
 
     TopicId id() {

@@ -117,10 +117,12 @@ public final class HttpApi {
         return List.of(
                 route("GET", "/v1/queues", List.of(), QueueAdminRoutes::list),
                 route("POST", "/v1/queues", List.of(), QueueAdminRoutes::create),
-                route("GET", "/v1/queues/{queue}", List.of(), QueueAdminRoutes::describe),
+                route("GET", "/v1/queues/{queue}", List.of("details"), QueueAdminRoutes::describe),
                 route("DELETE", "/v1/queues/{queue}", List.of(), QueueAdminRoutes::delete),
                 route("POST", "/v1/queues/{queue}/alter", List.of(), QueueAdminRoutes::alter),
                 route("POST", "/v1/queues/{queue}/purge", List.of(), QueueAdminRoutes::purge),
+                route("POST", "/v1/queues/{queue}/cancel", List.of(), QueueAdminRoutes::cancel),
+                route("POST", "/v1/queues/{queue}/redrive-dead-letter", List.of(), QueueAdminRoutes::redriveOne),
                 route("POST", "/v1/queues/{queue}/redrive", List.of(), QueueAdminRoutes::redrive));
     }
 

@@ -2,11 +2,14 @@ package io.flotilla.server.http.api;
 
 import io.flotilla.gateway.admin.QueueAdminApi;
 import io.flotilla.proto.v1.AlterQueueRequest;
+import io.flotilla.proto.v1.CancelJobRequest;
 import io.flotilla.proto.v1.CreateQueueRequest;
 import io.flotilla.proto.v1.DeleteQueueRequest;
 import io.flotilla.proto.v1.DescribeQueueRequest;
 import io.flotilla.proto.v1.PurgeQueueRequest;
+import io.flotilla.proto.v1.RedriveDeadLetterRequest;
 import io.flotilla.proto.v1.RedriveQueueRequest;
+import io.flotilla.server.http.HttpException;
 import java.util.List;
 
 /** The routes under /v1/queues, one for each RPC of queues.proto. */
@@ -18,7 +21,7 @@ final class QueueAdminRoutes {
         AdminRoutes.readBody(
                 call,
                 body,
-                List.of("name", "partitions", "replication_factor", "configs"),
+                List.of("name", "partitions", "replication_factor", "configs", "adopt"),
                 () -> call.respondWith(() -> api(call).create(body.build(), call.caller())));
     }
 
@@ -27,7 +30,13 @@ final class QueueAdminRoutes {
     }
 
     static void describe(ApiCall call) {
-        var request = DescribeQueueRequest.newBuilder().setName(call.resource());
+        String details = call.parameters().getOrDefault("details", "false");
+        if (!List.of("true", "false").contains(details)) {
+            throw HttpException.invalid(400, "query parameter details is '" + details + "'; use true or false");
+        }
+        var request = DescribeQueueRequest.newBuilder()
+                .setDetails(details.equals("true"))
+                .setName(call.resource());
         call.respondWith(() -> api(call).describe(request.build(), call.lookup()));
     }
 
@@ -59,6 +68,26 @@ final class QueueAdminRoutes {
                 List.of("end_offsets", "topic_id"),
                 () -> call.respondWith(
                         () -> api(call).redrive(body.setName(call.resource()).build(), call.caller())));
+    }
+
+    static void redriveOne(ApiCall call) {
+        RedriveDeadLetterRequest.Builder body = RedriveDeadLetterRequest.newBuilder();
+        AdminRoutes.readBody(
+                call,
+                body,
+                List.of("partition", "offset"),
+                () -> call.respondWith(
+                        () -> api(call).redriveOne(body.setName(call.resource()).build(), call.caller())));
+    }
+
+    static void cancel(ApiCall call) {
+        CancelJobRequest.Builder body = CancelJobRequest.newBuilder();
+        AdminRoutes.readBody(
+                call,
+                body,
+                List.of("partition", "offset", "dead_letter"),
+                () -> call.respondWith(
+                        () -> api(call).cancel(body.setName(call.resource()).build(), call.caller())));
     }
 
     static void delete(ApiCall call) {

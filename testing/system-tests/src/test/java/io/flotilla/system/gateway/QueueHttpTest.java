@@ -91,6 +91,19 @@ class QueueHttpTest {
                 .containsExactly("v");
         post(400, queue + "/purge", "{'dead_leters':true}");
         assertThat(post(200, queue + "/purge", "{}").get("purged").asInt()).isEqualTo(1);
+        post(200, "/v1/topics/mail.dlq/records", "{'records':[{'value':'w'}]}");
+        JsonNode details = send(200, "GET", queue + "?details=true", "");
+        assertThat(details.findValuesAsText("protocol")).containsExactly("HTTP");
+        assertThat(post(
+                                200,
+                                queue + "/redrive-dead-letter",
+                                details.at("/oldest_dead_letters/0").toString())
+                        .get("redriven")
+                        .asBoolean())
+                .isTrue();
+        post(400, queue + "/cancel", "{}");
+        assertThat(post(200, queue + "/cancel", "{'offset':1}").get("cancelled").asBoolean())
+                .isTrue();
         assertThat(send(200, "DELETE", queue, "").get("deleted").asBoolean()).isTrue();
         send(404, "GET", queue, "");
     }

@@ -6,6 +6,7 @@ import com.google.common.base.Ascii;
 import com.google.protobuf.Message;
 import com.google.protobuf.TextFormat;
 import io.flotilla.broker.coordinator.share.core.Receipt;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
@@ -13,7 +14,9 @@ import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.CreateQueueRequest;
+import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.QueuesServiceGrpc;
 import io.flotilla.proto.v1.ShareGroupsServiceGrpc;
 import io.flotilla.proto.v1.StreamServiceGrpc;
@@ -105,8 +108,9 @@ class AuthorizationRulesTest {
             listed.DESCRIBE shows=listed: QueuesService/ListQueues
             jobs.DESCRIBE workers.DESCRIBE: QueuesService/DescribeQueue
             jobs.ALTER: QueuesService/AlterQueue
-            jobs.READ workers.READ: QueuesService/PurgeQueue
-            jobs.WRITE dlq.READ redrivers.READ: QueuesService/RedriveQueue
+            jobs.READ workers.READ: QueuesService/PurgeQueue, QueuesService/CancelJob
+            dlq.READ redrivers.READ: QueuesService/CancelJob letter
+            jobs.WRITE dlq.READ redrivers.READ: QueuesService/RedriveQueue, QueuesService/RedriveDeadLetter
             id.WRITE: TransactionService/InitTransactions, TransactionService/EndTransaction
             id.WRITE topic.WRITE: StreamService/Transact, LogService/Produce transactional
             id.WRITE group.READ topic.READ: GroupsService/CommitOffsets transactional
@@ -197,8 +201,9 @@ class AuthorizationRulesTest {
             listed.DESCRIBE shows=listed: GET /v1/queues
             jobs.DESCRIBE workers.DESCRIBE: GET /v1/queues/{queue}
             jobs.ALTER: POST /v1/queues/{queue}/alter
-            jobs.READ workers.READ: POST /v1/queues/{queue}/purge
+            jobs.READ workers.READ: POST /v1/queues/{queue}/purge, POST /v1/queues/{queue}/cancel
             jobs.WRITE dlq.READ redrivers.READ: POST /v1/queues/{queue}/redrive
+            jobs.WRITE dlq.READ redrivers.READ: POST /v1/queues/{queue}/redrive-dead-letter
             id.DESCRIBE shows=subject: GET /v1/transactional-ids
             id.DESCRIBE: GET /v1/transactional-ids/{id}
             id.WRITE: POST /v1/transactional-ids/{id}/abort
@@ -342,6 +347,38 @@ class AuthorizationRulesTest {
         }
     }
 
+    @Test
+    void adoptionNeedsAlterConfigsAndFindsReadersThatTheCallerCannotSee() throws Exception {
+        List<Acl> acls = new ArrayList<>();
+        for (Resource part :
+                List.of(Resource.group("early"), Resource.group("early.dlq"), Resource.topic("early.dlq"))) {
+            acls.add(SecureCluster.acl("CN=holder", AclOperation.ALL, part));
+        }
+        acls.add(SecureCluster.acl("CN=holder", AclOperation.CREATE, Resource.topic("early")));
+        acls.add(SecureCluster.acl("CN=holder", AclOperation.READ, Resource.topic("early")));
+        ManagedChannel channel = CLUSTER.as("holder").channel(CLUSTER.client());
+        try {
+            CLUSTER.grant(acls);
+            var topic = CreateTopicsRequest.newBuilder();
+            topic.addTopicsBuilder().setName("early").setAutoCreated(true);
+            GrpcSamples.first(channel, AdminServiceGrpc.getCreateTopicsMethod(), topic.build());
+            CLUSTER.admin().groups().alterConsumerGroupOffsets("hidden", Map.of(new TopicPartition("early", 0), 0L));
+            var create = QueuesServiceGrpc.getCreateQueueMethod();
+            var request = CreateQueueRequest.newBuilder().setName("early");
+            assertThat(grpc(channel, create, request.build()).verdict()).isEqualTo(Verdict.DENIED);
+            assertThat(CLUSTER.admin().listTopics()).doesNotContain("early.dlq");
+
+            acls.add(SecureCluster.acl("CN=holder", AclOperation.ALTER_CONFIGS, Resource.topic("early")));
+            CLUSTER.grant(acls);
+            assertThat(grpc(channel, create, request.build()).text()).contains("read by another group");
+            assertThat(grpc(channel, create, request.setAdopt(true).build()).text())
+                    .contains("adopted: true");
+        } finally {
+            channel.shutdownNow();
+            CLUSTER.revoke(acls);
+        }
+    }
+
     private static Reply grpc(Channel channel, MethodDescriptor<?, ?> method, Message request)
             throws InterruptedException {
         try {
@@ -454,6 +491,7 @@ class AuthorizationRulesTest {
                                 "GROUP_ID_NOT_FOUND",
                                 "COORDINATOR_LOAD_IN_PROGRESS",
                                 "there is no queue",
+                                "the offset is missing",
                                 "the receipt is malformed",
                                 "INVALID_RECORD_STATE",
                                 "key 'subject' does not exist")

@@ -290,7 +290,9 @@ public final class ShareGroups {
                         .filter(id -> image.topics().partition(id).isEmpty())
                         .findFirst()
                         .map(id -> FlotillaError.notApplied(
-                                ErrorCode.UNKNOWN_TOPIC_ID, "the group's coordinator does not know partition " + id)))
+                                ErrorCode.UNKNOWN_TOPIC_ID,
+                                "the group's coordinator does not know partition "
+                                        + image.topics().nameOf(id))))
                 .or(() -> accounts.check(quota.groups(), group, contains(group) ? 0 : 1))
                 .or(() -> accounts.check(quota.offsetBytes(), group, added * ShareGroupStore.HEAD_BYTES));
     }

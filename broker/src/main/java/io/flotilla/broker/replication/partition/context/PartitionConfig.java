@@ -9,6 +9,7 @@ import io.flotilla.model.id.PartitionId;
 /**
  * The dependencies of one partition.
  *
+ * @param topic the topic's name, for messages
  * @param log the recovered log; its checkpointed high watermark is the replica's initial one
  * @param flusher group commit for the log's directory
  * @param space free space in the log's directory
@@ -16,6 +17,7 @@ import io.flotilla.model.id.PartitionId;
  */
 public record PartitionConfig(
         PartitionId id,
+        String topic,
         PartitionLog log,
         Flusher flusher,
         DirectorySpace space,

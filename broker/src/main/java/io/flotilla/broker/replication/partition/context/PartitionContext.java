@@ -10,12 +10,14 @@ import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.directory.DirectorySpace;
 import io.flotilla.broker.storage.directory.OpenLog;
 import io.flotilla.broker.storage.truncation.FollowerLog;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.proto.internal.v1.ManifestId;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +26,7 @@ import org.slf4j.LoggerFactory;
 /** The log, services and topic configuration that a partition's roles share. Loop thread only unless noted. */
 public final class PartitionContext {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionContext.class);
+    private static final long FULL_WARNING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final PartitionId id;
     private volatile PartitionLog log;
@@ -41,6 +44,7 @@ public final class PartitionContext {
     private final LogWriter writer;
     private final CommittedLogPublisher publisher = new CommittedLogPublisher();
     private PartitionTopicConfig topicConfig;
+    private long nextFullWarningNanos;
     private volatile @Nullable TieredLeader tieredLeader;
 
     /**
@@ -67,10 +71,12 @@ public final class PartitionContext {
         this.member = member;
         this.executor = executor;
         this.guarded = guarded;
-        this.errors = new PartitionErrors(id, services.endpoints(), services.brokerId());
+        this.errors =
+                new PartitionErrors(config.topic() + "-" + id.partition(), services.endpoints(), services.brokerId());
         this.rejectedProducers = new RejectedProducers(id, services.rejectedProducers());
         this.corruptionCheck = corruptionCheck;
         this.writer = writer;
+        this.nextFullWarningNanos = services.clock().nanos();
         this.topicConfig = topicConfig;
         log.configure(topicConfig.log());
         updateTiering(null);
@@ -133,6 +139,16 @@ public final class PartitionContext {
 
     public PartitionErrors errors() {
         return errors;
+    }
+
+    /** The error for a write beyond partition.max.bytes. Logs it at most once a minute. */
+    public FlotillaError rejectAsFull() {
+        FlotillaError error = errors.full(log.shareRetention().sizeBytes(), log.shareRetention());
+        if (nowNanos() - nextFullWarningNanos >= 0) {
+            nextFullWarningNanos = nowNanos() + FULL_WARNING_NANOS;
+            LOG.warn("Rejecting writes: {}", error.message());
+        }
+        return error;
     }
 
     /** Any thread. */

@@ -11,7 +11,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.error.Outcome;
-import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.record.BatchDefect;
 import java.util.Optional;
@@ -22,11 +21,11 @@ public final class PartitionErrors {
     private static final long SHORT_BACKOFF_MS = 50;
     private static final long LONG_BACKOFF_MS = 1_000;
 
-    private final PartitionId partition;
+    private final String partition;
     private final BrokerEndpoints endpoints;
     private final int brokerId;
 
-    PartitionErrors(PartitionId partition, BrokerEndpoints endpoints, int brokerId) {
+    PartitionErrors(String partition, BrokerEndpoints endpoints, int brokerId) {
         this.partition = partition;
         this.endpoints = endpoints;
         this.brokerId = brokerId;
@@ -114,6 +113,11 @@ public final class PartitionErrors {
         return notApplied(
                         ErrorCode.OVERLOADED,
                         "partition " + partition + " has reached its limit of " + limit + " " + what + "; retry later")
+                .withRetryAfterMs(SHORT_BACKOFF_MS);
+    }
+
+    public FlotillaError loopFull() {
+        return notApplied(ErrorCode.OVERLOADED, "the event loop queue for partition " + partition + " is full")
                 .withRetryAfterMs(SHORT_BACKOFF_MS);
     }
 

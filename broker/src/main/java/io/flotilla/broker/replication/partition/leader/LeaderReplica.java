@@ -409,10 +409,7 @@ public final class LeaderReplica implements ReplicaRole {
             return context.errors().unverifiedTime();
         }
         if (context.log().shareRetention().isFullFor(request.context())) {
-            return context.errors()
-                    .full(
-                            context.log().shareRetention().sizeBytes(),
-                            context.log().shareRetention());
+            return context.rejectAsFull();
         }
         if (sequenceCheck instanceof SequenceCheckResult.UnknownProducer unknown
                 && context.rejectedProducers().contains(unknown.producerId())) {

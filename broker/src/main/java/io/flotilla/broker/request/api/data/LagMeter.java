@@ -183,6 +183,7 @@ public final class LagMeter {
             result.accept(LagResult.newBuilder()
                     .setLogEndOffset(end)
                     .setLogStartOffset(logStart)
+                    .setFull(partition.log().shareRetention().rejectsProducers())
                     .setAgeMs(Math.max(0, ageMs)) // clocks of leaders differ
                     .build());
         }

@@ -77,8 +77,11 @@ public final class MetadataPartitionResolver implements PartitionResolver {
         PartitionState state = image.get()
                 .topics()
                 .partition(id)
-                .orElseThrow(() -> retriable(ErrorCode.UNKNOWN_TOPIC_ID, "this broker does not know partition " + id));
-        throw notLeader(id.toString(), state);
+                .orElseThrow(() -> retriable(
+                        ErrorCode.UNKNOWN_TOPIC_ID,
+                        "this broker does not know partition "
+                                + image.get().topics().nameOf(id)));
+        throw notLeader(image.get().topics().nameOf(id), state);
     }
 
     @Override

@@ -44,7 +44,8 @@ public record KafkaShareApi(
         GroupCoordinatorService coordinator,
         SharePartitionManager partitions,
         Authorizer acls,
-        Supplier<MetadataImage> image) {
+        Supplier<MetadataImage> image,
+        ShareWorkers workers) {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaShareApi.class);
 
     /** Needs READ on the group, and DESCRIBE on the topics that the heartbeat names. */
@@ -106,6 +107,9 @@ public record KafkaShareApi(
         for (PartitionId id : wanted) {
             denials.computeIfAbsent(id.topic(), topic -> checkTopic(topic, caller))
                     .ifPresentOrElse(error -> errors.put(id, error), () -> allowed.add(id));
+        }
+        if (!allowed.isEmpty()) {
+            workers.onRequest(group, ShareWorkers.worker("Kafka", caller));
         }
         CompletableFuture<AcquireResult> acquired = partitions.acquire(group, allowed, params, waitMs);
         var result = new CompletableFuture<AcquireResult>();

@@ -14,6 +14,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.internal.v1.AcknowledgeRecords;
+import io.flotilla.proto.internal.v1.ListedShareWorkers;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.LockAcknowledgement;
@@ -30,7 +31,8 @@ public record PeerShareHandler(
         GroupCoordinatorService coordinator,
         SharePartitionManager partitions,
         LogReaders readers,
-        MemoryPool readMemory) {
+        MemoryPool readMemory,
+        ShareWorkers workers) {
 
     /** Fails with a FlotillaException. Completing the result cancels a request for records, and undoes its locks. */
     public CompletableFuture<ShareResponse> handle(ShareRequest request) {
@@ -51,7 +53,16 @@ public record PeerShareHandler(
             case READ_FINISHED ->
                 submit(group, (groups, now) -> groups.readFinished(group, request.getReadFinished()))
                         .thenApply(finished -> response.setFinished(finished).build());
-            case ACQUIRE -> new RecordDelivery(this, group, request.getAcquire(), sent).start();
+            case ACQUIRE -> {
+                if (request.getAcquire().hasWorker()) {
+                    workers.onRequest(group, request.getAcquire().getWorker());
+                }
+                yield new RecordDelivery(this, group, request.getAcquire(), sent).start();
+            }
+            case LIST_WORKERS ->
+                CompletableFuture.completedFuture(
+                        response.setWorkers(ListedShareWorkers.newBuilder().addAllWorkers(workers.list(group)))
+                                .build());
             case ACKNOWLEDGE ->
                 acknowledge(group, request.getAcknowledge())
                         .thenApply(results -> response.setAcknowledged(results).build());
@@ -62,6 +73,7 @@ public record PeerShareHandler(
                     DELETE,
                     REDRIVEN,
                     UNLOAD,
+                    READ_RECORD,
                     READ_DEAD_LETTERS,
                     REOPEN,
                     PURGE,

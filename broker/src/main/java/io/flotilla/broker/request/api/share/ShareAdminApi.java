@@ -55,6 +55,7 @@ import io.flotilla.proto.v1.ResetShareGroupOffsetsRequest;
 import io.flotilla.proto.v1.ResetShareGroupOffsetsResponse;
 import io.flotilla.proto.v1.ShareGroupMember;
 import io.flotilla.proto.v1.ShareOffsetsResult;
+import io.flotilla.proto.v1.SharePartitionDescription;
 import io.flotilla.proto.v1.ShareStartOffset;
 import java.util.List;
 import java.util.Map;
@@ -63,6 +64,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 
 /**
  * Administers share groups through any broker, for every protocol; share_groups.proto describes the requests. An
@@ -151,8 +153,22 @@ public record ShareAdminApi(
                     .thenApply(logs -> response.addAllPartitions(backlog.describe(logs).stream()
                                     .filter(partition -> authorizer.mayDescribeTopic(caller, partition.getTopic()))
                                     .toList())
+                            .addAllWarnings(fullWarnings(response.getPartitionsList()))
                             .build());
         });
+    }
+
+    /** One for each topic that has full partitions. */
+    public static List<String> fullWarnings(List<SharePartitionDescription> partitions) {
+        Map<String, List<SharePartitionDescription>> byTopic = partitions.stream()
+                .filter(SharePartitionDescription::getFull)
+                .collect(Collectors.groupingBy(SharePartitionDescription::getTopic, TreeMap::new, Collectors.toList()));
+        return byTopic.values().stream()
+                .map(full -> "partition " + full.get(0).getTopic() + "-"
+                        + full.get(0).getPartition()
+                        + (full.size() == 1 ? " is full" : " and " + (full.size() - 1) + " more are full")
+                        + ", so new records are rejected; finish or purge records, or raise partition.max.bytes")
+                .toList();
     }
 
     private Optional<String> deadLetterWarning(String group, Set<String> topics, CallContext caller) {

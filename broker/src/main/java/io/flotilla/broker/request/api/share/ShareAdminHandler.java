@@ -55,6 +55,8 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
                 partitions.unload(group);
                 yield CompletableFuture.completedFuture(response);
             }
+            case READ_RECORD ->
+                Redrives.readRecord(partitions, group, request.getReadRecord()).thenApply(response::setAcquired);
             case READ_DEAD_LETTERS ->
                 Redrives.readSources(partitions, group, request.getReadDeadLetters())
                         .thenApply(response::setDeadLetters);

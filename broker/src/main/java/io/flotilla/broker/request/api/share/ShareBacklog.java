@@ -141,6 +141,7 @@ final class ShareBacklog {
         if (atFirst == null || unscanned == null || startsWithinLog(entry, unscanned)) {
             return partition.clearDepth().clearOldestAgeMs();
         }
+        partition.setEndOffset(unscanned.getLogEndOffset()).setFull(unscanned.getFull());
         long logStart = atFirst.getLogStartOffset();
         long firstUnscanned = Math.max(logStart, entry.nextOffset());
         if (entry.start() == Start.NEXT_OFFSET) {
