@@ -111,7 +111,7 @@ final class ErrorReference {
             case UNSTABLE_OFFSET_COMMIT -> "An open transaction holds one of the offsets";
             case TRANSACTIONAL_ID_NOT_FOUND -> "The transactional id was never used, or has expired";
             case TRANSACTION_ABORTABLE -> "Abort the transaction, then begin another";
-            case INVALID_RECORD_STATE -> "The receipt's lock has ended. Another delivery may have the record";
+            case INVALID_RECORD_STATE -> "The receipt no longer counts. Another delivery may have the record";
             default -> groupOrAdminRemedy(code);
         };
     }

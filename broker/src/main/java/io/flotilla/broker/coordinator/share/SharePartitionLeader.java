@@ -348,6 +348,7 @@ final class SharePartitionLeader {
                     loaded.logEnd());
             state.truncateTo(loaded.logEnd());
         }
+        state.extendLoadedLocks(context.now());
         var writer = new ShareStateWriter(context, state, this::unload);
         running = new Running(state, writer, new DeadLetterWriter(context, state, writer, shared.largeLetters()));
         limitMemory(running, context.now());

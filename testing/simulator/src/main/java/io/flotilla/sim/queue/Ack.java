@@ -13,6 +13,7 @@ record Ack(Delivery delivery, AcknowledgeType type, int delayMs, long sentMs, bo
     static final AcknowledgeType RELEASE = AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE;
     static final AcknowledgeType REJECT = AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT;
     static final AcknowledgeType RENEW = AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW;
+    static final AcknowledgeType POSTPONE = AcknowledgeType.ACKNOWLEDGE_TYPE_POSTPONE;
 
     @Override
     public String toString() {

@@ -11,6 +11,9 @@ final class Delivery {
     /** Whether a request was sent that can end the lock early. */
     boolean released;
 
+    /** Whether one of those requests counts the delivery. */
+    boolean failed;
+
     boolean rejected;
     /** The earliest time at which any of its RELEASE requests lets the record be retried. */
     long retryMs = Long.MAX_VALUE;

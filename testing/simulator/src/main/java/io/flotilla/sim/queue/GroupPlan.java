@@ -20,7 +20,7 @@ record GroupPlan(
         int backoffMs,
         int delayMs,
         int ttlMs) {
-    private static final int BACKOFF_MS_MAX = 4_000;
+    static final int BACKOFF_MS_MAX = 4_000;
 
     /** The group as which a redrive reads the queue's dead letters. */
     static final GroupPlan REDRIVES =

@@ -23,7 +23,7 @@ record OneLiveLock(LongSupplier clockErrorMs) implements QueuePredicate {
 
     @Override
     public void confirmed(Ack ack) {
-        boolean needsLock = (ack.type() == Ack.RENEW || ack.type() == Ack.RELEASE)
+        boolean needsLock = (ack.type() == Ack.RENEW || ack.type() == Ack.RELEASE || ack.type() == Ack.POSTPONE)
                 && !ack.delivery().request.session();
         check(!ack.stale() || !needsLock, "%s was confirmed, although a later lock was committed", ack);
     }

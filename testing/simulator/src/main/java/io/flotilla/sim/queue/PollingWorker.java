@@ -1,5 +1,6 @@
 package io.flotilla.sim.queue;
 
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.v1.AcknowledgeType;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,6 +49,11 @@ final class PollingWorker extends StubWorker {
 
     /** A renewal never shortens the lock. */
     private Ack ack(Delivery delivery, AcknowledgeType type) {
+        if (type == Ack.RELEASE
+                && random.nextInt(3) == 0
+                && checker.logs.committed.image().featureLevel() >= FeatureRange.JOB_CONTROL) {
+            return ack(delivery, Ack.POSTPONE, random.nextInt(5_000));
+        }
         int retryMs = type == Ack.RELEASE && random.nextBoolean() ? random.nextInt(5_000) : -1;
         return ack(delivery, type, type == Ack.RENEW ? delivery.request.lockMs() : retryMs);
     }

@@ -57,6 +57,7 @@ public final class QueueChecker implements Predicate {
         this.predicates = List.of(
                 jobs,
                 new AcceptStands(logs),
+                new LatestReceiptCounts(logs),
                 new RecordsAccounted(logs),
                 new OneLiveLock(clockErrorMs),
                 new OnlyDeliverable(logs, clockErrorMs),
@@ -122,7 +123,8 @@ public final class QueueChecker implements Predicate {
         record.accepted |= type == Ack.ACCEPT && !stale;
         record.rejected |= type == Ack.REJECT && !stale;
         delivery.rejected |= type == Ack.REJECT;
-        if (type == Ack.RELEASE) {
+        delivery.failed |= type == Ack.RELEASE;
+        if (type == Ack.RELEASE || type == Ack.POSTPONE) {
             delivery.released = true;
             long waitMs = delayMs < 0 ? record.queue.group.backoffMsAfter(delivery.count) : delayMs;
             delivery.retryMs = Math.min(delivery.retryMs, nowMs + waitMs);
@@ -137,11 +139,17 @@ public final class QueueChecker implements Predicate {
         if (!logs.isIntact(queue) || !logs.isStateCurrent(queue)) {
             return;
         }
+        if (ack.sentMs() > delivery.receivedMs + delivery.request.lockMs() && delivery.renewal.untilMs() == 0) {
+            count("late receipts confirmed");
+        }
+        if (ack.type() == Ack.POSTPONE) {
+            count("postponed");
+        }
         if (ack.type() == Ack.ACCEPT) {
             counts.merge(Queues.ACCEPTED, 1L, Long::sum);
         } else if (ack.type() == Ack.RENEW) {
             delivery.renewal = new Delivery.Promise(queue.stateEpoch(), ack.sentMs() + ack.delayMs());
-        } else if (ack.type() == Ack.RELEASE && !delivery.request.session()) {
+        } else if ((ack.type() == Ack.RELEASE || ack.type() == Ack.POSTPONE) && !delivery.request.session()) {
             delivery.backoff = new Delivery.Promise(queue.stateEpoch(), delivery.retryMs);
         }
     }

@@ -34,7 +34,7 @@ public final class Queues {
     public static final String ACCEPTED = "queues: accepted";
 
     /** The longest time for which a lock outlasts its dead holder's last renewal. */
-    public static final long LOCK_NANOS_MAX = StuckWorker.LOCK_MS * World.MS;
+    public static final long LOCK_NANOS_MAX = (StuckWorker.LOCK_MS + GroupPlan.BACKOFF_MS_MAX) * World.MS;
 
     private static final int OPERATOR_HOST = 599;
     private static final int PRODUCER_HOST = 600;

@@ -131,7 +131,7 @@ final class SharePartitionHistory {
     private void add(RecordHistory record, ShareRun run, long nowMs) {
         unfinished.put(record.offset, run);
         if (run.getLockId() != 0) {
-            record.storedLocks.add(run.getLockId());
+            record.storedLocks.add(Math.abs(run.getLockId()));
         }
         if (run.getState() == ShareState.SHARE_STATE_DEAD_LETTERING) {
             settle(record, nowMs);

@@ -123,7 +123,10 @@ abstract class StubWorker extends WorkerProcess {
             if (results.get(i).hasError()) {
                 FlotillaError error = Errors.ofMessage(results.get(i).getError());
                 errors.add(error);
-                onError(error);
+                // A broker may not know the new feature level yet.
+                if (acks.get(i).type() != Ack.POSTPONE || error.code() != ErrorCode.UNSUPPORTED_VERSION) {
+                    onError(error);
+                }
                 if (error.code() == ErrorCode.INVALID_RECORD_STATE) {
                     checker.onRefused(acks.get(i), nowMs());
                 }

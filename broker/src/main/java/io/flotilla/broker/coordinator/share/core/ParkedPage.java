@@ -165,6 +165,18 @@ record ParkedPage(long number, ParkedRecords stored) {
         return build(stored.toBuilder().setDueMs(0), indexes, keys, packed);
     }
 
+    /** Removes a packed record. As with a slice, the result may still list its key, and is then due at once. */
+    ParkedPage without(ShareRecord removed) {
+        BitSet indexes = indexes();
+        indexes.clear(index(removed.offset));
+        List<ShareRecord> packed = unpack();
+        packed.removeIf(record -> record.offset == removed.offset);
+        ParkedRecords.Builder next = stored.toBuilder()
+                .setWaiting(stored.getWaiting() - (removed.deadlineMs > 0 ? 1 : 0))
+                .setDueMs(removed.isOrdered() ? 0 : stored.getDueMs());
+        return build(next, indexes, indexes.isEmpty() ? Map.of() : keys(), packed);
+    }
+
     private ParkedPage build(
             ParkedRecords.Builder next, BitSet indexes, Map<Long, Long> keys, List<ShareRecord> packed) {
         next.setIndexes(ByteString.copyFrom(indexes.toByteArray()))

@@ -53,6 +53,8 @@ public final class SharePartition {
     /** Keeps a consumer that rejects every dead letter of a queue from spinning. */
     private static final long REJECTED_WAIT_MS = 1_000;
 
+    private static final long RECONNECT_MS = 10_000;
+
     private final RemovalCounts removals = new RemovalCounts();
     private final UnfinishedRecords records = new UnfinishedRecords();
     private final ParkingPolicy parking = new ParkingPolicy(records);
@@ -428,8 +430,7 @@ public final class SharePartition {
             if (!acquired.isEmpty() && (alone || !fits)) {
                 break;
             }
-            progress.setRedelivered(progress.getRedelivered() + Math.min(1, record.deliveries));
-            record.deliveries++;
+            countDelivery(record);
             record.lockId = lockId;
             record.member = params.member();
             records.move(record, ShareState.SHARE_STATE_LOCKED, deadlineMs);
@@ -440,6 +441,11 @@ public final class SharePartition {
             ordered |= record.isOrdered();
         }
         return new Acquisition(lockId, acquired, ordered, sinceMs);
+    }
+
+    private void countDelivery(ShareRecord record) {
+        progress.setRedelivered(progress.getRedelivered() + Math.min(1, record.deliveries));
+        record.deliveries++;
     }
 
     private int lockMs(AcquireParams params) {
@@ -460,6 +466,16 @@ public final class SharePartition {
         }
     }
 
+    /** Call it after a load. Gives consumers time to resend what they could not acknowledge without a leader. */
+    public void extendLoadedLocks(EventTime now) {
+        long deadlineMs = now.wallMs() + Math.min(config.lockMs(), RECONNECT_MS);
+        records.locked.stream()
+                .filter(record ->
+                        record.deadlineMs < deadlineMs && Math.abs(record.lockId) >>> Integer.SIZE >= baseEpoch)
+                .toList()
+                .forEach(record -> records.move(record, ShareState.SHARE_STATE_LOCKED, deadlineMs));
+    }
+
     /** Whether this state epoch is about to run out of lock ids, so that the state must be loaded again. */
     public boolean isExhausted() {
         return (int) lastLockId < 0;
@@ -469,7 +485,7 @@ public final class SharePartition {
 
     /** Applies an acknowledgement, or returns an error and changes nothing. Repeating one succeeds. */
     public Optional<FlotillaError> acknowledge(LockAck ack, EventTime now) {
-        ShareRecord record = records.byOffset.get(ack.offset());
+        ShareRecord record = records.find(ack.offset());
         long epoch = ack.lockId() >>> Integer.SIZE;
         if (epoch > stateEpoch) {
             return Optional.of(ShareErrors.unloaded("another leader issued the receipt"));
@@ -481,19 +497,48 @@ public final class SharePartition {
         } else if (record != null && record.isLocked() && record.lockId == ack.lockId()) {
             apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
             return Optional.empty();
+        } else if (record != null && appliesAfterLock(ack, record)) {
+            records.makeResident(record);
+            record.lockId = ack.lockId();
+            if (revoked.remove(new Lock(ack.offset(), ack.lockId())) == LockAction.UNDO) {
+                countDelivery(record); // it has reached its consumer after all
+            }
+            apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
+            return Optional.empty();
         }
         return isRepeated(ack, record)
                 ? Optional.empty()
-                : Optional.of(
-                        ShareErrors.notLocked(ack.offset(), "its lock has expired, or it was already acknowledged"));
+                : Optional.of(ShareErrors.notLocked(
+                        ack.offset(),
+                        "its lock has expired and it was delivered again or has failed, or it was"
+                                + " already acknowledged or removed"));
+    }
+
+    /**
+     * The latest receipt counts until the record is delivered again or fails. That includes a released record, since a
+     * stream releases what its consumer may still be processing. A renewal must not undo a release that overtook it.
+     */
+    private boolean appliesAfterLock(LockAck ack, ShareRecord record) {
+        if (Math.abs(record.lockId) != ack.lockId() || record.state == ShareState.SHARE_STATE_DEAD_LETTERING) {
+            return false;
+        }
+        boolean expired = record.lockId < 0;
+        return switch (ack.action()) {
+            case ACCEPT, REJECT -> !isRepeated(ack, record);
+            case RELEASE -> expired;
+            case POSTPONE ->
+                expired || revoked.getOrDefault(new Lock(ack.offset(), ack.lockId()), ack.action()) != ack.action();
+            case RENEW ->
+                expired
+                        && (record.isLocked()
+                                || (records.locked.size() < config.locksMax() && !records.isBlocked(record)));
+            case GAP, UNDO -> false;
+        };
     }
 
     private boolean isRepeated(LockAck ack, @Nullable ShareRecord record) {
-        if (record == null && records.parked.pageOf(ack.offset()).contains(ack.offset())) {
-            return records.parked.pageOf(ack.offset()).unpack().stream()
-                    .anyMatch(parked -> parked.offset == ack.offset() && isRepeated(ack, parked));
-        } else if (record == null) {
-            return ack.offset() < nextOffset()
+        if (record == null) {
+            return isFinished(ack.offset())
                     && (ack.action() == LockAction.ACCEPT || ack.action() == LockAction.REJECT)
                     && revoked.getOrDefault(new Lock(ack.offset(), ack.lockId()), ack.action()) == ack.action();
         }
@@ -590,15 +635,28 @@ public final class SharePartition {
 
     private void unlock(ShareRecord record, LockAction action) {
         record.member = null;
-        if (revoked.put(new Lock(record.offset, record.lockId), action) == null && revoked.size() > REVOKED_MAX) {
+        if (revoked.put(new Lock(record.offset, Math.abs(record.lockId)), action) == null
+                && revoked.size() > REVOKED_MAX) {
             revoked.remove(revoked.keySet().iterator().next());
         }
     }
 
     /** Ends a lock without its holder's acknowledgement. */
     private void revoke(ShareRecord record, long delayMs, EventTime now) {
+        long expiredId = record.member == null ? -Math.abs(record.lockId) : 0;
         retry(record, delayMs, "", now);
-        record.lockId = 0;
+        record.lockId = expiredId;
+    }
+
+    /** A dead letter cannot be taken back, so a last attempt stays locked for the back-off that a retry would have. */
+    private void onLockExpired(ShareRecord record, EventTime now) {
+        if (record.deliveries >= config.deliveriesMax() && record.member == null && record.lockId > 0) {
+            long graceMs = Math.min(config.lockMs(), config.backoffMsAfter(record.deliveries));
+            record.lockId = -record.lockId;
+            records.move(record, ShareState.SHARE_STATE_LOCKED, now.wallMs() + graceMs);
+        } else {
+            revoke(record, LockAck.DEFAULT_DELAY, now);
+        }
     }
 
     private void retry(ShareRecord record, long delayMs, String reason, EventTime now) {
@@ -689,7 +747,7 @@ public final class SharePartition {
         }
         lastTickMs = now.wallMs();
         while (firstDeadlineMs(records.locked) <= now.wallMs()) {
-            revoke(records.locked.first(), LockAck.DEFAULT_DELAY, now);
+            onLockExpired(records.locked.first(), now);
         }
         while (firstDeadlineMs(records.waiting) <= now.wallMs()) {
             records.move(records.waiting.first(), ShareState.SHARE_STATE_AVAILABLE, 0);

@@ -19,7 +19,10 @@ final class ShareRecord {
     ShareState state = ShareState.SHARE_STATE_AVAILABLE;
     long deadlineMs;
     int deliveries;
+
+    /** Negated once the lock has expired. */
     long lockId;
+
     boolean reopened;
 
     /** The Kafka member that holds the lock; null for a lock with a receipt, and after a load. */

@@ -147,6 +147,28 @@ final class UnfinishedRecords {
         schedule(page.number(), kept);
     }
 
+    /** The resident record, or a copy of the packed one; null if there is neither. */
+    @Nullable
+    ShareRecord find(long offset) {
+        ShareRecord resident = byOffset.get(offset);
+        return resident != null
+                ? resident
+                : parked.pageOf(offset).unpack().stream()
+                        .filter(record -> record.offset == offset)
+                        .findFirst()
+                        .orElse(null);
+    }
+
+    /** @param record from {@link #find} */
+    void makeResident(ShareRecord record) {
+        if (!byOffset.containsKey(record.offset)) {
+            ParkedPage page = parked.pageOf(record.offset);
+            parked.put(page.without(record));
+            add(record);
+            page.stored().getKeyHashesList().forEach(this::onKeyChanged);
+        }
+    }
+
     /** A blocked record does not count: {@link #onKeyChanged} schedules its page once it is its key's first. */
     private void schedule(long number, List<ShareRecord> records) {
         records.stream()

@@ -53,13 +53,15 @@ class ParkingModelTest {
         random.setSeed(seed);
         int keys = List.of(0, 1, 5, 200).get(seed % 4);
         for (int step = 0; step < 600; step++) {
-            switch (random.nextInt(16)) {
+            switch (random.nextInt(18)) {
                 case 0, 1 -> append(keys);
                 case 2 -> residentBytes = random.nextInt(1 << (10 + random.nextInt(8)));
                 case 3 -> pass(random.nextInt(40_000));
                 case 4 -> disrupt();
                 case 5 -> reopen();
                 case 6 -> checkStoredState();
+                case 16 -> scanAhead();
+                case 17 -> cancel();
                 case 7, 8 -> scan();
                 case 9, 10, 11 -> acknowledge(false);
                 default -> receive();
@@ -111,6 +113,27 @@ class ParkingModelTest {
                 addJob(entry.getValue(), 0);
             }
         }
+    }
+
+    private void scanAhead() {
+        if (queue.partition.canScanAhead()) {
+            queue.partition.onScannedAhead(List.copyOf(log.values()), logEnd, 1, queue.now());
+        }
+    }
+
+    private void cancel() {
+        Long offset = jobs.lowerKey(random.nextLong(queue.partition.nextOffset() + 1));
+        if (offset == null) {
+            return;
+        }
+        if (queue.partition.cancel(offset) == null) {
+            SharePartition.Rescan rescan = queue.partition.rescanOf(offset);
+            queue.partition.admit(
+                    offset, rescan, rescan.offsets().stream().map(log::get).toList(), queue.now());
+            assertThat(queue.partition.cancel(offset)).isNotNull();
+        }
+        jobs.remove(offset);
+        removed++;
     }
 
     private void pass(long ms) {
@@ -249,8 +272,12 @@ class ParkingModelTest {
                     .isEmpty();
             if (ack.action() == LockAction.ACCEPT) {
                 jobs.remove(ack.offset());
+            } else if (random.nextInt(4) == 0 && !queue.partition.isDeadLettering(ack.offset())) {
+                var late = new LockAck(ack.offset(), ack.lockId(), LockAction.ACCEPT);
+                assertThat(queue.partition.acknowledge(late, queue.now())).isEmpty();
+                jobs.remove(ack.offset());
             } else {
-                var stale = new LockAck(ack.offset(), ack.lockId(), LockAction.ACCEPT);
+                var stale = new LockAck(ack.offset(), ack.lockId(), LockAction.RENEW);
                 assertThat(queue.partition.acknowledge(stale, queue.now())).isPresent();
             }
         }

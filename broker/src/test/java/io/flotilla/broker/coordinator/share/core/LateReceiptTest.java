@@ -1,0 +1,127 @@
+package io.flotilla.broker.coordinator.share.core;
+
+import static io.flotilla.broker.coordinator.share.core.ShareFixture.offsets;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.error.ErrorCode;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** A record's latest receipt counts until the record is delivered again. */
+class LateReceiptTest {
+    private static final int LOCK_MS = 30_000;
+
+    private final ShareFixture queue = new ShareFixture(
+            "share.retry.backoff.ms",
+            "1000",
+            "share.delivery.count.limit",
+            "2",
+            "errors.deadletterqueue.topic.name",
+            "dlq");
+
+    @Test
+    void acceptCountsDuringAndAfterTheBackOffAndAfterAFailover() {
+        Acquisition lock = expired(0, 0, 0);
+
+        assertThat(queue.ack(lock, 0, LockAction.ACCEPT)).isEmpty();
+        assertThat(queue.ack(lock, 0, LockAction.ACCEPT)).as("repeated").isEmpty();
+        queue.after(1_000);
+        assertThat(queue.ack(lock, 1, LockAction.ACCEPT)).isEmpty();
+        queue.commit();
+        queue.failOver();
+        assertThat(queue.ack(lock, 2, LockAction.ACCEPT)).isEmpty();
+
+        assertThat(queue.partition.startOffset()).isEqualTo(3);
+    }
+
+    @Test
+    void acceptFinishesAParkedRecord() {
+        Acquisition lock = expired(new long[100]);
+        queue.partition.limitMemory(0, 1 << 20, queue.now());
+        assertThat(queue.partition.parkedBytes()).isPositive();
+
+        offsets(lock)
+                .forEach(offset ->
+                        assertThat(queue.ack(lock, offset, LockAction.ACCEPT)).isEmpty());
+
+        assertThat(queue.partition.startOffset()).isEqualTo(100);
+    }
+
+    @Test
+    void renewalRegainsAnExpiredLockAndKeepsItsKeyBlocked() {
+        Acquisition lock = expired(7, 7);
+
+        assertThat(queue.ack(lock, 0, LockAction.RENEW)).isEmpty();
+        queue.after(LOCK_MS - 1);
+        assertThat(queue.acquire(9).records()).isEmpty();
+
+        assertThat(queue.ack(lock, 0, LockAction.ACCEPT)).isEmpty();
+        assertThat(offsets(queue.acquire(9))).containsExactly(1L);
+    }
+
+    @Test
+    void renewalDoesNotLockASecondRecordOfAKey() {
+        queue.scan(7);
+        queue.ack(queue.acquire(1), 0, LockAction.ACCEPT);
+        Acquisition lock = expired(7);
+        queue.partition.reopen(new ScannedRecord(0, 0, 0, 0, 7, 100), queue.now());
+        assertThat(offsets(queue.acquire(9))).containsExactly(0L);
+
+        assertThat(queue.ack(lock, 1, LockAction.RENEW)).contains(ErrorCode.INVALID_RECORD_STATE);
+    }
+
+    @Test
+    void recordThatItsStreamHasReleasedCanBeAcceptedOrPostponedButNotRenewed() {
+        queue.scanUnordered(3);
+        Acquisition lock = queue.acquire(3);
+        queue.ack(lock, 0, LockAction.RELEASE);
+        queue.ack(lock, 1, LockAction.RELEASE);
+        queue.ack(lock, 2, LockAction.UNDO);
+
+        assertThat(queue.ack(lock, 0, LockAction.RENEW)).contains(ErrorCode.INVALID_RECORD_STATE);
+        assertThat(queue.ack(lock, 0, LockAction.ACCEPT)).isEmpty();
+        assertThat(queue.ack(lock, 1, LockAction.POSTPONE)).isEmpty();
+        assertThat(queue.ack(lock, 2, LockAction.POSTPONE)).isEmpty();
+
+        assertThat(queue.acquire(9).records()).isEmpty();
+        queue.after(1_000);
+        assertThat(queue.acquire(9).records())
+                .extracting(Acquisition.Delivery::deliveryCount)
+                .containsExactly(1, 1);
+    }
+
+    @Test
+    void lastAttemptCanBeAcceptedForOneMoreBackOff() {
+        expired(0, 0);
+        queue.after(1_000);
+        Acquisition first = queue.acquire(1);
+        Acquisition second = queue.acquire(1);
+        queue.after(LOCK_MS);
+
+        queue.after(1_999);
+        assertThat(queue.ack(first, 0, LockAction.ACCEPT)).isEmpty();
+        queue.after(1);
+        assertThat(queue.ack(second, 1, LockAction.ACCEPT)).contains(ErrorCode.INVALID_RECORD_STATE);
+        assertThat(queue.partition.deadLetters(9))
+                .extracting(DeadLetter::offset)
+                .containsExactly(1L);
+    }
+
+    @Test
+    void kafkaMemberCannotAcceptAfterItsLock() {
+        queue.scanUnordered(1);
+        queue.acquire("member", 1);
+        queue.after(LOCK_MS);
+
+        assertThat(queue.partition.acknowledge(
+                        "member", List.of(new RangeAck(0, 0, List.of(LockAction.ACCEPT))), queue.now()))
+                .isPresent();
+    }
+
+    private Acquisition expired(long... keyHashes) {
+        queue.scan(keyHashes);
+        Acquisition lock = queue.acquire(keyHashes.length);
+        queue.after(LOCK_MS);
+        return lock;
+    }
+}
