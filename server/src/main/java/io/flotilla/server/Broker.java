@@ -268,11 +268,13 @@ public final class Broker {
         return services.transactions;
     }
 
-    /** Enforces the retention of topics that wait for share groups. Call periodically; may read the disk. */
+    /** Enforces the retention for share groups, and sweeps queues. Call periodically; may read the disk. */
     public void pollShareRetention() {
-        services.shares.retention.poll(logs.logsRetainedByShareGroups()
+        var replicas = logs.logsRetainedByShareGroups()
                 .flatMap(id -> registry().find(id).stream())
-                .toList());
+                .toList();
+        services.shares.retention.poll(replicas);
+        services.shares.sweeper.poll(replicas);
     }
 
     public SharePartitionManager sharePartitions() {

@@ -1,6 +1,7 @@
 package io.flotilla.server;
 
 import io.flotilla.broker.coordinator.routing.Router;
+import io.flotilla.broker.coordinator.share.QueueSweeper;
 import io.flotilla.broker.coordinator.share.RetentionPoller;
 import io.flotilla.broker.coordinator.share.SharePartitionManager;
 import io.flotilla.broker.coordinator.share.SharePorts;
@@ -27,6 +28,7 @@ final class ShareEngine {
     final Router<ShareRequest, ShareResponse> router;
     final SharePartitionManager partitions;
     final RetentionPoller retention;
+    final QueueSweeper sweeper;
     final KafkaShareApi kafka;
     final ShareAdminApi admin;
 
@@ -49,6 +51,7 @@ final class ShareEngine {
         this.retention = new RetentionPoller(this::toCoordinator, base.ports.lookups(), quota.limitBytes() / 4);
         var workers = new ShareWorkers(base.clock);
         this.kafka = new KafkaShareApi(groups.shards, partitions, base.security.authorizer(), base.image, workers);
+        this.sweeper = new QueueSweeper(partitions, base.image, base.clock, base.config.nodeId());
         this.handler = new PeerShareHandler(
                 groups.shards,
                 partitions,

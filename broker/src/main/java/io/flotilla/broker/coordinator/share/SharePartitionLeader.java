@@ -70,6 +70,11 @@ final class SharePartitionLeader {
     /** How long records are set aside for a woken request, whose gateway has to come back for them. */
     private static final long WOKEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** No sweep runs for this long after a request for records, since fast consumers would have it all read twice. */
+    private static final long ATTENDED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
     /** A purge creates a share partition where Receive would. */
     private static final AcquireParams PURGE_PARAMS = new AcquireParams(null, 0, 0, 0, false);
 
@@ -116,6 +121,8 @@ final class SharePartitionLeader {
      */
     private final Deque<Long> woken = new ArrayDeque<>();
 
+    private @Nullable Sweep sweep;
+    private long attendedUntilNanos = Long.MIN_VALUE;
     private long lastUsedNanos;
     private long lastLogNanos;
     private long firstExpiredNanos;
@@ -130,6 +137,8 @@ final class SharePartitionLeader {
      * @param dropWarning the group's, so that one group cannot silence another
      */
     record Shared(ControlLoop loop, MemoryPool largeLetters, ThrottledWarning dropWarning) {}
+
+    private record Sweep(long deadlineNanos, CompletableFuture<Long> result) {}
 
     private record Running(SharePartition state, ShareStateWriter writer, DeadLetterWriter deadLetters) {}
 
@@ -229,6 +238,17 @@ final class SharePartitionLeader {
         context.wake();
     }
 
+    /** See {@link SharePartitionManager#sweep}. */
+    void sweep(CompletableFuture<Long> result) {
+        lastUsedNanos = context.ports.clock().nanos();
+        if (sweep != null || !waiting.isEmpty() || lastUsedNanos < attendedUntilNanos) {
+            result.complete(0L);
+        } else {
+            sweep = new Sweep(lastUsedNanos + SWEEP_NANOS, result);
+            context.wake();
+        }
+    }
+
     private boolean hasRemovals() {
         return !purges.isEmpty() || !cancels.isEmpty();
     }
@@ -239,6 +259,7 @@ final class SharePartitionLeader {
         EventTime now = context.now();
         if (!waiting.isEmpty()) {
             lastUsedNanos = now.nanos();
+            attendedUntilNanos = now.nanos() + ATTENDED_NANOS;
             context.partition.publisher().watch(watcher); // before reading the log, so that no change is missed
         }
         CommittedLog log = context.log();
@@ -309,7 +330,7 @@ final class SharePartitionLeader {
                 .isPresent();
     }
 
-    /** Only a request for records or for their removal creates a share partition. */
+    /** Only a request for records or for their removal creates a group. */
     private void load(ShareLogReader reader) {
         if (loading || !memory.reserveLoad(loadBytes)) {
             return;
@@ -318,18 +339,25 @@ final class SharePartitionLeader {
         AcquireParams first = waiting.isEmpty()
                 ? (hasRemovals() ? PURGE_PARAMS : null)
                 : waiting.iterator().next().params;
-        context.then(ShareStateLoader.load(context, reader, config, first, loadBytes), this::onLoaded, error -> {
-            memory.settle(0, 0);
-            if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && first == null && hasRemovals()) {
-                loading = false;
-            } else if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && !waiting.isEmpty()) {
-                failUpdates(error);
-                loading = false;
-            } else {
-                unload(new FlotillaError(
-                        error.code(), error.message(), Outcome.NOT_APPLIED, Optional.empty(), error.retryAfterMs()));
-            }
-        });
+        context.then(
+                ShareStateLoader.load(context, reader, config, first, sweep != null, loadBytes),
+                this::onLoaded,
+                error -> {
+                    memory.settle(0, 0);
+                    if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && first == null && hasRemovals()) {
+                        loading = false;
+                    } else if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && !waiting.isEmpty()) {
+                        failUpdates(error);
+                        loading = false;
+                    } else {
+                        unload(new FlotillaError(
+                                error.code(),
+                                error.message(),
+                                Outcome.NOT_APPLIED,
+                                Optional.empty(),
+                                error.retryAfterMs()));
+                    }
+                });
     }
 
     private void onLoaded(ShareStateLoader.Loaded loaded) {
@@ -379,7 +407,7 @@ final class SharePartitionLeader {
         boolean mayRespond = false;
         if (!scanning) {
             limitMemory(loaded, now);
-            boolean caughtUp = !scanNext(state, reader, wanted, now);
+            boolean caughtUp = !scanNext(loaded, reader, wanted, now);
             mayRespond = caughtUp || now.nanos() - firstExpiredNanos > CATCH_UP_NANOS;
         }
         if ((downloading || scanningRemote) && !expired.isEmpty()) {
@@ -513,12 +541,42 @@ final class SharePartitionLeader {
     }
 
     /** Starts the most urgent scan. Returns whether waiting requests may still get records from a scan. */
-    private boolean scanNext(SharePartition state, ShareLogReader reader, boolean wanted, EventTime now) {
+    private boolean scanNext(Running loaded, ShareLogReader reader, boolean wanted, EventTime now) {
+        SharePartition state = loaded.state();
         boolean cancelsFirst = !cancels.isEmpty() && cancels.firstOffset() < state.nextOffset();
         if (!cancelsFirst && (wanted || !purges.isEmpty()) && scan(state, reader, now)) {
             return true;
         }
-        return !cancels.isEmpty() && scanForCancel(state, reader, now);
+        if (!cancels.isEmpty()) {
+            return scanForCancel(state, reader, now);
+        } else if (sweep != null) {
+            advanceSweep(sweep, loaded, reader, now);
+        }
+        return false;
+    }
+
+    private void advanceSweep(Sweep current, Running loaded, ShareLogReader reader, EventTime now) {
+        SharePartition state = loaded.state();
+        if (now.nanos() >= attendedUntilNanos && now.nanos() < current.deadlineNanos()) {
+            SharePartition.Rescan expired = state.nextExpiryRescan(now);
+            if ((expired != null
+                            && rescan(
+                                    state,
+                                    reader,
+                                    expired,
+                                    scanned -> state.expireParked(expired, scanned, context.now())))
+                    || (state.canScanAhead() && memory.hasRoomToSweep() && scanAhead(state, reader))) {
+                return;
+            }
+        }
+        sweep = null;
+        state.expire(now);
+        long nextMs = state.nextOffset() < reader.readableEnd() ? 0 : state.nextExpiryMs();
+        loaded.writer()
+                .afterCommit(
+                        () -> current.result().complete(nextMs),
+                        error -> current.result().completeExceptionally(error.exception()),
+                        true);
     }
 
     /** Returns whether a scan has started, or waits for memory. */
@@ -604,6 +662,7 @@ final class SharePartitionLeader {
             endScan(state);
             purges.onScanFailed();
             cancels.failAll(error);
+            failSweep(error);
             failRequests(error);
         };
         CompletableFuture<ShareLogReader> download = reader.at(from);
@@ -659,6 +718,7 @@ final class SharePartitionLeader {
         memory.close();
         purges.close(reason);
         cancels.failAll(reason);
+        failSweep(reason);
         failUpdates(reason);
         failRequests(reason);
         if (running != null) {
@@ -674,6 +734,13 @@ final class SharePartitionLeader {
 
     private void failUpdates(FlotillaError error) {
         takeUpdates().forEach(update -> update.onFailure().accept(error));
+    }
+
+    private void failSweep(FlotillaError error) {
+        if (sweep != null) {
+            sweep.result().completeExceptionally(error.exception());
+            sweep = null;
+        }
     }
 
     private void failRequests(FlotillaError error) {

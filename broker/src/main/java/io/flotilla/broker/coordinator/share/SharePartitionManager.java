@@ -143,6 +143,14 @@ public final class SharePartitionManager {
                 (leader, result) -> leader.cancel(request.getOffset(), result));
     }
 
+    /**
+     * Scans new records and applies the TTL for a short time, unless consumers are doing that. The result is the time
+     * after which another sweep has work even if the log stays as it is, in milliseconds since the Unix epoch.
+     */
+    CompletableFuture<Long> sweep(String group, PartitionId id) {
+        return submit(group, id, SharePartitionLeader::sweep);
+    }
+
     private <R> CompletableFuture<R> submit(
             String group, PartitionId id, BiConsumer<SharePartitionLeader, CompletableFuture<R>> action) {
         Shard shard = shardOf(group);

@@ -18,6 +18,8 @@ public final class ShareQuota {
     /** What a load reserves before it knows the size of the state. */
     static final long SMALL_LOAD_BYTES = 16 << 10;
 
+    private static final long SWEPT_BYTES_MAX = 1 << 20;
+
     private final long limitBytes;
     private final Usage total = new Usage();
     private final Map<String, Usage> groups = new TreeMap<>();
@@ -126,6 +128,13 @@ public final class ShareQuota {
             synchronized (ShareQuota.this) {
                 return Math.max(
                         PARKED_BYTES_MIN, share(limitBytes / 2, total.parkedBytes, group.parkedBytes, parkedBytes));
+            }
+        }
+
+        /** Whether a sweep may park more. Counting must leave most memory to delivery, here and on the coordinator. */
+        boolean hasRoomToSweep() {
+            synchronized (ShareQuota.this) {
+                return parkedBytes < (total.parkedBytes < limitBytes / 8 ? SWEPT_BYTES_MAX : PARKED_BYTES_MIN);
             }
         }
 

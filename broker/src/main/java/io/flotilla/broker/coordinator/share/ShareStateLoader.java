@@ -5,6 +5,7 @@ import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.replication.partition.request.EpochEndParams;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.LoadShareState;
@@ -22,12 +23,16 @@ final class ShareStateLoader {
     /** @param logEnd the records that the last leader scanned from this offset on are not in the log */
     record Loaded(LoadedShareState state, long logEnd) {}
 
-    /** @param first the request that creates the state if there is none; null to fail then */
+    /**
+     * @param first the request that creates the state if there is none; null to fail then
+     * @param sweeping creates the state even without a request, unless that would create the group
+     */
     static CompletableFuture<Loaded> load(
             ShareContext context,
             ShareLogReader reader,
             ShareGroupConfig config,
             @Nullable AcquireParams first,
+            boolean sweeping,
             long reservedBytes) {
         var request = LoadShareState.newBuilder()
                 .setPartition(ShareGroups.message(context.id))
@@ -37,6 +42,9 @@ final class ShareStateLoader {
         if (first != null
                 && config.offsetReset().isEmpty()) { // as in Kafka, Kafka's consumers start at the end by default
             request.setEarliestOffset(reader.log().logStart()).setFromEarliest(first.member() == null);
+        }
+        if (first == null && sweeping && context.ports.image().get().featureLevel() >= FeatureRange.JOB_CONTROL) {
+            request.setInitialOffset(reader.log().logStart()).setExistingGroup(true);
         }
         String offsetReset =
                 isRetained(context) ? "earliest" : config.offsetReset().isEmpty() ? "latest" : config.offsetReset();

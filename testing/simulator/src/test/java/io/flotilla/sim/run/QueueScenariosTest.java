@@ -23,6 +23,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.DeadLetterHeaders;
+import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.DeleteQueueRequest;
 import io.flotilla.proto.v1.DeleteShareGroupOffsetsRequest;
 import io.flotilla.proto.v1.DeleteShareGroupRequest;
@@ -30,10 +31,15 @@ import io.flotilla.proto.v1.DescribeShareGroupRequest;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PurgeQueueRequest;
+import io.flotilla.proto.v1.ReceiveRequest;
+import io.flotilla.proto.v1.ReceiveResponse;
+import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.ResetShareGroupOffsetsRequest;
 import io.flotilla.proto.v1.ShareGroupsServiceGrpc;
 import io.flotilla.proto.v1.SharePartitionDescription;
 import io.flotilla.proto.v1.ShareStartOffset;
+import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.proto.v1.TransactRequest;
 import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.rpc.LateCalls;
@@ -482,6 +488,88 @@ class QueueScenariosTest {
                 .setValue(ByteString.copyFromUtf8(LETTERS + "," + QUEUE))));
 
         assertCounts(1, 0);
+    }
+
+    @Test
+    void lateAcceptFinishesAJobOf31Seconds() {
+        queue.create();
+        queue.publish(job("slow"));
+        ReceivedRecord job = queue.receive().get(0);
+        queue.run(Duration.ofSeconds(31));
+
+        accept(job);
+
+        assertCounts(0, 0);
+    }
+
+    @Test
+    void lateAcceptAfterAnOutageOfAllNodesPrecedesOtherWorkers() {
+        queue.create();
+        queue.publish(job("slow"));
+        ReceivedRecord job = queue.receive().get(0);
+        queue.run(Duration.ofSeconds(1));
+        queue.cluster.machines().forEach(Node::kill);
+        queue.run(Duration.ofMinutes(1));
+        queue.cluster.machines().forEach(Node::start);
+        List<ReceiveResponse> others = new ArrayList<>();
+        var request =
+                ReceiveRequest.newBuilder().setGroup(QUEUE).setWaitMs(2_000).build();
+        for (int i = 0; i < 100 && others.size() < 2; i++) {
+            queue.run(Duration.ofMillis(500));
+            queue.await(queue.start(StreamServiceGrpc.getReceiveMethod(), request, others::add));
+        }
+
+        assertThat(others).hasSize(2).allMatch(response -> response.getRecordsCount() == 0);
+        accept(job);
+        assertCounts(0, 0);
+    }
+
+    @Test
+    void unattendedQueueCountsNoMarkersAndTellsDelayedJobsBehindABacklog() {
+        queue.create();
+        queue.publish(Stream.generate(() -> job("a")).limit(5_000).toArray(PublishRecord.Builder[]::new));
+        for (int i = 0; i < 10; i++) {
+            var request =
+                    TransactRequest.newBuilder().setTransactionalId("writer").setSequence(i);
+            request.addTopicsBuilder().setTopic(QUEUE).addRecords(job("b"));
+            queue.call(StreamServiceGrpc.getTransactMethod(), request.build());
+        }
+        queue.publish(job("c").setDelayMs(20_000), job("d").setDelayMs(21_000), job("e").setDelayMs(3_600_000));
+        queue.run(Duration.ofSeconds(8));
+        assertCounts(5_013, 0);
+        assertThat(sharePartitions().get(0).getWaiting()).isEqualTo(3);
+
+        restartAt(nowMs());
+        queue.publish(job("f").setDelayMs(3_600_000));
+        queue.run(Duration.ofSeconds(8));
+
+        assertCounts(5_014, 0);
+        assertThat(sharePartitions().get(0).getWaiting()).isEqualTo(2);
+    }
+
+    @Test
+    void unattendedQueueExpiresItsJobsAfterARestart() {
+        queue.create();
+        queue.configureGroup(QUEUE, "share.record.ttl.ms", "60000");
+        queue.publish(Stream.generate(() -> job("a")).limit(1_500).toArray(PublishRecord.Builder[]::new));
+        queue.publish(job("soon").setDelayMs(1_000), job("later").setDelayMs(3_600_000));
+        restartAt(nowMs());
+        queue.publish(job("young"));
+        assertCounts(1_503, 0);
+
+        queue.run(Duration.ofSeconds(35));
+
+        assertCounts(2, 1_501);
+    }
+
+    private void accept(ReceivedRecord job) {
+        var request = AcknowledgeRequest.newBuilder().setGroup(QUEUE);
+        request.addAcknowledgementsBuilder().setReceipt(job.getReceipt());
+        assertThat(queue.call(StreamServiceGrpc.getAcknowledgeMethod(), request.build())
+                        .getResults(0)
+                        .getError()
+                        .getMessage())
+                .isEmpty();
     }
 
     private void reject(PublishRecord.Builder... jobs) {

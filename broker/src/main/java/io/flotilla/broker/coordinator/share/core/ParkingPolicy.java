@@ -30,6 +30,8 @@ final class ParkingPolicy {
     /** A record that is due within this time is worth its memory. */
     private static final long SOON_MS = 10_000;
 
+    private static final int EXPIRING_MAX = 5_000;
+
     private static final long EVICTION_RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private final UnfinishedRecords records;
@@ -74,6 +76,11 @@ final class ParkingPolicy {
         int mark = Math.max(residentMax * 11 / 16, fewestWhileFull + residentMax / 16);
         int room = records.parked.storedBytes() < SCAN_STORED_BYTES_MAX ? mark - records.size() : 0;
         return Math.max(0, Math.min(admissionLimit(), room));
+    }
+
+    /** How many parked records may expire now. They stay resident for as long as their dead letters take. */
+    int expiryLimit() {
+        return Math.min(EXPIRING_MAX, residentMax / 4) - records.deadLettering.size();
     }
 
     boolean isFull() {

@@ -221,9 +221,10 @@ public final class ShareGroups {
                     .setStateEpoch(store.nextEpoch(image.firstEpochSinceRecovery()))
                     .setWriteNumber(0);
         } else {
-            Optional<FlotillaError> error = request.hasInitialOffset()
-                    ? checkNew(group, List.of(id))
-                    : Optional.of(ShareErrors.notFound(group));
+            Optional<FlotillaError> error =
+                    request.hasInitialOffset() && (contains(group) || !request.getExistingGroup())
+                            ? checkNew(group, List.of(id))
+                            : Optional.of(ShareErrors.notFound(group));
             if (error.isPresent()) {
                 return reject(error.get());
             }

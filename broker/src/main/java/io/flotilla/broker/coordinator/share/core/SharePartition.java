@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -418,9 +419,7 @@ public final class SharePartition {
         boolean alone = false;
         while (!alone && acquirable(readableEnd) > 0) {
             ShareRecord record = records.deliverable.first();
-            if (config.ttlMs() >= 0
-                    && now.expiryMs() - record.sinceMs > config.ttlMs()
-                    && !applies(FailurePolicy.RETRY)) {
+            if (now.expiryMs() > expiryMs(record.sinceMs)) {
                 fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_EXPIRED, "", now);
                 continue;
             }
@@ -725,6 +724,68 @@ public final class SharePartition {
         if (record != null && record.state == ShareState.SHARE_STATE_DEAD_LETTERING) {
             remove(record, written ? Kind.DEAD_LETTERED : Kind.LOST);
         }
+    }
+
+    // ---- the TTL -------------------------------------------------------------------------------------------------
+
+    private boolean hasTtl() {
+        return config.ttlMs() >= 0 && !applies(FailurePolicy.RETRY);
+    }
+
+    private long expiryMs(long sinceMs) {
+        return hasTtl() && sinceMs < Long.MAX_VALUE - config.ttlMs() ? sinceMs + config.ttlMs() : Long.MAX_VALUE;
+    }
+
+    private Stream<ShareRecord> expirable() {
+        return hasTtl()
+                ? records.byOffset.values().stream()
+                        .filter(record -> record.state != ShareState.SHARE_STATE_DEAD_LETTERING)
+                : Stream.empty();
+    }
+
+    /** No scanned record expires until after this time. Visits every resident record, as does {@link #expire}. */
+    public long nextExpiryMs() {
+        return expiryMs(LongStream.concat(
+                        expirable().mapToLong(record -> record.sinceMs),
+                        records.parked.byNumber.values().stream()
+                                .mapToLong(page -> page.stored().getSinceMs()))
+                .min()
+                .orElse(Long.MAX_VALUE));
+    }
+
+    /** Fails the resident records that are past the TTL, unless they are locked. */
+    public void expire(EventTime now) {
+        expirable()
+                .filter(record -> !record.isLocked() && now.expiryMs() > expiryMs(record.sinceMs))
+                .toList()
+                .forEach(record -> fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_EXPIRED, "", now));
+    }
+
+    /** The rescan for {@link #expireParked}; null if no page needs one, or too many dead letters are pending. */
+    public @Nullable Rescan nextExpiryRescan(EventTime now) {
+        int limit = Math.min(SharePages.OFFSETS, parking.expiryLimit());
+        if (!hasTtl() || limit <= 0) {
+            return null;
+        }
+        return records.parked.byNumber.values().stream()
+                .filter(page -> now.expiryMs() > expiryMs(page.stored().getSinceMs()))
+                .findFirst()
+                .map(page -> new Rescan(page.number(), page.stored(), page.offsetsToScan(), limit))
+                .orElse(null);
+    }
+
+    /** As {@link #onRescanned}, but fails the records that are past the TTL, and keeps the others parked. */
+    public void expireParked(Rescan rescan, List<ScannedRecord> scanned, EventTime now) {
+        withParked(rescan, scanned, now, (page, found) -> {
+            List<ShareRecord> expired = new ArrayList<>();
+            List<ShareRecord> kept = new ArrayList<>();
+            for (ShareRecord record : found) {
+                boolean expires = now.expiryMs() > expiryMs(record.sinceMs) && expired.size() < rescan.limit();
+                (expires ? expired : kept).add(record);
+            }
+            records.unpark(page, expired, kept);
+            expired.forEach(record -> fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_EXPIRED, "", now));
+        });
     }
 
     // ---- timers --------------------------------------------------------------------------------------------------

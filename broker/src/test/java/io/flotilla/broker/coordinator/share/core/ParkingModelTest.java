@@ -53,7 +53,7 @@ class ParkingModelTest {
         random.setSeed(seed);
         int keys = List.of(0, 1, 5, 200).get(seed % 4);
         for (int step = 0; step < 600; step++) {
-            switch (random.nextInt(18)) {
+            switch (random.nextInt(19)) {
                 case 0, 1 -> append(keys);
                 case 2 -> residentBytes = random.nextInt(1 << (10 + random.nextInt(8)));
                 case 3 -> pass(random.nextInt(40_000));
@@ -62,6 +62,7 @@ class ParkingModelTest {
                 case 6 -> checkStoredState();
                 case 16 -> scanAhead();
                 case 17 -> cancel();
+                case 18 -> expire();
                 case 7, 8 -> scan();
                 case 9, 10, 11 -> acknowledge(false);
                 default -> receive();
@@ -119,6 +120,22 @@ class ParkingModelTest {
         if (queue.partition.canScanAhead()) {
             queue.partition.onScannedAhead(List.copyOf(log.values()), logEnd, 1, queue.now());
         }
+    }
+
+    private void expire() {
+        SharePartition partition = queue.partition;
+        partition.expire(queue.now());
+        finishDeadLetters();
+        for (var page = partition.nextExpiryRescan(queue.now());
+                page != null;
+                page = partition.nextExpiryRescan(queue.now())) {
+            partition.expireParked(page, page.offsets().stream().map(log::get).toList(), queue.now());
+            finishDeadLetters();
+        }
+        long nextMs = partition.nextExpiryMs();
+        assertThat(jobs.headMap(partition.nextOffset()).values())
+                .allMatch(job -> job.lockId != 0 || queue.nowMs - job.sinceMs <= TTL_MS)
+                .allMatch(job -> nextMs <= job.sinceMs + TTL_MS);
     }
 
     private void cancel() {
