@@ -4,9 +4,11 @@ import static io.flotilla.broker.membership.metadata.Cluster.ORDERS_0;
 import static io.flotilla.broker.replication.partition.PartitionFixture.EPOCH;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.broker.coordinator.share.AcquireResult;
 import io.flotilla.broker.coordinator.share.DeadLetterSink;
+import io.flotilla.broker.coordinator.share.QueueSweeper;
 import io.flotilla.broker.coordinator.share.Redrives;
 import io.flotilla.broker.coordinator.share.SharePartitionManager;
 import io.flotilla.broker.coordinator.share.SharePorts;
@@ -27,6 +29,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.CancelRecord;
@@ -56,6 +59,7 @@ class LeaderQueueTest {
     private final ShareGroups groups = new ShareGroups(GroupQuota.unlimited(), group -> false);
     private final CompletableFuture<Void> deadLetterAck = new CompletableFuture<>();
     private final List<DeadLetterSink.Entry> deadLetters = new ArrayList<>();
+    private int coordinatorRequests;
     private long refusedOffset = -1;
     private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
     private MetadataImage image = Cluster.change(Cluster.threeBrokers(), Cluster.orders(Cluster.led(1, EPOCH, 0)))
@@ -72,6 +76,8 @@ class LeaderQueueTest {
                     (group, topic, entries) -> writeDeadLetters(entries),
                     new ShareQuota(1 << 20)),
             List.of(loop));
+
+    private final QueueSweeper sweeper = new QueueSweeper(queues, () -> image, loop, 1);
 
     LeaderQueueTest() {
         groups.loaded(image);
@@ -345,6 +351,61 @@ class LeaderQueueTest {
         assertThat(delivered).hasSize(5_999).isSorted().doesNotContain(5_000L);
     }
 
+    @Test
+    void sweepCountsNoAbortedRecordAndThenLeavesAnIdleQueueAlone() {
+        makeQueue();
+        leader.produceTransactional(TransactionalBatches.data(5, 0, 0, "k=aborted"));
+        leader.transactions.enlists.remove().callback().onResult(1L);
+        leader.settle();
+        produce();
+        sweepFor(2);
+        leader.writeMarker(TransactionalBatches.marker(5, 0, false));
+        leader.settle();
+
+        sweepFor(10);
+
+        var stored = groups.describe("orders", new EventTime(0, 0))
+                .value()
+                .partitions()
+                .get(0);
+        assertThat(stored.nextOffset()).isEqualTo(3);
+        assertThat(stored.unfinished()).isOne();
+        coordinatorRequests = 0;
+        sweepFor(700);
+        assertThat(coordinatorRequests).isZero();
+    }
+
+    @Test
+    void standbyIsSweptOnlyAfterItsPromotion() {
+        makeQueue();
+        produce();
+        var mirror = Optional.of(TopicMirror.created("source", Optional.empty(), 0));
+        image = Cluster.change(image, new MetadataRecord.TopicMirrorSet(Cluster.ORDERS, mirror))
+                .after();
+        sweepFor(10);
+        assertThat(coordinatorRequests).isZero();
+
+        image = Cluster.change(image, new MetadataRecord.TopicMirrorSet(Cluster.ORDERS, Optional.empty()))
+                .after();
+        sweepFor(1);
+        assertThat(coordinatorRequests).isPositive();
+    }
+
+    private void makeQueue() {
+        var retained =
+                new MetadataRecord.TopicConfigSet(Cluster.ORDERS, "retention.share.groups", Optional.of("orders"));
+        image = Cluster.change(image, retained).after().withFeatureLevel(FeatureRange.JOB_CONTROL);
+        groups.reset("orders", Map.of(ORDERS_0, 0L));
+    }
+
+    private void sweepFor(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            sweeper.poll(List.of(leader.partition));
+            var unused = settled(commit);
+            loop.pass(1_000);
+        }
+    }
+
     private CompletableFuture<ShareState> cancel(long offset) {
         var request = CancelRecord.newBuilder()
                 .setPartition(ShareGroups.message(ORDERS_0))
@@ -416,12 +477,14 @@ class LeaderQueueTest {
     }
 
     private CompletableFuture<ShareResponse> coordinate(ShareRequest.Builder request) {
+        coordinatorRequests++;
         var response = ShareResponse.newBuilder();
         if (request.hasLoad()) {
-            response.setLoaded(groups.load(GROUP, request.getLoad()).value());
+            response.setLoaded(
+                    groups.load(request.getGroup(), request.getLoad()).value());
             return CompletableFuture.completedFuture(response.build());
         }
-        response.setWritten(groups.write(GROUP, request.getWrite()).value());
+        response.setWritten(groups.write(request.getGroup(), request.getWrite()).value());
         return commit.thenApply(committed -> response.build());
     }
 

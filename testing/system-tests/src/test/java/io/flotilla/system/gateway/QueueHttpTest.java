@@ -67,6 +67,7 @@ class QueueHttpTest {
         JsonNode again = post(200, "/v1/groups/g/receive?encoding=base64", "{'topics':['jobs'],'max_records':9}");
         assertThat(again.findValuesAsText("value")).containsExactly("/w==");
         assertThat(again.at("/records/0/delivery_count").asInt()).isEqualTo(2);
+        acknowledge(200, "{'receipt':" + again.at("/records/0/receipt") + ",'type':'POSTPONE','delay_ms':600000}");
         JsonNode partial = acknowledge(409, accept + "," + release);
         assertThat(partial.at("/results/0").isEmpty()).isTrue();
         assertThat(partial.at("/results/1/error/reason").asText()).isEqualTo("INVALID_RECORD_STATE");
