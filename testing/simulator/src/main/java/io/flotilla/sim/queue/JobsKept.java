@@ -80,6 +80,13 @@ final class JobsKept implements QueuePredicate {
                 .orElse(StoredBatch.NO_VALUE);
     }
 
+    void onCancelled(RecordHistory job) {
+        if (logs.isIntact(job.queue)) {
+            logs.whenCurrent(job.queue, () -> check(job.isFinished(), "%s was cancelled, but is not finished", job));
+            count.accept("jobs cancelled");
+        }
+    }
+
     void onCommitted(PartitionId partition, StoredBatch batch) {
         everWritten.add(partition);
         batch.records().forEach(record -> copies.merge(new Job(partition.topic(), record.value()), 1, Integer::sum));
@@ -110,7 +117,12 @@ final class JobsKept implements QueuePredicate {
                 queue,
                 queue.progress());
         check(
-                change.purged() == 0 || purgedGroups.contains(queue.group.name()),
+                change.purged() == 0
+                        || purgedGroups.contains(queue.group.name())
+                        || change.purged()
+                                <= change.finished().stream()
+                                        .filter(job -> job.cancelled)
+                                        .count(),
                 "%s was purged without a request",
                 queue);
         check(

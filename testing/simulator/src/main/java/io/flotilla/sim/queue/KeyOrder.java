@@ -11,7 +11,8 @@ record KeyOrder(QueueLogs logs) implements QueuePredicate {
             logs.whenCurrent(
                     queue,
                     () -> logs.key(delivery.record).ifPresent(key -> {
-                        boolean purged = delivery.record.offset < queue.purgeEndMax() && delivery.record.isFinished();
+                        boolean purged = (delivery.record.cancelled || delivery.record.offset < queue.purgeEndMax())
+                                && delivery.record.isFinished();
                         check(delivery.isStored() || purged, "%s came before its lock was committed", delivery);
                         for (long earlier : queue.unfinished()
                                 .headMap(delivery.record.offset)

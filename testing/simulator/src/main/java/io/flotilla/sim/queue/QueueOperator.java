@@ -3,6 +3,7 @@ package io.flotilla.sim.queue;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.proto.v1.AlterQueueRequest;
+import io.flotilla.proto.v1.CancelJobRequest;
 import io.flotilla.proto.v1.ConfigChange;
 import io.flotilla.proto.v1.CreateQueueRequest;
 import io.flotilla.proto.v1.DescribeQueueRequest;
@@ -22,8 +23,8 @@ import java.util.Random;
 import java.util.function.Consumer;
 
 /**
- * Creates a small queue through QueuesService. During the faults it redrives and purges it, and in some runs deletes
- * its topic and creates the queue again. Its requests may overlap, and outlast their timeout.
+ * Creates a small queue through QueuesService. During the faults it redrives and purges it, cancels jobs, and in some
+ * runs deletes its topic and creates the queue again. Its requests may overlap, and outlast their timeout.
  */
 final class QueueOperator {
     private static final String BYTES_MAX = "partition.max.bytes";
@@ -35,6 +36,7 @@ final class QueueOperator {
     private final StubClient client;
     private final BrokerCalls calls;
     private final CreateQueueRequest creation;
+    private final boolean deletes;
     private Phase phase = Phase.FAULTS;
     private long deletionNanos;
 
@@ -59,6 +61,7 @@ final class QueueOperator {
         this.deletionNanos = random.nextInt(2) == 0
                 ? Long.MAX_VALUE
                 : context.world().random("queue deletion").nextLong(40 * World.SECOND);
+        this.deletes = deletionNanos != Long.MAX_VALUE;
         this.creation = CreateQueueRequest.newBuilder()
                 .setName(TopicPlan.QUEUE)
                 .setPartitions(context.names().size())
@@ -128,10 +131,35 @@ final class QueueOperator {
                     "PurgeQueue",
                     calls.rpc(Optional.empty(), QueuesServiceGrpc.getPurgeQueueMethod(), request),
                     response -> {});
+        } else if (kind < 28 && !deletes) {
+            // A late request could reach another job of a recreated topic.
+            cancel();
         } else if (client.process().clock().nanos() >= deletionNanos && operator.delete(TopicPlan.QUEUE)) {
             deletionNanos = Long.MAX_VALUE;
             checker.count("deletions of the topic");
         }
+    }
+
+    /** Cancels a job in any state, scanned or not. */
+    private void cancel() {
+        SharePartitionHistory queue =
+                checker.queue(TopicPlan.QUEUE, created.get(client.random().nextInt(created.size())));
+        long[] offsets =
+                queue.pending(checker.logs.history(queue).trueHighWatermark()).toArray();
+        if (offsets.length == 0) {
+            return;
+        }
+        RecordHistory job = queue.record(offsets[client.random().nextInt(offsets.length)]);
+        job.cancelled = true;
+        var request = CancelJobRequest.newBuilder()
+                .setName(TopicPlan.QUEUE)
+                .setPartition(queue.partition.partition())
+                .setOffset(job.offset)
+                .build();
+        send(
+                "CancelJob",
+                calls.rpc(Optional.empty(), QueuesServiceGrpc.getCancelJobMethod(), request),
+                response -> checker.jobs.onCancelled(job));
     }
 
     private void redrive() {

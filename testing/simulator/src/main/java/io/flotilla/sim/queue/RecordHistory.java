@@ -16,6 +16,10 @@ final class RecordHistory {
     boolean accepted;
 
     boolean rejected;
+
+    /** Whether a CancelJob was sent for it. */
+    boolean cancelled;
+
     /** Whether its dead letter is committed. */
     boolean deadLettered;
 
