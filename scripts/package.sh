@@ -7,6 +7,7 @@
 #   dist/flotilla_VERSION_all.deb   the same for Debian and Ubuntu, with a systemd unit
 #   dist/flotilla-VERSION.tgz       the Helm chart
 #   dist/maven/                     a Maven repository with the client, the stubs and the test kit
+#   dist/sdk/                       the Python wheel and the npm tarball; see sdk/package.sh
 #   dist/SHA256SUMS
 #
 # Replaces an earlier dist/. Maven's output is in run/package.log.
@@ -28,5 +29,6 @@ cp distribution/target/*.tar.gz distribution/target/*.deb dist
 # A packaged chart is a plain archive, so the build does not need Helm.
 version=$(sed -n 's/^version: //p' distribution/helm/flotilla/Chart.yaml)
 tar -czf "dist/flotilla-$version.tgz" -C distribution/helm --owner=0 --group=0 --exclude=flotilla/ci flotilla
-(cd dist && sha256sum -- *.tar.gz *.deb *.tgz >SHA256SUMS)
+sdk/package.sh dist/sdk
+(cd dist && shopt -s nullglob && sha256sum -- *.tar.gz *.deb *.tgz sdk/* >SHA256SUMS)
 du -sh dist/*

@@ -124,7 +124,7 @@ logged() { "$@" 2>&1 | tee -a "$log"; }
 lint_scripts() {
   local scripts=(scripts/*.sh scripts/lib/*.sh scripts/flotilla scripts/kafka/kafka-tool docker/*.sh examples/*/*.sh .ci/run
     testing/system-tests/src/test/resources/hosts/*.sh distribution/src/deb/control/p* distribution/helm/flotilla/files/*
-    testing/kubernetes/*.sh)
+    testing/kubernetes/*.sh sdk/*.sh sdk/*/*.sh)
   if ! command -v shellcheck >/dev/null; then
     [ -z "${CI:-}" ] || die "the scripts cannot be checked: shellcheck is missing"
     say "scripts: NOT CHECKED, shellcheck is missing"

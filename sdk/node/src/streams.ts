@@ -1,0 +1,183 @@
+import { setImmediate as nextTurn } from "node:timers/promises";
+import { status, type ClientDuplexStream, type Metadata, type ServiceError } from "@grpc/grpc-js";
+import { Retry, type Activity, type Connection } from "./connection.js";
+import { FlotillaError, fromStatus, known } from "./errors.js";
+import { Deferred, newStop, onAbort, settles } from "./timing.js";
+import type { Method } from "./wire.js";
+
+const READ_AHEAD_RESPONSES = 8;
+const LEAVE_MS = 10_000;
+const PROGRESS_MS = 500;
+
+/** Iterate over it once, with `for await`. */
+export interface Source<T> extends AsyncIterable<T> {
+  /** Ends the loop once its current iteration has completed. */
+  stop(): void;
+}
+
+/** One call. It reads ahead, so that a failure is noticed while the application is busy. */
+export class Stream<Q, R> {
+  established = false;
+  error?: FlotillaError;
+  readonly #call: ClientDuplexStream<Q, R>;
+  readonly #responses: R[] = [];
+  readonly #status = new Deferred();
+  #changed = new Deferred();
+  #ended = false;
+  #cancelled = false;
+
+  /** @param isDelivery is set for a stream whose responses are acknowledged; the others are dropped */
+  constructor(
+    connection: Connection,
+    rpc: Method<Q, R>,
+    request: Q,
+    metadata: Metadata,
+    private readonly isDelivery?: (response: R) => boolean,
+  ) {
+    const broker = connection.broker();
+    const call = broker.client.makeBidiStreamRequest(rpc.path, rpc.requestSerialize, rpc.responseDeserialize, metadata);
+    this.#call = call;
+    connection.supervise(broker, call);
+    call.on("data", (response: R) => {
+      this.established = true;
+      if (this.#ended || isDelivery?.(response) === false) return;
+      if (this.#responses.push(response) >= READ_AHEAD_RESPONSES) call.pause();
+      this.#changed.resolve();
+    });
+    call.on("error", () => {}); // The status follows.
+    call.on("status", (result) => {
+      if (result.code !== status.OK && !this.#cancelled) {
+        this.error = connection.onFailure(broker, fromStatus(result as ServiceError, broker.address));
+        this.interrupt();
+      }
+      this.#status.resolve();
+    });
+    call.on("end", () => void this.#status.promise.then(() => this.interrupt()));
+    call.write(request);
+    if (!isDelivery) call.end();
+  }
+
+  send(request: Q): void {
+    if (this.#call.writable) this.#call.write(request);
+  }
+
+  /** Resolves to undefined at the end of the stream. */
+  async receive(): Promise<R | undefined> {
+    while (this.#responses.length === 0 && !this.#ended) await (this.#changed = new Deferred()).promise;
+    // Records that can no longer be acknowledged go to another member.
+    if (this.error && (this.isDelivery || this.#responses.length === 0)) throw this.error;
+    this.#call.resume();
+    return this.#responses.shift();
+  }
+
+  interrupt(): void {
+    this.#ended = true;
+    this.#changed.resolve();
+  }
+
+  /** Resolves to whether the broker has confirmed all requests. */
+  async close(): Promise<boolean> {
+    this.interrupt();
+    this.#call.resume().end();
+    const ended = !this.isDelivery || (await settles(this.#status.promise, LEAVE_MS));
+    this.#cancelled = true;
+    this.#call.cancel();
+    return ended && !this.error;
+  }
+}
+
+/** Iterates over a stream that it opens again after a failure. */
+export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
+  protected readonly stopped = newStop();
+  protected stream?: Stream<Q, R>;
+  /** The number of items of the last response whose iteration has completed. */
+  protected processed = 0;
+  readonly #finished = new Deferred();
+  #started = false;
+  #running = true;
+
+  constructor(protected readonly connection: Connection, private readonly signal?: AbortSignal) {}
+
+  protected abstract open(metadata: Metadata): Stream<Q, R>;
+  protected abstract decode(response: R): T[];
+  /** Whether a new stream helps after an error that is not retriable. */
+  protected canResume?(error: FlotillaError): boolean;
+  /** Called between the items of a slow loop. Returns false to skip the rest of the response. */
+  protected onProgress?(): boolean;
+  /** Called before the next response. */
+  protected commit?(): Promise<void> | void;
+  /** Called if the last stream did not end cleanly. */
+  protected onUnconfirmed?(): void;
+
+  async *[Symbol.asyncIterator](): AsyncGenerator<T, void> {
+    if (this.#started) throw new FlotillaError("CLOSED", "this object serves one loop; get another from the client");
+    this.#started = true;
+    this.connection.activities.add(this);
+    const removeListener = onAbort(this.signal, () => this.stop());
+    try {
+      let due = 0;
+      for (let items; (items = await this.#fetch()).length > 0; ) {
+        while (this.#running && this.processed < items.length) {
+          yield items[this.processed];
+          this.processed++;
+          if (performance.now() > due) {
+            if (this.onProgress?.() === false) break;
+            await nextTurn(); // A loop that never waits would keep its acknowledgements from being sent.
+            due = performance.now() + PROGRESS_MS;
+          }
+        }
+      }
+    } finally {
+      removeListener();
+      await this.#close();
+    }
+  }
+
+  /** Resolves to no items at the end. */
+  async #fetch(): Promise<T[]> {
+    const retry = new Retry(this.connection, Infinity, this.stopped.signal);
+    for (;;) {
+      try {
+        await this.commit?.();
+        if (this.#running) this.stream ??= this.open(await this.connection.metadata());
+        const response = this.#running ? await this.stream?.receive() : undefined;
+        if (!response) return [];
+        this.processed = 0;
+        const items = this.decode(response);
+        if (items.length > 0) return items;
+      } catch (error) {
+        if (!this.#running && known(error).retriable) return [];
+        await this.#recover(known(error), retry);
+      }
+    }
+  }
+
+  async #recover(error: FlotillaError, retry: Retry): Promise<void> {
+    const tokenExpired = this.stream?.established && error.reason === "SASL_AUTHENTICATION_FAILED";
+    await this.stream?.close();
+    this.stream = undefined;
+    error.retriable ||= Boolean(tokenExpired || this.canResume?.(error));
+    if (!error.retriable) throw error;
+    await retry.backOff(error).catch(known);
+  }
+
+  stop(): void {
+    this.#running = false;
+    this.stopped.abort();
+    this.stream?.interrupt();
+  }
+
+  async drain(timeoutMs: number): Promise<void> {
+    if (!(await settles(this.#finished.promise, timeoutMs))) await this.#close();
+  }
+
+  async #close(): Promise<void> {
+    this.stop();
+    this.onProgress?.();
+    const stream = this.stream;
+    this.stream = undefined;
+    if (stream && !(await stream.close())) this.onUnconfirmed?.();
+    this.connection.activities.delete(this);
+    this.#finished.resolve();
+  }
+}

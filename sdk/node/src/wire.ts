@@ -1,0 +1,43 @@
+/** The methods of flotilla.v1, and the types of their messages. */
+import { readdirSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { loadSync, type MethodDefinition, type PackageDefinition, type ServiceDefinition } from "@grpc/proto-loader";
+import type { KvServiceDefinition } from "./generated/exact/flotilla/v1/KvService.js";
+import type { StreamServiceDefinition } from "./generated/records/flotilla/v1/StreamService.js";
+
+export type { KeyOperation } from "./generated/exact/flotilla/v1/KeyOperation.js";
+export type { Acknowledgement } from "./generated/records/flotilla/v1/Acknowledgement.js";
+export type { ConsumedRecord__Output as Consumed } from "./generated/records/flotilla/v1/ConsumedRecord.js";
+export type { Error__Output as ErrorMessage } from "./generated/records/flotilla/v1/Error.js";
+export type { PublishRecord } from "./generated/records/flotilla/v1/PublishRecord.js";
+export type { Subscribe } from "./generated/records/flotilla/v1/Subscribe.js";
+
+export interface Method<Q, R> {
+  path: string;
+  requestSerialize(request: Q): Buffer;
+  responseDeserialize(bytes: Buffer): R;
+}
+
+export type RequestOf<M> = M extends Method<infer Q, unknown> ? Q : never;
+export type ResponseOf<M> = M extends Method<never, infer R> ? R : never;
+
+const directory = fileURLToPath(new URL("proto", import.meta.url));
+
+function load(files: string[], longs: NumberConstructor | StringConstructor): PackageDefinition {
+  return loadSync(files.map((file) => `flotilla/v1/${file}`), { includeDirs: [directory], longs, defaults: true });
+}
+
+// Offsets and timestamps fit a number, which is faster to decode. Revisions and counters do not.
+const records = load(["stream.proto"], Number);
+const exact = load(readdirSync(`${directory}/flotilla/v1`), String);
+
+export const streams = records["flotilla.v1.StreamService"] as unknown as StreamServiceDefinition;
+export const kv = exact["flotilla.v1.KvService"] as unknown as KvServiceDefinition;
+
+export function service(name: string): ServiceDefinition | undefined {
+  return name.endsWith("Service") ? (exact[`flotilla.v1.${name}`] as ServiceDefinition | undefined) : undefined;
+}
+
+export function method<R>(serviceName: string, name: string): Method<object, R> {
+  return service(serviceName)?.[name] as MethodDefinition<object, object, object, R>;
+}

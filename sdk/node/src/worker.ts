@@ -1,0 +1,200 @@
+import { inspect } from "node:util";
+import { MESSAGE_BYTES_MAX, Retry, type Activity, type Connection } from "./connection.js";
+import { checkOptions, checkRange, fromMessage, known } from "./errors.js";
+import { ConsumedRecord } from "./records.js";
+import { Deferred, newStop, onAbort, settles, sleep } from "./timing.js";
+import { streams, type Acknowledgement, type Consumed, type ResponseOf } from "./wire.js";
+
+/** A stop waits for the pending Receive: cancelling it could leave a job locked. */
+const WAIT_MS = 2_000;
+const ACKNOWLEDGE_MS = 20_000;
+const DELAY_MS_MAX = 12 * 3_600_000;
+const SIGNALS = ["SIGTERM", "SIGINT"];
+
+export interface WorkOptions {
+  /** How many jobs run at once; 1 by default. */
+  concurrency?: number;
+  /** How long a job stays locked if this process fails or blocks its event loop; 30 s by default. */
+  lockDurationMs?: number;
+  /** Stops the worker, in place of SIGTERM and SIGINT. */
+  signal?: AbortSignal;
+}
+
+/** A record that is locked for its handler. */
+export class Job extends ConsumedRecord {
+  /** @internal */
+  outcome: Acknowledgement = { type: "ACKNOWLEDGE_TYPE_ACCEPT" };
+
+  constructor(
+    record: Consumed,
+    /** Counts from 1. */
+    readonly attempt: number,
+    /** Aborted if the job's lock has ended. */
+    readonly lost: AbortSignal,
+  ) {
+    super(record);
+  }
+
+  /** When the handler returns, the job waits this long, without using an attempt. */
+  postpone(delayMs: number): void {
+    this.outcome = { type: "ACKNOWLEDGE_TYPE_POSTPONE", delayMs: checkRange("delayMs", delayMs, 0, DELAY_MS_MAX) };
+  }
+
+  /** When the handler returns, the job becomes a dead letter. */
+  reject(reason = ""): void {
+    this.outcome = { type: "ACKNOWLEDGE_TYPE_REJECT", reason: toReason(reason) };
+  }
+}
+
+/** The broker refuses a string with half a surrogate pair. */
+function toReason(cause: unknown): string {
+  const text = typeof cause === "string" || cause instanceof Error ? String(cause) : inspect(cause);
+  return Buffer.from(text.slice(0, 1_000)).toString();
+}
+
+function idOf(job: Job): string {
+  return `${job.topic}-${job.partition}@${job.offset}`;
+}
+
+/**
+ * Receives only the jobs that it can start, so that idle workers share them. It uses no stream, because a broken one
+ * would release the jobs that are still running.
+ */
+export class Worker implements Activity {
+  readonly #stopping = newStop();
+  readonly #finished = new Deferred();
+  readonly #renewed = new Map<string, { job: Job; lost: AbortController }>();
+  readonly #concurrency: number;
+  readonly #lockMs: number;
+  #running = 0;
+  #freed = new Deferred();
+  #warning = "";
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly queues: string[],
+    private readonly handler: (job: Job) => unknown,
+    private readonly options: WorkOptions,
+  ) {
+    if (typeof handler !== "function") throw new TypeError("the second argument of work must be the handler");
+    checkOptions(options, ["concurrency", "lockDurationMs", "signal"]);
+    this.#concurrency = Math.floor(checkRange("concurrency", options.concurrency ?? 1, 1, 1_000));
+    this.#lockMs = checkRange("lockDurationMs", options.lockDurationMs ?? 30_000, 1_000, DELAY_MS_MAX);
+  }
+
+  async run(): Promise<void> {
+    const renewals = new AbortController();
+    const removeListener = onAbort(this.options.signal, this.stop);
+    if (!this.options.signal) SIGNALS.forEach((signal) => process.on(signal, this.stop));
+    this.connection.activities.add(this);
+    void this.#renew(renewals.signal);
+    try {
+      while (!this.#stopping.signal.aborted) {
+        await (this.#running < this.#concurrency ? this.#receive() : (this.#freed = new Deferred()).promise);
+      }
+    } finally {
+      this.stop();
+      while (this.#running > 0) await (this.#freed = new Deferred()).promise;
+      renewals.abort();
+      removeListener();
+      this.connection.activities.delete(this);
+      this.#finished.resolve();
+    }
+  }
+
+  /** A second signal has its usual effect. */
+  readonly stop = (): void => {
+    SIGNALS.forEach((signal) => process.off(signal, this.stop));
+    this.#stopping.abort();
+  };
+
+  drain(timeoutMs: number): Promise<boolean> {
+    return settles(this.#finished.promise, timeoutMs);
+  }
+
+  async #receive(): Promise<void> {
+    const request = {
+      queues: this.queues,
+      maxRecords: this.#concurrency - this.#running,
+      waitMs: WAIT_MS,
+      lockMs: this.#lockMs,
+      maxMessageBytes: MESSAGE_BYTES_MAX,
+    };
+    try {
+      const retry = new Retry(this.connection, Infinity, this.#stopping.signal);
+      const { records, warnings } = await this.connection.call(streams.Receive, request, { retry });
+      const warning = warnings.join("; ");
+      if (warning && warning !== this.#warning) this.connection.warn((this.#warning = warning));
+      for (const { record, receipt, deliveryCount } of records) {
+        if (record) void this.#handle(record, receipt, deliveryCount);
+      }
+    } catch (error) {
+      if (!known(error).retriable) throw error;
+    }
+  }
+
+  async #handle(record: Consumed, receipt: string, attempt: number): Promise<void> {
+    const lost = new AbortController();
+    const job = new Job(record, attempt, lost.signal);
+    this.#running++;
+    this.#renewed.set(receipt, { job, lost });
+    try {
+      if (this.#stopping.signal.aborted) job.postpone(0);
+      else await this.handler.call(undefined, job);
+    } catch (failure) {
+      job.outcome = { type: "ACKNOWLEDGE_TYPE_RELEASE", reason: toReason(failure) };
+      this.connection.warn(`Attempt ${attempt} of job ${idOf(job)} failed: ${inspect(failure)}`);
+    }
+    this.#renewed.delete(receipt);
+    await this.#acknowledge(job, receipt);
+    this.#running--;
+    this.#freed.resolve();
+  }
+
+  async #acknowledge(job: Job, receipt: string): Promise<void> {
+    const request = { acknowledgements: [{ ...job.outcome, receipt }] };
+    const check = ({ results: [{ error }] }: ResponseOf<typeof streams.Acknowledge>) => {
+      if (error) throw fromMessage(error);
+    };
+    for (;;) {
+      try {
+        const retry = new Retry(this.connection, ACKNOWLEDGE_MS);
+        await this.connection.call(streams.Acknowledge, request, { retry, check });
+        return;
+      } catch (error) {
+        if (known(error).retriable && !this.#stopping.signal.aborted) continue;
+        this.connection.warn(`Job ${idOf(job)} is not acknowledged, and may run again: ${known(error).message}`);
+        return;
+      }
+    }
+  }
+
+  async #renew(finished: AbortSignal): Promise<void> {
+    const intervalMs = this.#lockMs / 4;
+    for (let delayMs = intervalMs; await sleep(delayMs, finished); ) {
+      const renewed = this.#renewed.size === 0 || (await this.#tryRenew(intervalMs));
+      delayMs = renewed ? intervalMs : Math.min(1_000, intervalMs / 4);
+    }
+  }
+
+  async #tryRenew(timeoutMs: number): Promise<boolean> {
+    const receipts = [...this.#renewed.keys()];
+    const renewal: Acknowledgement = { type: "ACKNOWLEDGE_TYPE_RENEW", delayMs: this.#lockMs };
+    const acknowledgements = receipts.map((receipt) => ({ ...renewal, receipt }));
+    try {
+      const { results } = await this.connection.attempt(streams.Acknowledge, { acknowledgements }, timeoutMs);
+      results.forEach(({ error }, index) => {
+        const running = this.#renewed.get(receipts[index]);
+        if (running && error && !error.retriable) {
+          this.#renewed.delete(receipts[index]);
+          this.connection.warn(`Cannot renew the lock of job ${idOf(running.job)}: ${error.message}`);
+          running.lost.abort(fromMessage(error));
+        }
+      });
+      return !results.some(({ error }) => error?.retriable);
+    } catch (error) {
+      this.connection.warnOfRetry(known(error));
+      return false;
+    }
+  }
+}

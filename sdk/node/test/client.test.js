@@ -1,0 +1,215 @@
+// Runs against the cluster in FLOTILLA_SERVERS, which LibrariesTest starts.
+import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { randomUUID } from "node:crypto";
+import { once } from "node:events";
+import { afterEach, beforeEach, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect } from "flotilla-client";
+
+const servers = process.env.FLOTILLA_SERVERS;
+const numbers = (count) => Array.from({ length: count }, (_, number) => String(number));
+let client, name;
+
+beforeEach(async () => {
+  client = await connect(servers, { bufferBytes: 100_000, logger: { warn() {} } });
+  name = randomUUID();
+});
+afterEach(() => client.close());
+
+async function fill(count) {
+  await client.createTopic(name);
+  for (const number of numbers(count)) await client.send(name, number);
+  await client.flush();
+}
+
+async function take(source, count = Infinity) {
+  const items = [];
+  for await (const item of source) if (items.push(item) === count) source.stop();
+  return items;
+}
+
+const stored = async () => (await take(client.read(name))).map((record) => record.text);
+
+test("every field is read back", async () => {
+  ok(await client.createTopic(name, { partitions: 2, configs: { "max.message.bytes": 8 << 20 } }));
+  equal(await client.createTopic(name), false);
+  const timestampMs = Date.now() - 5;
+  await client.publish(name, Buffer.alloc(5 << 20), { partition: 1 });
+  const where = await client.publish(name, null, { key: "", headers: { a: "é" }, partition: 1, timestampMs });
+
+  const [large, last] = await take(client.read(name));
+
+  deepEqual(where, { topic: name, partition: 1, offset: 1 });
+  deepEqual([large.key, large.value.length], [null, 5 << 20]);
+  const headers = { a: Buffer.from("é") };
+  deepEqual({ ...last }, { ...where, key: Buffer.alloc(0), value: null, timestampMs, headers });
+  deepEqual(await take(client.read(name, { start: { 1: 1 } })), [last]);
+});
+
+test("records stay in order through a full buffer", async () => {
+  await fill(12_000);
+  deepEqual(await stored(), numbers(12_000));
+});
+
+test("concurrent calls get their own offsets, until they fill the buffer twice", async () => {
+  await fill(0);
+  const results = await Promise.allSettled(numbers(2_000).map((number) => client.publish(name, number)));
+  deepEqual(results.filter(({ value }) => value).map(({ value }) => String(value.offset)), await stored());
+  deepEqual([results[500].value.offset, results.at(-1).reason.reason], [500, "BUFFER_FULL"]);
+});
+
+test("an invalid record fails alone, and flush reports it once", async () => {
+  await client.createTopic(name, { configs: { "cleanup.policy": "compact" } });
+  for (const number of numbers(100)) {
+    await client.send(name, number, { key: number === "50" ? null : number, partition: number === "20" ? 7 : 0 });
+  }
+  await rejects(client.flush(), /2 records have failed/);
+  deepEqual(await stored(), numbers(100).filter((number) => number !== "20" && number !== "50"));
+});
+
+test("a topic that was created again gets a new token", async () => {
+  await fill(2);
+  await client.call("AdminService/DeleteTopics", { topics: [{ name }] });
+  await fill(1);
+  deepEqual(await stored(), ["0"]);
+});
+
+test("a program without close stores its records, or else fails", async () => {
+  const program = `import("flotilla-client").then((f) => f.connect("${servers}")).then((c) => c.send("${name}", "x"))`;
+  const run = () => spawnSync(process.execPath, ["-e", program], { cwd: import.meta.dirname }).status;
+  equal(run(), 1);
+  await fill(0);
+  equal(run(), 0);
+  deepEqual(await stored(), ["x"]);
+});
+
+test("wrong names fail without retries", async () => {
+  await rejects(client.publish(name, ""), { reason: "UNKNOWN_TOPIC_OR_PARTITION" });
+  await rejects(take(client.consume(name, { group: name })), { reason: "UNKNOWN_TOPIC_OR_PARTITION" });
+  await rejects(client.work(name, () => {}), new RegExp(name));
+  await rejects(client.publish(name, "", { delay: 5 }), /unknown option 'delay'/);
+  await rejects(connect(`http://${servers}`), { reason: "INVALID_CONFIG" });
+});
+
+test("a group resumes at the record whose iteration did not complete", async () => {
+  await fill(100);
+  for await (const record of client.consume(name, { group: name })) if (record.offset === 50) break;
+  for (const offset of [50, 51]) equal((await take(client.consume(name, { group: name }), 1))[0].offset, offset);
+});
+
+test("a loop that starts to block stays in its group", async () => {
+  await fill(1_000);
+  const seen = [];
+  for await (const record of client.consume(name, { group: name, ackTimeoutMs: 4_000 })) {
+    if (seen.push(record.text) === 1_000) break;
+    if (seen.length >= 900 && seen.length < 910) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+  }
+  deepEqual(seen, numbers(1_000));
+});
+
+test("transform repeats no output after an interruption", async () => {
+  await fill(100);
+  await client.createTopic(`${name}-out`);
+  for (const last of [50, 99]) {
+    for await (const [record, output] of client.transform(name, { group: name })) {
+      output.publish(`${name}-out`, record.value);
+      if (record.offset === last) client.stop();
+    }
+  }
+  deepEqual((await take(client.read(`${name}-out`, { follow: true }), 100)).map(({ text }) => text), numbers(100));
+});
+
+test("concurrent transactions commit, except one that throws", async () => {
+  await fill(0);
+  const results = await Promise.allSettled(numbers(3).map((number) => client.transaction((transaction) => {
+    transaction.publish(name, number);
+    if (number === "1") throw new Error("aborted");
+    return transaction;
+  })));
+  throws(() => results[0].value.publish(name, "late"), { reason: "INVALID_TXN_STATE" });
+  deepEqual((await take(client.read(name, { follow: true }), 2)).map(({ text }) => text), ["0", "2"]);
+});
+
+test("a job is postponed, retried and rejected", async () => {
+  await client.createQueue(name, { configs: { "share.retry.backoff.ms": 1 } });
+  await client.publish(name, "job");
+  const attempts = [];
+
+  await client.work(name, (job) => {
+    if (attempts.push(job.attempt) === 1) return job.postpone(100);
+    if (attempts.length === 2) throw new Error("\ud800".repeat(10_000));
+    job.reject("hopeless");
+    client.stop();
+  });
+
+  deepEqual(attempts, [1, 1, 2]);
+  const [letter] = await take(client.read(`${name}.dlq`, { follow: true }), 1);
+  match(String(letter.headers["__dlq.errors.message"]), /hopeless/);
+});
+
+test("a job outlasts its lock and a stop, and a delayed one can be cancelled", async () => {
+  await client.createQueue(name, { configs: { "share.retry.backoff.ms": 1 } });
+  const jobs = [await client.publish(name, "later", { delayMs: 600_000 }), await client.publish(name, "now")];
+  const stop = new AbortController();
+  const runs = [];
+
+  await client.work(name, async (job) => {
+    runs.push(job.text);
+    await sleep(4_000);
+    stop.abort();
+  }, { concurrency: 2, lockDurationMs: 3_000, signal: stop.signal });
+
+  deepEqual(runs, ["now"]);
+  deepEqual([await client.cancel(jobs[0]), await client.cancel(jobs[1])], [true, false]);
+});
+
+test("keys and their watch", async () => {
+  const [keys, a, b] = [client.keys, `/${name}/a`, `/${name}/b`];
+  const revision = await keys.put(a, "1");
+  const changes = keys.watch(`/${name}/`)[Symbol.asyncIterator]();
+  deepEqual((await changes.next()).value, { key: a, value: Buffer.from("1"), revision });
+  equal(await keys.add(a, 2n ** 60n), 2n ** 60n + 1n);
+  equal(await keys.update({ [a]: null }, { ifRevisions: { [a]: revision } }), false);
+  await client.lease(async (lease) => {
+    await keys.put(b, "", { lease });
+    deepEqual((await keys.list(`/${name}/`)).map((entry) => entry.key), [a, b]);
+  });
+  equal(await keys.get(b), undefined);
+  for (const expected of [`${2n ** 60n + 1n}`, "", "null"]) equal(`${(await changes.next()).value.value}`, expected);
+  await changes.return();
+});
+
+test("a lost lock is noticed, and fences writes", async () => {
+  await fill(0);
+  const token = await client.lock(name, async (lock) => {
+    await rejects(client.lock(name, () => {}, { timeoutMs: 200 }), { reason: "LOCK_BUSY" });
+    await rejects(client.lock(name, () => {}, { signal: AbortSignal.timeout(200) }), { name: "TimeoutError" });
+    await Promise.all([once(lock.lost, "abort"), client.keys.delete((await client.keys.list(`${name}/`))[0].key)]);
+    await rejects(client.keys.put(name, "stale", { lock }), { reason: "LOCK_LOST" });
+    await rejects(client.transaction((each) => each.publish(name, "stale"), { lock }), { reason: "LOCK_LOST" });
+    return lock.token;
+  });
+  ok((await client.lock(name, (successor) => successor.token)) > token);
+});
+
+test("close waits for the current iteration", async () => {
+  await fill(1);
+  const other = await connect(servers);
+  for await (const record of other.consume(name, { group: name })) {
+    void other.close();
+    await other.publish(record.topic, "last");
+  }
+  await other.close();
+
+  equal((await take(client.consume(name, { group: name }), 1))[0].text, "last");
+  await rejects(other.publish(name, "late"), { reason: "CLOSED" });
+});
+
+test("a stub serves streams", async () => {
+  await fill(1);
+  const { stub, metadata } = await client.stub("StreamService");
+  const responses = await stub.Read({ topic: name, stopAtEnd: true }, metadata).toArray();
+  stub.close();
+  equal(responses.flatMap((response) => response.records).length, 1);
+});

@@ -1,0 +1,193 @@
+"""The blocking client."""
+
+import atexit
+import math
+import os
+import threading
+import time
+import uuid
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from datetime import datetime
+from typing import Any, Self, TypeVar, Unpack
+
+from . import _errors
+from ._connection import Connection, Options, StubChannel
+from ._consumer import Consumer, Position, Reader, Transformer, subscription
+from ._keys import Keys
+from ._locks import Lease, Lock
+from ._publisher import Delivery, Publisher
+from ._records import Data, Fields, Published, new_record, to_bytes, to_list
+from ._streams import Source
+from ._transactions import Committer, Transaction
+from ._worker import Job, Worker, stop_on_signal
+from .v1 import queues_pb2
+from .v1.admin_pb2 import CreateTopicsRequest, NewTopic
+
+T = TypeVar("T")
+Configs = Mapping[str, str | int | bool]
+
+
+def connect(addresses: str | Sequence[str], **options: Unpack[Options]) -> "Client":
+    """Connects to any of "HOST:PORT,HOST:PORT". Raises if none responds, or if the login is refused."""
+    connection = Connection(addresses, options)
+    try:
+        connection.verify()
+    except BaseException:
+        connection.close()
+        raise
+    return Client(connection, max(1, options.get("buffer_bytes") or 32 << 20))
+
+
+class Client:
+    """A connection to a cluster. Thread-safe. Close it, or use it in a `with` block. Times are in seconds."""
+
+    def __init__(self, connection: Connection, buffer_bytes: int) -> None:
+        self._connection = connection
+        self._publisher = Publisher(connection, buffer_bytes)
+        self._committer = Committer(connection)
+        self._closing = threading.RLock()
+        self.keys = Keys(connection)
+        atexit.register(self.close)
+
+    def create_topic(
+        self, name: str, *, partitions: int = 0, replication_factor: int = 0, configs: Configs | None = None
+    ) -> bool:
+        """Returns False if the topic exists, whatever its settings. 0 selects the cluster's default."""
+        topic = NewTopic(
+            name=name, partitions=partitions, replication_factor=replication_factor, configs=_strings(configs)
+        )
+        request = CreateTopicsRequest(topics=[topic], request_id=uuid.uuid4().bytes)
+        result = self._connection.call("CreateTopics", request).results[0]
+        if result.error.reason not in ("", "TOPIC_ALREADY_EXISTS"):
+            raise _errors.from_message(result.error)
+        return not result.HasField("error")
+
+    def create_queue(
+        self, name: str, *, partitions: int = 0, replication_factor: int = 0, configs: Configs | None = None
+    ) -> bool:
+        """Returns False if the queue exists with these settings, and raises if it has others."""
+        request = queues_pb2.CreateQueueRequest(
+            name=name, partitions=partitions, replication_factor=replication_factor, configs=_strings(configs)
+        )
+        return bool(self._connection.call("CreateQueue", request).created)
+
+    def publish(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Published:
+        """Stores a record once, and returns when every in-sync replica has it."""
+        return self.send(topic, value, **fields).result()
+
+    def send(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Delivery:
+        """Like `publish`, but waits only while the buffer is full. Records with the same key stay in order."""
+        record = new_record(value, **fields)
+        while not isinstance(offered := self._publisher.offer(topic, record), Delivery):
+            offered.result()
+        return offered
+
+    def flush(self, timeout: float | None = None) -> None:
+        """Waits for the records that were sent so far. Raises if one has failed, unless its `result` has raised."""
+        self._publisher.flush(timeout)
+
+    def read(
+        self,
+        topic: str,
+        *,
+        start: Position | datetime | Mapping[int, int] = "earliest",
+        partition: int | None = None,
+        follow: bool = False,
+    ) -> Reader:
+        """Reads to the end of a topic, or with `follow` forever. `start` may give an offset for each partition."""
+        return Reader(self._connection, topic, start, partition, follow)
+
+    def consume(
+        self, topics: str | Iterable[str], *, group: str, start: Position = "earliest", ack_timeout: float = 60
+    ) -> Consumer:
+        """Reads each record at least once, as a member of a group. An iteration may take up to `ack_timeout`."""
+        return Consumer(self._connection, subscription(to_list(topics), group, start, ack_timeout, 0))
+
+    def transform(
+        self,
+        topics: str | Iterable[str],
+        *,
+        group: str,
+        start: Position = "earliest",
+        ack_timeout: float = 60,
+        max_batch: int = 0,
+    ) -> Transformer:
+        """Like `consume`, but yields (record, output). What the loop publishes to `output` is stored exactly once."""
+        return Transformer(self._connection, subscription(to_list(topics), group, start, ack_timeout, max_batch))
+
+    def transaction(self, transactional_id: str | None = None, *, lock: Lock | None = None) -> Transaction:
+        """Publishes all records of a `with` block, or none."""
+        return Transaction(self._committer, transactional_id, lock)
+
+    def work(
+        self,
+        queues: str | Iterable[str],
+        handler: Callable[[Job], object],
+        *,
+        concurrency: int = 1,
+        lock_duration: float = 30,
+    ) -> None:
+        """Runs the jobs of the queues, which are in order of priority. A job whose handler raises is retried.
+
+        After `stop`, or SIGTERM or SIGINT on the main thread, it finishes the running jobs and returns.
+        """
+        worker = Worker(self._connection, to_list(queues), concurrency, lock_duration)
+        with stop_on_signal(worker):
+            worker.run(handler)
+
+    def cancel(self, job: Published) -> bool:
+        """Removes a job from its queue. Returns False if it was already finished."""
+        request = queues_pb2.CancelJobRequest(name=job.topic, partition=job.partition, offset=job.offset)
+        return bool(self._connection.call("CancelJob", request).cancelled)
+
+    def lock(self, name: str, *, value: Data = b"", ttl: float = 10, timeout: float | None = None) -> Lock:
+        """Its `with` block waits for the lock, and raises LOCK_BUSY after `timeout`."""
+        return Lock(self._connection, name, to_bytes(value), ttl, math.inf if timeout is None else timeout)
+
+    def lease(self, *, ttl: float = 10) -> Lease:
+        """Is renewed during its `with` block."""
+        return Lease(self._connection, ttl, math.inf)
+
+    def stub(self, stub_class: Callable[[Any], T]) -> T:
+        """A generated stub of `flotilla.v1` with this client's connection and login. Its calls are not retried."""
+        return stub_class(StubChannel(self._connection))
+
+    def stop(self) -> None:
+        """Lets the running workers and loops end after their current job or record. Does not wait for that."""
+        for resource in self._connection.resources.copy():
+            if isinstance(resource, (Worker, Source)):
+                resource.stop()
+
+    def close(self, timeout: float = 30) -> None:
+        """Waits up to `timeout` for workers and loops to stop, and again to flush. Then releases the locks."""
+        self._close(timeout, threading.current_thread())
+
+    def _close(self, timeout: float, closer: object) -> None:
+        if os.getpid() != self._connection.pid:
+            return
+        with self._closing:
+            if self._connection.closed.is_set():
+                return
+            atexit.unregister(self.close)
+            deadline = time.monotonic() + timeout
+            try:
+                self.stop()
+                for resource in self._connection.resources.copy():
+                    if isinstance(resource, (Worker, Source)):
+                        resource._drain(closer, deadline)
+                self._publisher.flush(timeout, close=True)
+            finally:
+                for resource in self._connection.resources.copy():
+                    if isinstance(resource, (Lock, Lease)):
+                        resource.close()
+                self._connection.close()
+
+    def __enter__(self) -> Self:
+        return self
+
+    def __exit__(self, *exception: object) -> None:
+        self.close()
+
+
+def _strings(configs: Configs | None) -> dict[str, str]:
+    return {key: value if isinstance(value, str) else str(value).lower() for key, value in (configs or {}).items()}

@@ -1,0 +1,116 @@
+"""Records, as applications write and read them."""
+
+from collections.abc import Iterable, Mapping
+from typing import NamedTuple, TypedDict
+
+from .v1.stream_pb2 import ConsumedRecord, PublishRecord
+
+Data = bytes | str
+
+
+class Fields(TypedDict, total=False):
+    """The optional parts of a new record. `delay` is in seconds, and applies to queues."""
+
+    key: Data | None
+    headers: Mapping[str, Data | None] | None
+    partition: int | None
+    timestamp_ms: int | None
+    delay: float | None
+
+
+class Published(NamedTuple):
+    """Where a record is stored. In a queue, this is the job's id."""
+
+    topic: str
+    partition: int
+    offset: int
+
+
+class Record:
+    """A record that was read. Its fields are decoded when they are used."""
+
+    __slots__ = ("_message",)
+
+    def __init__(self, message: ConsumedRecord) -> None:
+        self._message = message
+
+    @property
+    def topic(self) -> str:
+        return self._message.topic
+
+    @property
+    def partition(self) -> int:
+        return self._message.partition
+
+    @property
+    def offset(self) -> int:
+        return self._message.offset
+
+    @property
+    def timestamp_ms(self) -> int:
+        return self._message.timestamp_ms
+
+    @property
+    def key(self) -> bytes | None:
+        return self._message.key or (b"" if self._message.HasField("key") else None)
+
+    @property
+    def value(self) -> bytes | None:
+        """None for a tombstone."""
+        return self._message.value or (b"" if self._message.HasField("value") else None)
+
+    @property
+    def text(self) -> str:
+        """The value as UTF-8, with U+FFFD for invalid bytes. Empty for a tombstone."""
+        return self._message.value.decode(errors="replace")
+
+    @property
+    def headers(self) -> dict[str, bytes | None]:
+        """The last value of each header."""
+        return {header.key: header.value if header.HasField("value") else None for header in self._message.headers}
+
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self.topic}-{self.partition}@{self.offset} {self.key!r}: {self.value!r:.200}>"
+
+
+def to_bytes(data: Data) -> bytes:
+    if isinstance(data, bytes):
+        return data
+    if isinstance(data, str):
+        return data.encode()
+    if isinstance(data, (bytearray, memoryview)):
+        return bytes(data)
+    raise TypeError(f"expected bytes or str, not {type(data).__name__}; encode it first, for example with json.dumps")
+
+
+def to_ms(seconds: float) -> int:
+    return round(seconds * 1000)
+
+
+def to_list(names: str | Iterable[str]) -> list[str]:
+    return [names] if isinstance(names, str) else list(names)
+
+
+def new_record(
+    value: Data | None,
+    key: Data | None = None,
+    headers: Mapping[str, Data | None] | None = None,
+    partition: int | None = None,
+    timestamp_ms: int | None = None,
+    delay: float | None = None,
+) -> PublishRecord:
+    record = PublishRecord()
+    if value is not None:
+        record.value = to_bytes(value)
+    if key is not None:
+        record.key = to_bytes(key)
+    if headers:
+        for name, data in headers.items():
+            record.headers.add(key=name, value=None if data is None else to_bytes(data))
+    if partition is not None:
+        record.partition = partition
+    if timestamp_ms is not None:
+        record.timestamp_ms = timestamp_ms
+    if delay is not None:
+        record.delay_ms = to_ms(delay)
+    return record

@@ -1,0 +1,218 @@
+"""Runs the jobs of queues. It uses no stream, because a broken one would release the jobs that are still running."""
+
+import inspect
+import signal
+import threading
+import time
+import traceback
+from collections.abc import Callable, Iterator
+from concurrent.futures import wait
+from contextlib import contextmanager, suppress
+from types import FrameType
+from typing import Any
+
+from . import _errors
+from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
+from ._errors import Error
+from ._records import Record, to_ms
+from ._threads import spawn
+from .v1 import stream_pb2
+from .v1.stream_pb2 import Acknowledgement, AcknowledgeRequest, AcknowledgeResponse, ReceivedRecord, ReceiveRequest
+
+# A stop waits for the pending Receive: cancelling it could leave a job locked.
+_WAIT_MS = 2_000
+_ACKNOWLEDGE_SECONDS = 20
+_CONCURRENCY_MAX = 1_000
+_DELAY_SECONDS_MAX = 12 * 3600
+
+
+class Job(Record):
+    """A record that is locked for its handler. `attempt` counts from 1. `lost` is set if its lock has ended."""
+
+    __slots__ = ("_outcome", "attempt", "lost")
+
+    def __init__(self, received: ReceivedRecord) -> None:
+        super().__init__(received.record)
+        self._outcome = Acknowledgement(receipt=received.receipt, type=stream_pb2.ACKNOWLEDGE_TYPE_ACCEPT)
+        self.attempt = received.delivery_count
+        self.lost = threading.Event()
+
+    def postpone(self, seconds: float) -> None:
+        """When the handler returns, the job waits this long, without using an attempt."""
+        if not 0 <= seconds <= _DELAY_SECONDS_MAX:
+            raise Error("INVALID_REQUEST", f"cannot postpone by {seconds} s; use 0 to {_DELAY_SECONDS_MAX}")
+        self._decide(stream_pb2.ACKNOWLEDGE_TYPE_POSTPONE, delay_ms=to_ms(seconds))
+
+    def reject(self, reason: str = "") -> None:
+        """When the handler returns, the job becomes a dead letter."""
+        self._decide(stream_pb2.ACKNOWLEDGE_TYPE_REJECT, reason)
+
+    def _decide(self, kind: stream_pb2.AcknowledgeType, reason: str = "", delay_ms: int | None = None) -> None:
+        text = reason[:1_000].encode(errors="replace").decode()
+        self._outcome = Acknowledgement(receipt=self._outcome.receipt, type=kind, reason=text, delay_ms=delay_ms)
+
+    def _id(self) -> str:
+        return f"{self.topic}-{self.partition}@{self.offset}"
+
+
+class Worker:
+    """Each of its threads receives a job only when it is free, so that idle workers share the jobs."""
+
+    def __init__(self, connection: Connection, queues: list[str], concurrency: int, lock_duration: float) -> None:
+        if not 1 <= concurrency <= _CONCURRENCY_MAX:
+            raise Error("INVALID_REQUEST", f"concurrency is {concurrency}; use 1 to {_CONCURRENCY_MAX}")
+        if lock_duration < 1:
+            raise Error("INVALID_REQUEST", f"lock_duration is {lock_duration}; use at least 1 s")
+        self._connection = connection
+        self._concurrency = concurrency
+        self._renew_seconds = lock_duration / 4
+        self._request = ReceiveRequest(
+            queues=queues, wait_ms=_WAIT_MS, lock_ms=to_ms(lock_duration), max_message_bytes=MESSAGE_BYTES_MAX
+        )
+        self._receiving = threading.Lock()
+        self._running: set[Job] = set()
+        self._warnings: list[str] = []
+        self._finished = threading.Event()
+        self._stopping = threading.Event()
+
+    def run(self, handler: Callable[[Job], object]) -> None:
+        self._connection.resources.add(self)
+        spawn(self._renew)
+        others = [spawn(lambda: self._serve(handler)) for _ in range(self._concurrency - 1)]
+        try:
+            self._serve(handler)
+        finally:
+            wait(others)
+            self._finished.set()
+            self._connection.resources.discard(self)
+        for other in others:
+            other.result()
+
+    def stop(self) -> None:
+        self._stopping.set()
+
+    def _drain(self, closer: object, deadline: float) -> None:
+        self._finished.wait(max(0, deadline - time.monotonic()))
+
+    def _serve(self, handler: Callable[[Job], object]) -> None:
+        try:
+            while job := self._receive():
+                self._running.add(job)
+                try:
+                    self._handle(handler, job)
+                finally:
+                    self._running.discard(job)
+                    self._acknowledge(job)
+        finally:
+            self._stopping.set()
+
+    def _receive(self) -> Job | None:
+        with self._receiving:
+            while not self._stopping.is_set():
+                try:
+                    retry = Retry(self._connection, stop=self._stopping)
+                    response = self._connection.call("Receive", self._request, retry)
+                except Error as error:
+                    if error.retriable:
+                        break
+                    raise
+                if response.warnings and list(response.warnings) != self._warnings:
+                    self._warnings = list(response.warnings)
+                    log.warning("%s", "; ".join(self._warnings))
+                if response.records:
+                    return Job(response.records[0])
+        return None
+
+    def _handle(self, handler: Callable[[Job], object], job: Job) -> None:
+        if self._stopping.is_set():
+            job.postpone(0)
+            return
+        try:
+            result = handler(job)
+        except BaseException as failure:
+            job._decide(stream_pb2.ACKNOWLEDGE_TYPE_RELEASE, "".join(traceback.format_exception_only(failure)).strip())
+            if not isinstance(failure, Exception):
+                raise
+            log.exception("Attempt %d of job %s failed", job.attempt, job._id())
+            return
+        if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
+            job.postpone(0)
+            raise TypeError(f"the handler returned {result!r} and has not run; flotilla.aio takes async handlers")
+
+    def _acknowledge(self, job: Job) -> None:
+        def check(response: AcknowledgeResponse) -> None:
+            if response.results[0].HasField("error"):
+                raise _errors.from_message(response.results[0].error)
+
+        request = AcknowledgeRequest(acknowledgements=[job._outcome])
+        while True:
+            try:
+                self._connection.call("Acknowledge", request, Retry(self._connection, _ACKNOWLEDGE_SECONDS), check)
+                return
+            except Error as error:
+                if not error.retriable or self._stopping.is_set():
+                    log.warning("Job %s is not acknowledged, and may run again: %s", job._id(), error)
+                    return
+
+    def _renew(self) -> None:
+        delay = self._renew_seconds
+        while not self._finished.wait(delay):
+            jobs = [job for job in self._running.copy() if not job.lost.is_set()]
+            delay = self._renew_seconds if not jobs or self._try_renew(jobs) else min(1, self._renew_seconds / 4)
+
+    def _try_renew(self, jobs: list[Job]) -> bool:
+        request = AcknowledgeRequest()
+        for job in jobs:
+            request.acknowledgements.add(
+                receipt=job._outcome.receipt, type=stream_pb2.ACKNOWLEDGE_TYPE_RENEW, delay_ms=self._request.lock_ms
+            )
+        try:
+            response: AcknowledgeResponse = self._connection.attempt("Acknowledge", request, self._renew_seconds)
+        except Error as error:
+            self._connection.warn(error)
+            return False
+        for job, result in zip(jobs, response.results, strict=True):
+            if result.HasField("error") and not result.error.retriable and job in self._running:
+                log.warning("Cannot renew the lock of job %s: %s", job._id(), result.error.message)
+                job.lost.set()
+        return not any(result.error.retriable for result in response.results)
+
+
+# Only the main thread uses these.
+_signalled: set[Worker] = set()
+_previous: dict[int, Any] = {}
+
+
+@contextmanager
+def stop_on_signal(worker: Worker) -> Iterator[None]:
+    """The first SIGTERM or SIGINT stops the main thread's workers. A second one has its usual effect."""
+    if threading.current_thread() is not threading.main_thread():
+        yield
+        return
+    for number in {signal.SIGTERM, signal.SIGINT} - _previous.keys():
+        if signal.getsignal(number) not in (None, signal.SIG_IGN):
+            _previous[number] = signal.signal(number, _on_signal)
+    _signalled.add(worker)
+    try:
+        yield
+    finally:
+        _signalled.discard(worker)
+        if not _signalled:
+            _restore_handlers()
+
+
+def _on_signal(number: int, frame: FrameType | None) -> None:
+    previous = _previous.get(number)
+    _restore_handlers()
+    for worker in _signalled:
+        spawn(worker.stop)  # This thread may hold the event's lock.
+    if callable(previous) and previous is not signal.default_int_handler:
+        previous(number, frame)
+
+
+def _restore_handlers() -> None:
+    with suppress(KeyError):
+        while True:
+            number, handler = _previous.popitem()
+            if signal.getsignal(number) is _on_signal:
+                signal.signal(number, handler)

@@ -1,0 +1,285 @@
+"""Runs against the cluster in FLOTILLA_SERVERS, which LibrariesTest starts."""
+
+import asyncio
+import os
+import signal
+import subprocess
+import sys
+import threading
+import time
+import unittest
+import uuid
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from itertools import islice
+
+import flotilla
+from flotilla.v1.admin_pb2 import DeleteTopicsRequest, TopicToDelete
+from flotilla.v1.admin_pb2_grpc import AdminServiceStub
+from flotilla.v1.queues_pb2 import DescribeQueueRequest
+from flotilla.v1.queues_pb2_grpc import QueuesServiceStub
+
+SERVERS = os.environ["FLOTILLA_SERVERS"]
+
+
+class ClientTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.client = self.enterContext(flotilla.connect(SERVERS))
+        self.name = uuid.uuid4().hex
+
+    @contextmanager
+    def fails(self, reason: str) -> Iterator[None]:
+        with self.assertRaisesRegex(flotilla.Error, f"^{reason}"):
+            yield
+
+    def fill(self, count: int) -> None:
+        self.client.create_topic(self.name)
+        for number in range(count):
+            self.client.send(self.name, str(number))
+        self.client.flush()
+
+    def stored(self, suffix: str = "") -> list[str]:
+        return [record.text for record in self.client.read(self.name + suffix)]
+
+    def awaited(self, count: int, suffix: str = "") -> list[flotilla.Record]:
+        return list(islice(self.client.read(self.name + suffix, follow=True), count))
+
+    def depth(self) -> object:
+        return self.client.stub(QueuesServiceStub).DescribeQueue(DescribeQueueRequest(name=self.name)).depth
+
+    def test_every_field_is_read_back(self) -> None:
+        self.assertTrue(self.client.create_topic(self.name, partitions=2, configs={"max.message.bytes": 8 << 20}))
+        self.assertFalse(self.client.create_topic(self.name))
+        now_ms = int(time.time() * 1000) - 5
+        self.client.publish(self.name, bytes(5 << 20), partition=1)
+        where = self.client.publish(self.name, None, key="", headers={"a": "é"}, partition=1, timestamp_ms=now_ms)
+
+        large, last = self.client.read(self.name)
+
+        self.assertEqual(where, (self.name, 1, 1))
+        self.assertEqual((large.key, len(large.text)), (None, 5 << 20))
+        self.assertEqual((last.key, last.value, last.timestamp_ms), (b"", None, now_ms))
+        self.assertEqual(last.headers, {"a": "é".encode()})
+        self.assertEqual([record.offset for record in self.client.read(self.name, start={1: 1})], [1])
+
+    def test_records_stay_in_order_through_a_full_buffer(self) -> None:
+        self.client = self.enterContext(flotilla.connect(SERVERS, buffer_bytes=100_000))
+        self.fill(12_000)
+        self.assertEqual(self.stored(), [str(number) for number in range(12_000)])
+
+    def test_threads_get_their_own_offsets(self) -> None:
+        self.fill(0)
+        with ThreadPoolExecutor(20) as pool:
+            offsets = list(pool.map(lambda number: self.client.publish(self.name, str(number)).offset, range(200)))
+        stored = self.stored()
+        self.assertEqual([int(stored[offset]) for offset in offsets], list(range(200)))
+
+    def test_invalid_record_fails_alone_and_flush_reports_it_once(self) -> None:
+        self.client.create_topic(self.name, configs={"cleanup.policy": "compact"})
+        for number in range(100):
+            key = None if number == 50 else str(number)
+            self.client.send(self.name, str(number), key=key, partition=7 if number == 20 else 0)
+        with self.fails(".*: 2 records have failed"):
+            self.client.flush()
+        self.assertEqual(self.stored(), [str(number) for number in range(100) if number not in (20, 50)])
+
+    def test_topic_that_was_created_again_gets_a_new_token(self) -> None:
+        self.fill(2)
+        self.client.stub(AdminServiceStub).DeleteTopics(DeleteTopicsRequest(topics=[TopicToDelete(name=self.name)]))
+        self.fill(1)
+        self.assertEqual(self.stored(), ["0"])
+
+    def test_exit_flushes_and_reports_a_lost_record(self) -> None:
+        program = [sys.executable, "-c", f"import flotilla; flotilla.connect({SERVERS!r}).send({self.name!r}, 'late')"]
+        self.assertIn(b"1 records have failed", subprocess.run(program, capture_output=True).stderr)
+        self.fill(0)
+        subprocess.run(program, check=True)
+        self.assertEqual(self.stored(), ["late"])
+
+    def test_wrong_names_fail_without_retries(self) -> None:
+        with self.fails("UNKNOWN_TOPIC_OR_PARTITION"):
+            self.client.publish(self.name, "")
+        with self.fails("UNKNOWN_TOPIC_OR_PARTITION"):
+            list(self.client.consume(self.name, group=self.name))
+        with self.fails(f".*{self.name}"):
+            self.client.work(self.name, print, concurrency=3)
+        with self.fails("INVALID_CONFIG: address 'http://"):
+            flotilla.connect(f"http://{SERVERS}")
+
+    def test_group_resumes_at_the_record_whose_iteration_did_not_complete(self) -> None:
+        self.fill(100)
+        with self.assertRaises(ZeroDivisionError):
+            for record in self.client.consume(self.name, group=self.name):
+                _ = 1 / (record.offset - 50)
+        seen = []
+        for _ in range(2):
+            for record in self.client.consume(self.name, group=self.name):
+                seen.append(record.offset)
+                self.client.stop()
+        self.assertEqual(seen, [50, 51])
+
+    def test_loop_that_becomes_slow_stays_in_its_group(self) -> None:
+        self.fill(1_000)
+        seen = []
+        for record in islice(self.client.consume(self.name, group=self.name, ack_timeout=4), 1_000):
+            seen.append(record.offset)
+            time.sleep(0.5 if 900 <= len(seen) < 910 else 0)
+        self.assertEqual(seen, list(range(1_000)))
+
+    def test_transform_repeats_no_output_after_an_interruption(self) -> None:
+        self.fill(100)
+        self.client.create_topic(self.name + "-out")
+        for last in (50, 99):
+            for record, output in self.client.transform(self.name, group=self.name):
+                output.publish(self.name + "-out", record.value)
+                if record.offset == last:
+                    self.client.stop()
+        self.assertEqual([record.text for record in self.awaited(100, "-out")], self.stored())
+
+    def test_transaction_that_raises_stores_nothing(self) -> None:
+        self.fill(0)
+        with self.assertRaises(KeyError), self.client.transaction() as transaction:
+            transaction.publish(self.name, "aborted")
+            raise KeyError
+        with self.client.transaction() as transaction:
+            transaction.publish(self.name, "committed")
+        with self.fails("INVALID_TXN_STATE"):
+            transaction.publish(self.name, "late")
+        self.assertEqual(self.awaited(1)[0].text, "committed")
+
+    def test_job_is_postponed_retried_and_rejected(self) -> None:
+        self.client.create_queue(self.name, configs={"share.retry.backoff.ms": 1})
+        self.client.publish(self.name, "job")
+        attempts = []
+
+        def handle(job: flotilla.Job) -> None:
+            attempts.append(job.attempt)
+            if len(attempts) == 1:
+                job.postpone(0.1)
+            elif len(attempts) == 2:
+                raise ValueError("\ud800" * 10_000)
+            else:
+                job.reject("hopeless")
+                self.client.stop()
+
+        with self.assertLogs("flotilla"):
+            self.client.work(self.name, handle)
+
+        self.assertEqual(attempts, [1, 1, 2])
+        self.assertIn("hopeless", str(self.awaited(1, ".dlq")[0].headers))
+
+    def test_job_outlasts_its_lock_and_a_sigterm(self) -> None:
+        self.client.create_queue(self.name, configs={"share.retry.backoff.ms": 1})
+        self.client.publish(self.name, "job")
+        attempts = []
+
+        def handle(job: flotilla.Job) -> None:
+            attempts.append(job.attempt)
+            if job.attempt == 1:
+                time.sleep(4)
+                os.kill(os.getpid(), signal.SIGTERM)
+
+        self.client.work(self.name, handle, concurrency=2, lock_duration=3)
+
+        self.assertEqual((attempts, self.depth()), ([1], 0))
+        self.assertEqual(signal.getsignal(signal.SIGTERM), signal.SIG_DFL)
+
+    def test_async_handler_is_refused_and_its_job_can_be_cancelled(self) -> None:
+        self.client.create_queue(self.name)
+        job = self.client.publish(self.name, "job")
+        never_run = asyncio.sleep(0)
+        self.addCleanup(never_run.close)
+        with self.assertRaisesRegex(TypeError, "flotilla.aio"):
+            self.client.work(self.name, lambda job: never_run)
+        self.assertEqual([self.client.cancel(job), self.client.cancel(job)], [True, False])
+
+    def test_keys_and_their_watch(self) -> None:
+        keys, a, b = self.client.keys, f"/{self.name}/a", f"/{self.name}/b"
+        revision = keys.put(a, "1")
+        changes = iter(keys.watch(f"/{self.name}/"))
+        self.assertEqual(next(changes), (a, b"1", revision))
+        self.assertEqual(keys.add(a, 2), 3)
+        self.assertFalse(keys.update({a: None}, if_revisions={a: revision}))
+        with self.client.lease() as lease:
+            keys.put(b, "", lease=lease)
+            self.assertEqual([entry.key for entry in keys.list(f"/{self.name}/")], [a, b])
+        self.assertIsNone(keys.get(b))
+        self.assertEqual([change[:2] for change in islice(changes, 3)], [(a, b"3"), (b, b""), (b, None)])
+
+    def test_lost_lock_is_noticed_and_fences_writes(self) -> None:
+        self.fill(0)
+        with self.client.lock(self.name) as lock:
+            with self.fails("LOCK_BUSY"), self.client.lock(self.name, timeout=0.2):
+                pass
+            self.client.keys.delete(self.client.keys.list(self.name + "/")[0].key)
+            self.assertTrue(lock.lost.wait(60))
+            with self.fails("LOCK_LOST"):
+                self.client.keys.put(self.name, "stale", lock=lock)
+            with self.fails("LOCK_LOST"), self.client.transaction(lock=lock) as transaction:
+                transaction.publish(self.name, "stale")
+        with self.client.lock(self.name) as successor:
+            self.assertGreater(successor.token, lock.token)
+
+    def test_close_waits_for_the_iteration_of_another_thread(self) -> None:
+        self.fill(1)
+        client, started = flotilla.connect(SERVERS), threading.Event()
+
+        def run() -> None:
+            for _ in (records := client.consume(self.name, group=self.name)):
+                started.set()
+                records._stopped.wait()
+                client.publish(self.name, "last")
+
+        threading.Thread(target=run).start()
+        started.wait()
+        client.close()
+
+        self.assertEqual(next(iter(self.client.consume(self.name, group=self.name))).text, "last")
+        with self.fails("CLOSED"):
+            client.publish(self.name, "late")
+
+
+class AsyncioTest(unittest.IsolatedAsyncioTestCase):
+    async def asyncSetUp(self) -> None:
+        self.client = await self.enterAsyncContext(flotilla.aio.connect(SERVERS))
+        self.name = uuid.uuid4().hex
+
+    async def test_cancelled_consumer_commits_what_it_has_processed(self) -> None:
+        await self.client.create_topic(self.name)
+        await asyncio.gather(*(self.client.publish(self.name, str(number)) for number in range(100)))
+        with self.assertRaises(TimeoutError):
+            async with asyncio.timeout(None) as timeout:
+                async for record in self.client.consume(self.name, group=self.name):
+                    if record.text == "99":
+                        timeout.reschedule(0)
+        async with self.client.transaction() as transaction:
+            transaction.publish(self.name, "next")
+        async for record in self.client.consume(self.name, group=self.name):
+            self.assertEqual(record.text, "next")
+            break
+
+    async def test_cancelled_worker_finishes_its_jobs(self) -> None:
+        await self.client.create_queue(self.name)
+        jobs = [await self.client.publish(self.name, "job") for _ in range(2)]
+        barrier = asyncio.Barrier(3)
+
+        async def handle(job: flotilla.Job) -> None:
+            await barrier.wait()
+            await barrier.wait()
+
+        worker = asyncio.create_task(self.client.work(self.name, handle, concurrency=2))
+        await barrier.wait()
+        worker.cancel()
+        await barrier.wait()
+        await asyncio.wait([worker])
+
+        self.assertEqual([await self.client.cancel(job) for job in jobs], [False, False])
+
+    async def test_cancelled_waiter_leaves_the_queue_of_its_lock(self) -> None:
+        async with self.client.lock(self.name):
+            with self.assertRaises(TimeoutError):
+                async with asyncio.timeout(0.5), self.client.lock(self.name):
+                    pass
+        async with self.client.lock(self.name, timeout=60) as lock:
+            self.assertEqual(await self.client.keys.add(self.name, lock=lock), 1)
