@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Sets up the examples with the commands of examples/README.md, then lints and type-checks them and the test clients in
-# testing/system-tests/src/test/clients. StubLanguagesTest, QueueExamplesTest and Kafka*ProgramsTest run them.
+# Sets up the examples with the commands of examples/README.md, then lints and type-checks them, the libraries in sdk/, and the
+# test clients in testing/system-tests/src/test/clients. The system tests run them.
 #
 # Usage: check-examples.sh
 #
-# Installs Debian packages (as root only), npm packages, and with micromamba grpcurl, ruff, mypy, confluent-kafka and
+# Installs Debian packages (as root only), npm packages, and with micromamba grpcurl, ruff, mypy, grpcio, confluent-kafka and
 # aiokafka into target/.
 # A step whose tools are missing is reported and skipped, or fails if CI is set.
 set -euo pipefail
@@ -37,17 +37,28 @@ check_python() {
   local install packages
   install=$(readme_command 'sudo apt-get install')
   read -ra packages <<<"${install#*install}"
+  packages+=(protobuf-compiler protobuf-compiler-grpc libprotobuf-dev python3-pip python3-setuptools python3-wheel)
   if (ensure_debian_packages "${packages[@]}"); then
-    run_readme_command protoc
+    check_stubs
     lint_python
   else
     skip "the Python examples" "Debian packages are missing"
   fi
 }
 
+check_stubs() {
+  if [[ $(protoc --version) != *' 3.21.'* ]]; then
+    skip "the generated Python stubs" "they need protoc 3.21"
+    return
+  fi
+  sdk/python/generate.sh target/python-stubs
+  diff -rq -x __pycache__ {target/python-stubs,sdk/python}/flotilla/v1 || die "the Python stubs are outdated; run sdk/python/generate.sh"
+}
+
 # The linters come from conda-forge because Debian 12 has no type stubs for protobuf.
 lint_python() {
-  local sources=(examples/python/*.py "$clients"/*.py) types=target/python-types linters=$PWD/target/python-linters
+  local library=(examples/python/*.py sdk/python/{flotilla,tests}/*.py sdk/bench/*.py)
+  local sources=("$clients"/*.py) types=target/python-types linters=$PWD/target/python-linters
   local PATH=$linters/bin:$PATH
   if [ ! -x "$linters/bin/mypy" ]; then
     if ! command -v micromamba >/dev/null; then
@@ -56,7 +67,8 @@ lint_python() {
     fi
     micromamba create -y -p "$linters" -c conda-forge ruff mypy=2 mypy-protobuf=3.5 types-protobuf >/dev/null
   fi
-  ruff check --no-cache --line-length 120 --select E,F,W,B "${sources[@]}"
+  ruff check --no-cache --line-length 120 --select E,F,W,B "${library[@]}" "${sources[@]}"
+  mypy --config-file sdk/python/pyproject.toml --cache-dir target/mypy/sdk "${library[@]}"
   mkdir -p "$types"
   protoc -I proto/src/main/proto --mypy_out="quiet:$types" --mypy_grpc_out="quiet:$types" \
     proto/src/main/proto/flotilla/v1/*.proto
@@ -71,7 +83,8 @@ check_node() {
     return
   fi
   run_readme_command 'npm ci'
-  "$bin/eslint" --config examples/node/eslint.config.mjs --max-warnings 0 examples/node/*.{js,mjs} "$clients"/*.cjs
+  "$bin/eslint" --config examples/node/eslint.config.mjs --max-warnings 0 examples/node/*.{js,mjs} "$clients"/*.cjs sdk/bench/*.cjs
+  npm run --silent --prefix sdk/node lint
   npm run --silent --prefix examples/node types
   "$bin/tsc" --project examples/node
 }
@@ -98,8 +111,19 @@ install_kafka_clients() {
   done
 }
 
+# Debian's grpcio and protobuf are the oldest that the library supports, and these the newest.
+install_grpcio() {
+  [ ! -x target/python-grpcio/bin/python ] || return 0
+  if command -v micromamba >/dev/null; then
+    micromamba create -y -p "$PWD/target/python-grpcio" -c conda-forge grpcio protobuf pip setuptools kafka-python >/dev/null
+  else
+    skip "the Python library with the newest grpcio" "micromamba is missing"
+  fi
+}
+
 check_python
 check_node
+install_grpcio
 install_kafka_clients
 install_grpcurl
 command -v curl >/dev/null || (ensure_debian_packages curl) || skip "the curl example" "curl is missing"

@@ -11,13 +11,12 @@ import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The stub examples stay short and self-contained. StubLanguagesTest runs them. */
+/** The examples stay short and self-contained. StubLanguagesTest runs them. */
 class ExampleRulesTest {
     private static final Path EXAMPLES = Reactor.root().resolve("examples");
-    private static final String ALLOWED_IMPORT =
-            "(import|from) (itertools|sys|time|queue|grpc|flotilla\\.v1\\.\\w+)( import .*)?"
-                    + "|import .* from \"@grpc/.*"
-                    + "|import (io\\.grpc|com\\.google\\.protobuf|io\\.flotilla\\.proto\\.v1)\\..*";
+    private static final String ALLOWED_IMPORT = "(import|from) (sys|time|concurrent\\.futures|flotilla)( import .*)?"
+            + "|import .* from \"flotilla-client\";"
+            + "|import (io\\.grpc|com\\.google\\.protobuf|io\\.flotilla\\.proto\\.v1)\\..*";
 
     static List<Path> programs() throws IOException {
         List<Path> programs = new ArrayList<>();
@@ -33,8 +32,8 @@ class ExampleRulesTest {
     @ParameterizedTest
     @MethodSource("programs")
     void isShort(Path program) throws IOException {
-        // Exactly-once processing also needs a retry loop.
-        int linesMax = program.endsWith("transform.py") ? 30 : 25;
+        // With plain stubs, a consumer needs its own retry loop.
+        int linesMax = program.endsWith("Consumer.java") ? 35 : 25;
         assertThat(Files.readAllLines(program))
                 .hasSizeLessThanOrEqualTo(linesMax)
                 .allMatch(line -> line.length() <= 120);
@@ -42,9 +41,9 @@ class ExampleRulesTest {
 
     @ParameterizedTest
     @MethodSource("programs")
-    void usesOnlyStubsAndDoesNoRouting(Path program) throws IOException {
+    void usesOnlyALibraryOrStubsAndDoesNoRouting(Path program) throws IOException {
         assertThat(Files.readAllLines(program))
-                .noneMatch(line -> line.matches("(?i).*(leader|coordinator|metadata).*"))
+                .noneMatch(line -> line.matches("(?i).*(leader|coordinator|MetadataService).*"))
                 .filteredOn(line -> line.matches("(import|from) .*"))
                 .allMatch(line -> line.matches(ALLOWED_IMPORT));
     }

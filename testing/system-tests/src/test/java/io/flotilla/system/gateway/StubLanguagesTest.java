@@ -101,11 +101,11 @@ class StubLanguagesTest {
     void examplesProduceConsumeAndCommit(String language, String key, String group) throws IOException {
         require(language);
         List<String> commands = readmeCommands(language).stream()
-                .filter(command -> !command.matches(".*(transform|worker|election).*"))
+                .filter(command -> !command.matches(".*(transform|worker|election|service).*"))
                 .toList();
         assertThat(commands).hasSize(2);
         for (String command : commands) {
-            assertFails(command, "NOT_FOUND");
+            assertFails(command, "does not exist");
         }
         CLUSTER.createTopic(language, 3, 3);
         assertThat(run(commands.get(0))).matches("partition (\\d) offset 0\npartition \\1 offset 1");
@@ -175,8 +175,10 @@ class StubLanguagesTest {
             awaitCommitted("proxied", 1000, consumer);
             assertThat(consumer.output()).hasSize(1000).doesNotHaveDuplicates();
             proxy.reset();
-            assertThat(consumer.awaitExit()).isNotZero();
-            assertThat(consumer.errors()).contains("UNAVAILABLE");
+            Await.until(
+                    "it has lost its only address",
+                    TIMEOUT,
+                    () -> consumer.errors().contains("Retrying after"));
         }
     }
 
@@ -258,7 +260,7 @@ class StubLanguagesTest {
                 .filter(line -> line.contains("transform"))
                 .findFirst()
                 .orElseThrow()
-                .replaceFirst("127.*", CLUSTER.client(1) + "," + CLUSTER.client(2) + " source target transform");
+                .replaceFirst("127.*", CLUSTER.client(1) + " source target transform");
         int records = 5 * BACKLOG;
 
         try (var reader = new StubClient(CLUSTER.client(3))) {
@@ -272,8 +274,9 @@ class StubLanguagesTest {
                 CLUSTER.node(1).handle().destroyForcibly();
                 assertThat(CLUSTER.node(1).awaitExit(TIMEOUT)).isEqualTo(KILLED);
             });
+            restartKilledNodes();
             awaitCommitted("transform", records, example);
-            assertThat(example.errors()).contains("UNAVAILABLE");
+            assertThat(example.errors()).contains("Retrying after");
 
             Await.until(
                     "all output is readable",

@@ -45,8 +45,10 @@ class ElectionExampleTest {
 
                 signal("CONT", alice);
 
-                assertThat(alice.awaitExit()).isNotZero();
-                assertThat(alice.errors()).contains("does not hold lock '/elections/orders'");
+                Await.until(
+                        "the write is refused",
+                        ClientProcess.TIMEOUT,
+                        () -> alice.errors().contains("does not hold lock '/elections/orders'"));
                 awaitLines(bob, bob.output().size() + 2);
             }
         }

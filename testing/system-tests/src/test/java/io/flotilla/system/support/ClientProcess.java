@@ -33,7 +33,7 @@ public final class ClientProcess implements AutoCloseable {
         Map<String, String> environment = builder.environment();
         String tools = Repository.ROOT.resolve("target/grpcurl/bin") + ":" + System.getProperty("java.home") + "/bin:";
         environment.put("PATH", tools + environment.get("PATH"));
-        environment.put("PYTHONPATH", "examples/python");
+        environment.put("PYTHONPATH", "sdk/python");
         environment.put("NODE_PATH", "examples/node/node_modules");
         environment.put("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1");
         this.process = builder.start();

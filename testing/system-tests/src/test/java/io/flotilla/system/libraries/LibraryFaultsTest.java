@@ -1,0 +1,358 @@
+package io.flotilla.system.libraries;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
+import io.flotilla.client.Admin;
+import io.flotilla.client.NewTopic;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.system.support.ClientProcess;
+import io.flotilla.system.support.Repository;
+import io.flotilla.system.support.Shell;
+import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.FreePorts;
+import java.io.IOException;
+import java.io.StringReader;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.CleanupMode;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs the snippets of the manual with every interpreter at once, on three secure nodes. They share their topics,
+ * groups, queue and lock: each order becomes a job.
+ */
+@Tag("process")
+class LibraryFaultsTest {
+    private static final Duration TIMEOUT = Duration.ofMinutes(3);
+    private static final String PASSWORD = "s3cret:1";
+    private static final int BUFFERED_LINES = (32 << 20) / 10_000;
+
+    private enum Role {
+        PUBLISHER("Publish"),
+        SENDER("Publish without waiting"),
+        CONSUMER("Consume"),
+        TRANSFORMER("Process exactly once"),
+        WORKER("Work on a queue"),
+        COUNTER("Locks"),
+        WATCHER("Keys");
+
+        private final String heading;
+
+        Role(String heading) {
+            this.heading = heading;
+        }
+    }
+
+    private final int basePort = FreePorts.takeConsecutive(30);
+    private final String servers =
+            "127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d".formatted(basePort, basePort + 10, basePort + 20);
+    private final Map<String, ClientProcess> programs = new TreeMap<>();
+
+    @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+    private Path folder;
+
+    @AfterEach
+    void killEverything() throws Exception {
+        programs.values().forEach(ClientProcess::close);
+        Shell.run(Map.of(), Shell.SCRIPTS + "/stop-cluster.sh --kill --dir " + folder.resolve("cluster"));
+    }
+
+    @Test
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    void noProgramExitsAndNothingIsLostOrStoredTwice() throws Exception {
+        Interpreter.requireAll();
+        startNodes();
+        try (Admin admin = admin()) {
+            createUser(admin);
+            assertMistakesFail();
+            admin.createTopics(List.of(new NewTopic("orders", 6, 3), new NewTopic("logs", 3, 3)))
+                    .forEach(result -> result.orThrow());
+            admin.queues().createQueue("emails", 3, 3, Map.of());
+        }
+        for (Interpreter interpreter : Interpreter.values()) {
+            for (Role role : Role.values()) {
+                start(interpreter, role);
+            }
+        }
+        awaitProgress("the start");
+
+        // Each program is connected to one of the three.
+        stopNodes("TERM", 1);
+        awaitProgress("SIGTERM");
+        startNodes();
+        stopNodes("KILL", 2);
+        awaitProgress("SIGKILL");
+        startNodes();
+        shell("kill -STOP " + pid(3));
+        awaitProgress("a frozen node");
+        shell("kill -CONT " + pid(3));
+        stopAllNodesForAMinute();
+        for (Interpreter interpreter : Interpreter.values()) {
+            interruptWorker(interpreter);
+            pauseLockHolder(interpreter);
+        }
+
+        assertNothingLostOrStoredTwice();
+    }
+
+    private void assertMistakesFail() throws IOException {
+        for (Interpreter interpreter : Interpreter.values()) {
+            String command = command(interpreter, Role.PUBLISHER);
+            Map<String, String> mistakes = Map.of(
+                    command,
+                    "topic 'orders' does not exist",
+                    command.replace(PASSWORD, "wrong"),
+                    "SASL_AUTHENTICATION_FAILED",
+                    command.replace(servers, "127.0.0.1:" + (basePort + 9)),
+                    "cannot connect");
+            for (var mistake : mistakes.entrySet()) {
+                try (var program = new ClientProcess(mistake.getKey(), folder.resolve("mistakes"))) {
+                    assertThat(program.awaitExit()).isEqualTo(1);
+                    assertThat(program.errors()).contains(mistake.getValue());
+                }
+            }
+        }
+    }
+
+    private void stopAllNodesForAMinute() throws Exception {
+        stopNodes("KILL", 1, 2, 3);
+        long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        Map<ClientProcess, Long> residentBefore = Maps.toMap(programs.values(), LibraryFaultsTest::residentMib);
+        Map<ClientProcess, Integer> sentBefore =
+                Maps.toMap(all(Role.SENDER), sender -> sender.output().size());
+        Path flood = Files.createFile(folder.resolve("flood"));
+        Await.until("the minute is over", TIMEOUT, () -> System.nanoTime() > endNanos);
+
+        programs.values().forEach(ClientProcess::assertRunning);
+        sentBefore.forEach((sender, sent) ->
+                assertThat(sender.output().size() - sent).isBetween(BUFFERED_LINES / 2, BUFFERED_LINES));
+        residentBefore.forEach((program, mib) ->
+                assertThat(residentMib(program) - mib).as(program::toString).isLessThan(128));
+        Files.delete(flood);
+        startNodes();
+        awaitProgress("the outage");
+    }
+
+    /** SIGTERM lets a worker finish its job. After SIGKILL, another worker gets it. */
+    private void interruptWorker(Interpreter interpreter) throws Exception {
+        for (String signal : List.of("TERM", "KILL")) {
+            ClientProcess worker = programs.get(name(interpreter, Role.WORKER));
+            Path hold = hold(interpreter, Role.WORKER);
+            shell("kill -" + signal + " " + worker.pid());
+            Files.delete(hold);
+            if (signal.equals("TERM")) {
+                assertThat(worker.errors()).contains("holding " + Iterables.getLast(worker.finish()));
+                assertThat(worker.errors()).doesNotContainPattern("(?s)holding.*not acknowledged");
+            }
+            start(interpreter, Role.WORKER);
+        }
+    }
+
+    /** It stops between its read and its write, until another holder has counted on. */
+    private void pauseLockHolder(Interpreter interpreter) throws Exception {
+        ClientProcess holder = programs.get(name(interpreter, Role.COUNTER));
+        Files.delete(hold(interpreter, Role.COUNTER));
+        int counted = output(Role.COUNTER).size();
+        Await.until(
+                "the lock has passed on", TIMEOUT, () -> output(Role.COUNTER).size() > counted + 1);
+        shell("kill -CONT " + holder.pid());
+        awaitProgress("a paused lock holder");
+        assertThat(holder.errors()).containsPattern("(?s)holding.*was lost");
+    }
+
+    private Path hold(Interpreter interpreter, Role role) throws IOException {
+        String name = name(interpreter, role);
+        Path flag = Files.createFile(folder.resolve("hold-" + name));
+        Await.until(name + " holds", TIMEOUT, () -> programs.get(name).errors().contains("holding"));
+        return flag;
+    }
+
+    private void assertNothingLostOrStoredTwice() throws Exception {
+        Files.createFile(folder.resolve("stop"));
+        for (Role role : List.of(Role.PUBLISHER, Role.SENDER, Role.COUNTER)) {
+            assertThat(all(role)).allMatch(program -> program.awaitExit() == 0);
+        }
+        List<String> orders = output(Role.PUBLISHER);
+        for (Role role : List.of(Role.CONSUMER, Role.WORKER)) {
+            Await.until(
+                    role + " has seen every order",
+                    TIMEOUT,
+                    () -> Set.copyOf(output(role)).equals(Set.copyOf(orders)));
+        }
+        assertThat(stored("orders")).isEqualTo(orders);
+        assertThat(stored("emails")).isEqualTo(orders);
+        assertThat(stored("logs")).isEqualTo(output(Role.SENDER));
+
+        List<String> counts = IntStream.rangeClosed(1, output(Role.COUNTER).size())
+                .mapToObj(String::valueOf)
+                .toList();
+        assertThat(output(Role.COUNTER)).containsExactlyInAnyOrderElementsOf(counts);
+        for (ClientProcess watcher : all(Role.WATCHER)) {
+            Await.until(
+                    "the watcher has caught up", TIMEOUT, () -> watcher.output().contains(Iterables.getLast(counts)));
+            assertThat(counts).endsWith(watcher.output().toArray(String[]::new));
+        }
+        System.out.printf(
+                "verdict: %d orders, consumed %d times and run %d times; the counter is at %d%n",
+                orders.size(), output(Role.CONSUMER).size(), output(Role.WORKER).size(), counts.size());
+    }
+
+    private void awaitProgress(String after) {
+        long startNanos = System.nanoTime();
+        var printing = Sets.difference(Set.copyOf(programs.values()), Set.copyOf(all(Role.TRANSFORMER)));
+        Maps.toMap(printing, program -> program.output().size())
+                .forEach((program, lines) -> Await.untilNoneMissing(TIMEOUT, () -> {
+                    programs.values().forEach(ClientProcess::assertRunning);
+                    return program.output().size() > lines + 2 ? "" : "no progress after " + after + ": " + program;
+                }));
+        System.out.printf(
+                "recovery: all programs ran %.1f s after %s%n", (System.nanoTime() - startNanos) / 1e9, after);
+    }
+
+    private void start(Interpreter interpreter, Role role) throws IOException {
+        String name = name(interpreter, role);
+        programs.put(name, new ClientProcess(command(interpreter, role), folder.resolve(name + ".out")));
+    }
+
+    private String command(Interpreter interpreter, Role role) throws IOException {
+        return command(interpreter, name(interpreter, role), interpreter.snippet(Interpreter.MANUAL, role.heading));
+    }
+
+    private String command(Interpreter interpreter, String name, String source) throws IOException {
+        String prelude = interpreter == Interpreter.NODE
+                ? "import '" + Repository.ROOT.resolve("sdk/node/test/scenario.js") + "';\n"
+                : "from scenario import *\n";
+        return String.join(
+                " ",
+                "env PYTHONPATH=sdk/python:sdk/python/tests",
+                interpreter.program(folder, prelude + source),
+                name,
+                folder.toString(),
+                servers,
+                folder + "/cluster/secrets/ca.pem",
+                PASSWORD);
+    }
+
+    private static String name(Interpreter interpreter, Role role) {
+        return (interpreter + "-" + role).toLowerCase(Locale.ROOT);
+    }
+
+    private List<ClientProcess> all(Role role) {
+        return Stream.of(Interpreter.values())
+                .map(interpreter -> programs.get(name(interpreter, role)))
+                .toList();
+    }
+
+    private List<String> output(Role role) {
+        return all(role).stream()
+                .flatMap(program -> program.output().stream())
+                .sorted()
+                .toList();
+    }
+
+    private List<String> stored(String topic) throws IOException {
+        String source = "for record in client.read('" + topic + "'): print(record.text.strip())";
+        try (var reader =
+                new ClientProcess(command(Interpreter.DEBIAN_PYTHON, "reader", source), folder.resolve(topic))) {
+            return reader.finish().stream().sorted().toList();
+        }
+    }
+
+    private static long residentMib(ClientProcess program) {
+        try {
+            String status = Files.readString(Path.of("/proc/" + program.pid() + "/status"));
+            return Long.parseLong(status.replaceFirst("(?s).*VmRSS:\\s*(\\d+).*", "$1")) >> 10;
+        } catch (IOException e) {
+            throw new UncheckedIOException(program.toString(), e);
+        }
+    }
+
+    private Admin admin() throws IOException {
+        var config = new Properties();
+        config.load(new StringReader(Files.readString(folder.resolve("cluster/secrets/client.properties"))));
+        config.put("bootstrap.servers", servers);
+        return new Admin(Maps.fromProperties(config));
+    }
+
+    private static void createUser(Admin admin) {
+        admin.security().setPassword("app", PASSWORD, 4096);
+        admin.security()
+                .createAcls(Stream.of(
+                                Resource.Type.TOPIC,
+                                Resource.Type.GROUP,
+                                Resource.Type.TRANSACTIONAL_ID,
+                                Resource.Type.KEY)
+                        .map(type -> new Acl(
+                                new ResourcePattern(type, false, "*"),
+                                "User:app",
+                                Acl.ANY_HOST,
+                                AclOperation.ALL,
+                                true))
+                        .toList());
+    }
+
+    /** Starts the nodes that are down, and waits until their replicas are in sync. */
+    private void startNodes() throws Exception {
+        shell("%s/start-cluster.sh --secure --timeout 240 --dir %s/cluster --base-port %d"
+                .formatted(Shell.SCRIPTS, folder, basePort));
+        try (Admin admin = admin()) {
+            Await.until(
+                    "all replicas are in sync",
+                    TIMEOUT,
+                    () -> admin.describeTopics().values().stream()
+                            .flatMap(topic -> topic.partitions().stream())
+                            .allMatch(partition -> partition.isr().size() == 3));
+        }
+    }
+
+    private void stopNodes(String signal, int... ids) throws Exception {
+        for (int id : ids) {
+            ProcessHandle node = ProcessHandle.of(pid(id)).orElseThrow();
+            shell("kill -" + signal + " " + node.pid());
+            // A zombie counts as alive, but has no command.
+            Await.until(
+                    "node " + id + " has exited",
+                    TIMEOUT,
+                    () -> node.info().command().isEmpty());
+        }
+    }
+
+    private long pid(int id) throws IOException {
+        return Long.parseLong(
+                Files.readString(folder.resolve("cluster/node-" + id + "/pid")).strip());
+    }
+
+    private static void shell(String command) throws Exception {
+        Shell.Run run = Shell.run(
+                Map.of(
+                        "FLOTILLA_HEAP",
+                        "512m",
+                        "FLOTILLA_OFFSETS_TOPIC_NUM_PARTITIONS",
+                        "3",
+                        "FLOTILLA_TRANSACTION_STATE_LOG_NUM_PARTITIONS",
+                        "3"),
+                command);
+        assertThat(run.code()).as(run.output()).isZero();
+    }
+}

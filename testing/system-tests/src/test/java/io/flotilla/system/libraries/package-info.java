@@ -1,0 +1,5 @@
+/** The Python and Node libraries, run as separate programs. Needs scripts/check-examples.sh. */
+@NullMarked
+package io.flotilla.system.libraries;
+
+import org.jspecify.annotations.NullMarked;
