@@ -1,5 +1,6 @@
 import io.flotilla.proto.v1.*;
 import io.grpc.*;
+import io.grpc.Metadata;
 
 /** Prints records as a member of a consumer group. Arguments: BROKER TOPIC GROUP */
 class Consumer {
