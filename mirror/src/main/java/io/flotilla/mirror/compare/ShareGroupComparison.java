@@ -15,6 +15,7 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.CopiedOffset;
 import io.flotilla.proto.internal.v1.ExportedShareState;
 import io.flotilla.proto.internal.v1.ShareHead;
+import io.flotilla.proto.internal.v1.ShareOrigin;
 import io.flotilla.proto.internal.v1.SharePosition;
 import io.flotilla.proto.v1.SharePartitionDescription;
 import java.util.ArrayList;
@@ -86,7 +87,7 @@ public final class ShareGroupComparison {
             long end = groups.progress().end(partition);
             if (!groups.isCopied(partition)) {
                 if (!original.equals(NONE)
-                        && (copy.hasOrigin() ? !isCopyOf(copy, original) : next(original) > next(copy))) {
+                        && (copy.hasOrigin() ? isUsedSince(copy.getOrigin(), original) : next(original) > next(copy))) {
                     reportUsedSince(group, partition);
                 }
             } else if (end < 0) {
@@ -106,6 +107,13 @@ public final class ShareGroupComparison {
             }
         }
         return changes;
+    }
+
+    /** A queue's leader loads and writes its state even without a worker, which is no use. */
+    private static boolean isUsedSince(ShareOrigin copied, ShareHead original) {
+        return copied.getPartial()
+                || !copied.getBaseEpochsList().contains(original.getBaseEpoch())
+                || copied.getClientWrites() != original.getProgress().getClientWrites();
     }
 
     private static boolean isCopyOf(ShareHead copy, ShareHead original) {

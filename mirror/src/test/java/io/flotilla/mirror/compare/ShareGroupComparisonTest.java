@@ -35,7 +35,7 @@ class ShareGroupComparisonTest {
             .build();
 
     private final Findings findings = new Findings();
-    private final ShareGroupComparison comparison = new ShareGroupComparison(groups(), findings);
+    private final ShareGroupComparison comparison = new ShareGroupComparison(groups(QUEUE), findings);
 
     @ParameterizedTest
     @CsvSource({
@@ -55,6 +55,26 @@ class ShareGroupComparisonTest {
                         .setPartial(partial));
 
         assertThat(compare(state(QUEUE.id(), copy.build()))).hasSize(changes);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 0, 0", "1, 0, 1", "0, 9, 1"})
+    void promotedQueueDiffersAfterAClientWriteOrAResetButNotAfterASweep(
+            long clientWrites, long baseEpoch, int differences) {
+        TopicMirror mirrored = QUEUE.mirror().orElseThrow();
+        var promoted = QUEUE.withMirror(
+                Optional.of(new TopicMirror("old", mirrored.sourceId(), TreePMap.empty(), OptionalLong.of(10))));
+        var copy = ShareHead.newBuilder().setOrigin(ShareOrigin.newBuilder().addBaseEpochs(0));
+        ShareHead.Builder original = ORIGINAL.toBuilder().setBaseEpoch(baseEpoch);
+        original.getProgressBuilder().setClientWrites(clientWrites);
+
+        new ShareGroupComparison(groups(promoted), findings)
+                .compareStates(
+                        "jobs",
+                        state(QUEUE.id(), copy.build()),
+                        state(mirrored.sourceId().orElseThrow(), original.build()));
+
+        assertThat(findings.differences()).hasSize(differences);
     }
 
     @Test
@@ -118,10 +138,10 @@ class ShareGroupComparisonTest {
         return state.build();
     }
 
-    private static GroupComparison groups() {
+    private static GroupComparison groups(TopicImage queue) {
         var response = MirrorProgressResponse.newBuilder();
         response.addTopicsBuilder().setName("jobs").addPartitionsBuilder().setEndOffset(10);
-        var topics = Map.of("jobs", QUEUE, "jobs.dlq", topic("jobs.dlq", 2));
+        var topics = Map.of("jobs", queue, "jobs.dlq", topic("jobs.dlq", 2));
         var mirror = new Mirror("old", "source", Mirror.Settings.DEFAULT, false);
         return new GroupComparison(
                 new Progress(mirror, topics, Map.of(1, response.build())), topics.keySet(), Map.of());

@@ -4,6 +4,7 @@ import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.internal.v1.WriteShareState;
@@ -103,6 +104,9 @@ final class ShareStateWriter {
     private void send() {
         if (!context.isClosed()) {
             WriteShareState.Builder write = writes.element().setPartition(ShareGroups.message(context.id));
+            if (context.ports.image().get().featureLevel() < FeatureRange.MIRRORED_SHARE_STATE) {
+                write.getProgressBuilder().clearClientWrites();
+            }
             context.then(
                     context.ports.coordinator().apply(context.request().setWrite(write)),
                     this::onWritten,

@@ -81,6 +81,9 @@ public final class SharePartition {
     /** The next offset of the last write; pages describe the offsets below it. */
     private long writtenNext;
 
+    /** Since the last write. */
+    private boolean changedByClient;
+
     private boolean rescannedLast;
     private boolean overdrawn;
 
@@ -310,6 +313,7 @@ public final class SharePartition {
                     record.offset(), record.batchOffset(), now.wallMs(), record.keyHash(), record.sizeBytes());
             reopened.reopened = parking.isEnabled();
             records.add(reopened);
+            changedByClient = true;
         }
         return finished;
     }
@@ -344,6 +348,7 @@ public final class SharePartition {
      * @param leaderEpoch the current one
      */
     public long purge(long end, int leaderEpoch) {
+        changedByClient |= end > startOffset();
         List<ShareRecord> purged = List.copyOf(records.byOffset.headMap(end).values());
         purged.forEach(record -> remove(record, Kind.PURGED));
         if (end > nextOffset()) {
@@ -362,6 +367,7 @@ public final class SharePartition {
             return isFinished(offset) ? ShareState.SHARE_STATE_UNSPECIFIED : null;
         }
         remove(record, Kind.PURGED);
+        changedByClient = true;
         return record.state;
     }
 
@@ -443,6 +449,7 @@ public final class SharePartition {
     }
 
     private void countDelivery(ShareRecord record) {
+        changedByClient = true;
         progress.setRedelivered(progress.getRedelivered() + Math.min(1, record.deliveries));
         record.deliveries++;
     }
@@ -610,6 +617,7 @@ public final class SharePartition {
     }
 
     private void apply(ShareRecord record, LockAction action, long delayMs, String reason, EventTime now) {
+        changedByClient = true;
         switch (action) {
             case ACCEPT -> records.remove(record);
             case GAP -> remove(record, Kind.LOST);
@@ -872,11 +880,13 @@ public final class SharePartition {
         removals.drainTo(progress, Long.MAX_VALUE);
         writeNumber += changed ? 1 : 0;
         writes.add(seal(write, writeNumber, nextOffset()));
+        changedByClient = false;
         return writes;
     }
 
     private WriteShareState.Builder seal(WriteShareState.Builder write, long number, long next) {
         writtenNext = next;
+        progress.setClientWrites(progress.getClientWrites() + (changedByClient ? 1 : 0));
         return write.setStateEpoch(stateEpoch)
                 .setNumber(number)
                 .setProgress(progress.clone().setNextOffset(next));

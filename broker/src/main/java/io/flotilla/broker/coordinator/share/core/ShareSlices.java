@@ -163,6 +163,7 @@ final class ShareSlices {
                 : ShareOrigin.newBuilder()
                         .setStateEpoch(source.getStateEpoch())
                         .setWriteNumber(source.getWriteNumber())
+                        .setClientWrites(source.getProgress().getClientWrites())
                         .addAllBaseEpochs(baseEpochs(source));
         // If an unclean election shortens the copy, the first load rewinds to the end of the scanned epoch.
         return source.toBuilder()

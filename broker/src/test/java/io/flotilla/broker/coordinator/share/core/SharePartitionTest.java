@@ -150,6 +150,20 @@ class SharePartitionTest {
     }
 
     @Test
+    void deliveryIsAClientWriteButAScanOrAnExpiryIsNot() {
+        var queue = new ShareFixture();
+        queue.scanUnordered(1);
+        queue.acquire(1);
+        queue.commit();
+
+        queue.scanUnordered(1);
+        queue.after(30_000);
+
+        assertThat(queue.partition.takeWrites().get(0).getProgress().getClientWrites())
+                .isOne();
+    }
+
+    @Test
     void undoneDeliveryIsNotCounted() {
         var queue = new ShareFixture("share.retry.backoff.ms", "100");
         queue.scanUnordered(1);
