@@ -70,7 +70,11 @@ public final class NoEarlyFormat implements Predicate {
                     "SharePage.parked",
                     "ShareProgress.purged",
                     "ShareRun.reopened" -> 15;
-            case "GroupRecordKey.owner", "TransactionalIdValue.owner", "KvChange.owner", "KvSnapshotChunk.owners" -> 16;
+            case "GroupRecordKey.owner",
+                    "TransactionalIdValue.owner",
+                    "KvChange.owner",
+                    "KvSnapshotChunk.owners",
+                    "ShareProgress.client_writes" -> 16;
             default -> 0;
         };
     }
