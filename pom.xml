@@ -56,6 +56,8 @@
     <!-- The transport and the schema. grpc stays at the newest version whose code generator is available. -->
     <grpc.version>1.83.1</grpc.version>
     <protobuf.version>4.36.2</protobuf.version>
+    <!-- Generated code refuses a runtime older than its protoc, and an application chooses the client's runtime. -->
+    <protoc.version>4.33.5</protoc.version>
     <!-- The Netty that grpc-netty 1.83.1 was built and tested with; epoll comes from the same release. -->
     <netty.version>4.2.15.Final</netty.version>
     <!-- google.rpc.ErrorInfo and RetryInfo: the error details that every gRPC client library knows. -->

@@ -30,7 +30,7 @@
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
         <configuration>
-          <protocVersion>${protobuf.version}</protocVersion>
+          <protocVersion>${protoc.version}</protocVersion>
           <sourceDirectories><sourceDirectory>src/main/proto</sourceDirectory></sourceDirectories>
         </configuration>
         <executions>

@@ -35,6 +35,17 @@ final class Decompression {
 
     /** Decompresses the payload of a compressed batch. */
     static Result of(BatchView batch) {
+        return decompress(batch, true);
+    }
+
+    /**
+     * Only the records. Unlike {@link #of}, this runs on the older zstd-jni that an application may give the client.
+     */
+    static ByteBuffer records(BatchView batch) {
+        return decompress(batch, false).records();
+    }
+
+    private static Result decompress(BatchView batch, boolean checkZstdFrame) {
         int size = batch.uncompressedSize();
         var codec = batch.codec();
         if (codec == null || size < 0 || size > BatchLayout.MAX_UNCOMPRESSED_BYTES) {
@@ -49,7 +60,10 @@ final class Decompression {
                 case GZIP -> gzip(input, output);
                 case LZ4 -> Lz4Frames.decompress(input, output);
                 case SNAPPY -> snappy(input, output);
-                case ZSTD -> zstd(input, output);
+                case ZSTD -> {
+                    zstd(input, output);
+                    yield checkZstdFrame && isOneZstdFrame(input);
+                }
             };
             return new Result(ByteBuffer.wrap(output), portable);
         } catch (CorruptBatchException e) {
@@ -134,13 +148,16 @@ final class Decompression {
         return !framed;
     }
 
-    private static boolean zstd(ByteBuffer input, byte[] output) throws IOException {
+    private static void zstd(ByteBuffer input, byte[] output) throws IOException {
         long size = Zstd.decompressByteArray(
                 output, 0, output.length, input.array(), input.arrayOffset(), input.remaining());
         if (Zstd.isError(size)) {
             throw new IOException(Zstd.getErrorName(size));
         }
         checkSize(size, output.length);
+    }
+
+    private static boolean isOneZstdFrame(ByteBuffer input) {
         return LittleEndian.readInt(input, 0) == ZSTD_MAGIC
                 && Zstd.findFrameCompressedSize(input.array(), input.arrayOffset(), input.remaining())
                         == input.remaining();

@@ -89,7 +89,7 @@ public final class Recompression {
     private static ByteBuffer records(BatchView batch) {
         return batch.codec() == Codec.NONE
                 ? batch.buffer().slice(batch.recordsPosition(), batch.uncompressedSize())
-                : Decompression.of(batch).records();
+                : Decompression.records(batch);
     }
 
     private ByteBuffer recompress(BatchView batch, ByteBuffer records) {

@@ -54,7 +54,7 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
         this.lastOffsetDelta = batch.lastOffsetDelta();
         this.appendTimestamps = batch.hasAppendTimestamps();
         this.baseTimestampMs = appendTimestamps ? batch.maxTimestampMs() : batch.baseTimestampMs();
-        this.payload = compressed ? Decompression.of(batch).records() : batch.buffer();
+        this.payload = compressed ? Decompression.records(batch) : batch.buffer();
         this.payloadStart = compressed ? 0 : batch.recordsPosition();
         this.payloadEnd = compressed ? payload.limit() : batch.end();
         this.nextRecord = payloadStart;

@@ -10,11 +10,10 @@ import io.grpc.stub.MetadataUtils;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.epoll.Epoll;
-import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollEventLoopGroup;
 import io.netty.channel.epoll.EpollSocketChannel;
-import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.nio.NioEventLoopGroup;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.NetUtil;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -41,12 +40,12 @@ public final class TransportWiring implements AutoCloseable {
      *
      * @param clientId sent with every call; empty for none
      */
+    @SuppressWarnings("deprecation") // the application may have Netty 4.1, which lacks the groups that replace these
     public TransportWiring(String clientId, Optional<SecureChannels.Settings> tls) {
         this.security = tls.map(SecureChannels::new);
         var threads = new DefaultThreadFactory("flotilla-client-io", true);
         this.clientId = clientId;
-        this.events = new MultiThreadIoEventLoopGroup(
-                1, threads, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+        this.events = Epoll.isAvailable() ? new EpollEventLoopGroup(1, threads) : new NioEventLoopGroup(1, threads);
     }
 
     public ChannelPool channels() {
