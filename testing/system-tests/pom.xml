@@ -23,7 +23,6 @@
   </properties>
 
   <dependencies>
-    <!-- Before the test kit, which depends on the server but excludes its Logback. -->
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-chaos-tests</artifactId><version>${project.version}</version><scope>test</scope></dependency>
     <!-- Only so that it is built first: the architecture rules scan its classes. -->

@@ -3,12 +3,9 @@ package io.flotilla.testkit;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicDescription.PartitionDescription;
-import io.flotilla.server.config.ConfigException;
-import io.flotilla.server.config.NodeConfig;
-import io.flotilla.server.config.ServerProperties;
 import io.flotilla.testkit.internal.ClassPathNode;
 import io.flotilla.testkit.internal.ClusterLayout;
-import io.flotilla.testkit.internal.InProcessNode;
+import io.flotilla.testkit.internal.IsolatedNode;
 import io.flotilla.testkit.internal.LocalCluster;
 import io.flotilla.testkit.internal.TestNode;
 import java.io.IOException;
@@ -33,7 +30,8 @@ import org.opentest4j.TestAbortedException;
  * static field gives one cluster per class and an instance field one per test. Stopped nodes are restarted before each
  * test. If a test fails, the end of each node's log is printed and the cluster's files are kept.
  *
- * <p>Thread-safe. A method that waits throws AssertionError after two minutes.
+ * <p>Thread-safe. A method that waits throws AssertionError after two minutes, and IllegalStateException as soon as a
+ * node has crashed.
  */
 public final class FlotillaCluster
         implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback, AfterAllCallback, AutoCloseable {
@@ -83,7 +81,7 @@ public final class FlotillaCluster
         return new FlotillaCluster(1);
     }
 
-    /** Nodes 1 to 3, each a broker and controller in a child JVM that uses this JVM's class path. */
+    /** Nodes 1 to 3, each a broker and controller in a child JVM. */
     public static FlotillaCluster threeNodes() {
         return new FlotillaCluster(3);
     }
@@ -134,7 +132,7 @@ public final class FlotillaCluster
         LocalCluster<TestNode> created;
         try {
             created = new LocalCluster<>(
-                    layout, Files.createTempDirectory("flotilla-").toAbsolutePath());
+                    layout, Files.createTempDirectory("flotilla-").toAbsolutePath(), this::checkNoneCrashed);
         } catch (IOException e) {
             throw new UncheckedIOException("cannot create a directory in java.io.tmpdir", e);
         }
@@ -142,14 +140,12 @@ public final class FlotillaCluster
             for (int id : layout.ids()) {
                 Map<String, String> properties = layout.properties(id, created.home(id), false);
                 properties.putAll(overrides);
-                NodeConfig config =
-                        NodeConfig.of("withConfig", ServerProperties.of("withConfig", properties, Map.of()));
-                created.put(
-                        id, size == 1 ? new InProcessNode(config) : new ClassPathNode(created.home(id), properties));
+                TestNode validated = new IsolatedNode(properties);
+                created.put(id, size == 1 ? validated : new ClassPathNode(created.home(id), properties));
             }
-        } catch (ConfigException e) {
+        } catch (RuntimeException | Error e) {
             created.close();
-            throw new IllegalArgumentException(e.getMessage(), e);
+            throw e;
         }
         return created;
     }
@@ -245,6 +241,22 @@ public final class FlotillaCluster
         }
     }
 
+    private List<Integer> crashed() {
+        LocalCluster<TestNode> local = running();
+        return local.layout().ids().stream()
+                .filter(id -> !stopped.contains(id) && !local.node(id).isRunning())
+                .toList();
+    }
+
+    private void checkNoneCrashed() {
+        List<Integer> crashed = crashed();
+        if (!crashed.isEmpty()) {
+            int id = crashed.get(0);
+            throw new IllegalStateException("node " + id + " stopped unexpectedly:\n"
+                    + running().node(id).tail());
+        }
+    }
+
     private boolean hasQuorum() {
         return stopped.size() * 2 < size;
     }
@@ -323,9 +335,7 @@ public final class FlotillaCluster
             return;
         }
         try {
-            List<Integer> crashed = local.layout().ids().stream()
-                    .filter(id -> !stopped.contains(id) && !local.node(id).isRunning())
-                    .toList();
+            List<Integer> crashed = crashed();
             if (!crashed.isEmpty()) {
                 stopped.addAll(crashed);
                 local.reportFailure();

@@ -39,6 +39,7 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
@@ -155,6 +156,25 @@ class FlotillaClusterTest {
                 return !node.isRunning();
             });
             assertThat(node.tail()).contains("all log directories have failed");
+        }
+    }
+
+    @Test
+    @Timeout(60)
+    void waitEndsWithTheCauseWhenANodeCrashes() throws IOException {
+        try (FlotillaCluster cluster = FlotillaCluster.inProcess().start();
+                Admin admin = new Admin(Map.of("bootstrap.servers", cluster.bootstrapServers()))) {
+            Path data = Path.of(admin.describeLogDirs(List.of(1), List.of())
+                    .get(0)
+                    .dirs()
+                    .get(0)
+                    .path());
+            Files.move(data, data.resolveSibling("moved"));
+            Files.createFile(data);
+
+            assertThatThrownBy(() -> cluster.createTopic("orders", 1))
+                    .isInstanceOf(IllegalStateException.class)
+                    .hasMessageContainingAll("node 1 stopped unexpectedly", "Caused by");
         }
     }
 

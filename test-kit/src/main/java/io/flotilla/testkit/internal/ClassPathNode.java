@@ -1,21 +1,16 @@
 package io.flotilla.testkit.internal;
 
 import io.flotilla.server.ServerProcess;
-import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
-import java.net.URISyntaxException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
-/** A node in a child JVM that runs from the test's class path and exits when the test's JVM does. */
+/** A node in a child JVM that runs from {@link NodeLibraries} and exits when the test's JVM does. */
 public final class ClassPathNode extends ForkedNode {
     public ClassPathNode(Path folder, Map<String, String> properties) {
         super(folder, properties);
@@ -26,7 +21,7 @@ public final class ClassPathNode extends ForkedNode {
         // A class path can exceed the length limit of a command line.
         Path arguments = Files.writeString(
                 config.resolveSibling("classpath.args"),
-                "-cp \"" + classPath().replace("\\", "\\\\").replace("\"", "\\\"") + "\"\n");
+                "-cp \"" + NodeLibraries.get().classPath().replace("\\", "\\\\").replace("\"", "\\\"") + "\"\n");
         List<String> command = new ArrayList<>(javaCommand());
         command.addAll(List.of(
                 "-XX:TieredStopAtLevel=1",
@@ -39,31 +34,6 @@ public final class ClassPathNode extends ForkedNode {
                 ClassPathNode.class.getName(),
                 config.toString()));
         return command;
-    }
-
-    /** Some test runners load the tests with their own class loader, or from the module path. */
-    private static String classPath() {
-        List<String> entries = new ArrayList<>();
-        for (ClassLoader loader = ClassPathNode.class.getClassLoader(); loader != null; loader = loader.getParent()) {
-            if (loader instanceof URLClassLoader urls) {
-                Stream.of(urls.getURLs())
-                        .filter(url -> url.getProtocol().equals("file"))
-                        .map(ClassPathNode::path)
-                        .forEach(entries::add);
-            }
-        }
-        entries.add(System.getProperty("java.class.path", ""));
-        entries.add(System.getProperty("jdk.module.path", ""));
-        entries.removeIf(String::isEmpty);
-        return String.join(File.pathSeparator, entries);
-    }
-
-    private static String path(URL url) {
-        try {
-            return Path.of(url.toURI()).toString();
-        } catch (URISyntaxException e) {
-            return url.getPath(); // not percent-encoded
-        }
     }
 
     /** The entry point of the child JVM. */

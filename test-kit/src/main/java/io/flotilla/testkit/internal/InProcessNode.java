@@ -3,7 +3,10 @@ package io.flotilla.testkit.internal;
 import com.google.common.base.Throwables;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.server.EmbeddedServer;
+import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.ServerProperties;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +25,16 @@ public final class InProcessNode implements TestNode {
     public InProcessNode(NodeConfig config, UnaryOperator<Disk> disks) {
         this.config = config;
         this.disks = disks;
+    }
+
+    /** Called by {@link IsolatedNode} from another class loader, so it takes and throws only the JDK's types. */
+    public static TestNode of(Map<String, String> properties) {
+        try {
+            return new InProcessNode(
+                    NodeConfig.of("withConfig", ServerProperties.of("withConfig", properties, Map.of())));
+        } catch (ConfigException e) {
+            throw new IllegalArgumentException(e.getMessage(), e);
+        }
     }
 
     @Override

@@ -27,6 +27,8 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -37,11 +39,18 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
 
     protected final ClusterLayout layout;
     private final Path folder;
+    private final Runnable beforePoll;
     private final Map<Integer, N> nodes = new TreeMap<>();
     private @Nullable Admin admin;
     private boolean failed;
 
     public LocalCluster(ClusterLayout layout, Path folder) {
+        this(layout, folder, () -> {});
+    }
+
+    /** @param beforePoll ends a wait early by throwing */
+    public LocalCluster(ClusterLayout layout, Path folder, Runnable beforePoll) {
+        this.beforePoll = beforePoll;
         this.layout = layout;
         this.folder = folder;
     }
@@ -96,7 +105,7 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
     /** Waits until the partition has a leader, and describes it. */
     public PartitionDescription awaitLeader(String topic, int number) {
         List<PartitionDescription> seen = new ArrayList<>();
-        Await.until(topic + "-" + number + " has a leader", READY, () -> {
+        await(topic + "-" + number + " has a leader", () -> {
             seen.add(partition(topic, number));
             return seen.get(seen.size() - 1).leader() > 0;
         });
@@ -109,18 +118,15 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
 
     /** Waits until another broker leads the partition in a later epoch. */
     public void awaitOtherLeader(String topic, PartitionDescription before) {
-        Await.until(
-                topic + "-" + before.partition() + " is led by another broker than " + before.leader(), READY, () -> {
-                    PartitionDescription now = partition(topic, before.partition());
-                    return now.leader() > 0
-                            && now.leader() != before.leader()
-                            && now.leaderEpoch() > before.leaderEpoch();
-                });
+        await(topic + "-" + before.partition() + " is led by another broker than " + before.leader(), () -> {
+            PartitionDescription now = partition(topic, before.partition());
+            return now.leader() > 0 && now.leader() != before.leader() && now.leaderEpoch() > before.leaderEpoch();
+        });
     }
 
     /** Waits until this many brokers are unfenced and a controller is active. */
     public void awaitReady(int serving) {
-        Await.untilNoneMissing(READY, () -> lackingBrokers(serving));
+        awaitNoneMissing(() -> lackingBrokers(serving));
     }
 
     private String lackingBrokers(int wanted) {
@@ -136,30 +142,26 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
     /** Waits until all brokers are unfenced and every replica is in sync. */
     public void awaitFullIsr() {
         awaitReady(layout.brokers().size());
-        Await.untilNoneMissing(
-                READY,
-                () -> admin().describeTopics().values().stream()
-                        .flatMap(topic -> topic.partitions().stream()
-                                .filter(partition -> partition.isr().size()
-                                        < partition.replicas().size())
-                                .map(partition -> topic.name() + "-" + partition.partition() + " lacks replicas: ISR "
-                                        + partition.isr() + " of " + partition.replicas()))
-                        .collect(Collectors.joining(", ")));
+        awaitNoneMissing(() -> admin().describeTopics().values().stream()
+                .flatMap(topic -> topic.partitions().stream()
+                        .filter(partition ->
+                                partition.isr().size() < partition.replicas().size())
+                        .map(partition -> topic.name() + "-" + partition.partition() + " lacks replicas: ISR "
+                                + partition.isr() + " of " + partition.replicas()))
+                .collect(Collectors.joining(", ")));
     }
 
     /** Waits until every voter has the whole metadata log, so that the quorum can lose any one of them. */
     public void awaitVotersInSync() {
-        Await.untilNoneMissing(
-                READY,
-                () -> admin().describeQuorum().voters().stream()
-                        .filter(voter -> voter.lag() != 0)
-                        .map(voter -> "controller " + voter.id() + " lags by " + voter.lag())
-                        .collect(Collectors.joining(", ")));
+        awaitNoneMissing(() -> admin().describeQuorum().voters().stream()
+                .filter(voter -> voter.lag() != 0)
+                .map(voter -> "controller " + voter.id() + " lags by " + voter.lag())
+                .collect(Collectors.joining(", ")));
     }
 
     /** Waits until the node itself reports ready; other nodes may still describe its previous run. */
     public void awaitNodeReady(int id) {
-        Await.until("node " + id + " is ready", READY, () -> {
+        await("node " + id + " is ready", () -> {
             if (!node(id).isRunning()) {
                 throw new IllegalStateException("node " + id + " exited during startup:\n" + node(id).tail());
             }
@@ -189,7 +191,7 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
         String name = topic.name();
         int[] attempts = {0};
         List<TopicResult> results = new ArrayList<>();
-        Await.until("topic " + name + " is created", READY, () -> {
+        await("topic " + name + " is created", () -> {
             attempts[0]++;
             return results.addAll(admin().createTopics(List.of(topic)));
         });
@@ -198,9 +200,8 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
         if (error != null && !(attempts[0] > 1 && error.code() == ErrorCode.TOPIC_ALREADY_EXISTS)) {
             throw error.exception();
         }
-        Await.until(
+        await(
                 "the replicas of " + name + " are online",
-                READY,
                 () -> admin().verifyReplicas(name, List.of()).stream()
                         .allMatch(replica -> replica.error().isEmpty()));
         return Objects.requireNonNull(admin().describeTopics(List.of(name)).get(name));
@@ -209,9 +210,25 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
     /** Creates __consumer_offsets with a coordinator lookup, and waits until all its replicas are in sync. */
     public void createOffsetsTopic() {
         try (Consumer consumer = new Consumer(config(Map.of("group.id", "flotilla-test-kit")))) {
-            consumer.committed(Set.of(new TopicPartition(InternalTopics.CONSUMER_OFFSETS, 0)), READY);
+            await("a group has a coordinator", () -> {
+                consumer.committed(
+                        Set.of(new TopicPartition(InternalTopics.CONSUMER_OFFSETS, 0)),
+                        Duration.ofMillis(PROBE_TIMEOUT_MS));
+                return true;
+            });
         }
         awaitFullIsr();
+    }
+
+    private void await(String condition, BooleanSupplier holds) {
+        awaitNoneMissing(() -> holds.getAsBoolean() ? "" : condition);
+    }
+
+    private void awaitNoneMissing(Supplier<String> lacking) {
+        Await.untilNoneMissing(READY, () -> {
+            beforePoll.run();
+            return lacking.get();
+        });
     }
 
     /** Prints the end of each node's log, and keeps the files when the cluster is closed. */

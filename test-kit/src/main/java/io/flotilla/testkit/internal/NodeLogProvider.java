@@ -18,9 +18,8 @@ import org.slf4j.spi.MDCAdapter;
 import org.slf4j.spi.SLF4JServiceProvider;
 
 /**
- * Logs a {@link ClassPathNode} to stderr, whichever backend the application has, if any. It is selected by a system
- * property, because a library such as slf4j-simple would register itself as a service and conflict with the backend of
- * the test's JVM.
+ * Logs a {@link ClassPathNode} to stderr. It is selected by a system property, because a library such as slf4j-simple
+ * would register itself as a service and conflict with the backend of the test's JVM.
  */
 public final class NodeLogProvider implements SLF4JServiceProvider {
     private final IMarkerFactory markers = new BasicMarkerFactory();
