@@ -1,13 +1,14 @@
 #!/usr/bin/env bash
 # Builds the packages from a clone of the last commit, and uses them as the docs say: the tar.gz as a user without
-# privileges, the Maven repository from another project, and the .deb and --systemd in a container that boots systemd.
+# privileges, the Maven repository from a plain project and from Spring Boot, and the .deb and --systemd in a container
+# that boots systemd.
 #
 # Usage: check-packages.sh [--dist DIR] [CHECK]...
 #
 #   --dist DIR  check these packages instead of building them
-#   CHECK       tar, deb or chart (default: all)
+#   CHECK       tar, spring, deb or chart (default: all)
 #
-# It needs root on Debian and a container engine, and takes about six minutes.
+# It needs root on Debian and a container engine, and takes about nine minutes.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -16,12 +17,12 @@ dist='' checks=()
 while [ $# -gt 0 ]; do
   case "$1" in
     --dist) dist=$(realpath "${2:?--dist needs a directory}"); shift 2 ;;
-    tar | deb | chart) checks+=("$1"); shift ;;
+    tar | spring | deb | chart) checks+=("$1"); shift ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     *) die "unknown option '$1'; see --help" ;;
   esac
 done
-[ ${#checks[@]} -gt 0 ] || checks=(tar deb chart)
+[ ${#checks[@]} -gt 0 ] || checks=(tar spring deb chart)
 [ "$(id -u)" = 0 ] || die "run this as root"
 ensure_tools
 
@@ -63,21 +64,48 @@ check_tar() {
   unprivileged bin/stop-cluster.sh
 }
 
+# maven PROJECT ARGUMENT...: shares Maven's cache, except for Flotilla's own artifacts.
+maven() {
+  local repository=$work/repository cache=$HOME/.m2/repository entry
+  if [ ! -d "$repository" ]; then
+    mkdir -p "$repository/io"
+    for entry in "$cache"/* "$cache"/io/*; do
+      [[ $entry == "$cache"/io || $entry == "$cache"/io/flotilla ]] || ln -s "$entry" "$repository${entry#"$cache"}"
+    done
+  fi
+  (cd "$1" && MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" mvn -B -ntp -q -Dmaven.repo.local="$repository" "${@:2}")
+}
+
 check_maven_example() {
-  local project=$work/project repository=$work/repository cache=$HOME/.m2/repository entry artifact
-  mkdir -p "$project/src/main/java" "$repository/io"
-  # Shares Maven's cache, except for Flotilla's own artifacts.
-  for entry in "$cache"/* "$cache"/io/*; do
-    [[ $entry == "$cache"/io || $entry == "$cache"/io/flotilla ]] || ln -s "$entry" "$repository${entry#"$cache"}"
-  done
+  local project=$work/project artifact
+  mkdir -p "$project/src/main/java"
   code_block "$FLOTILLA_ROOT/docs/develop/java-client.md" xml | sed "s#/path/to/dist#$dist#" >"$project/pom.xml"
   code_block "$FLOTILLA_ROOT/docs/develop/java-client.md" java | sed 's/:9092/:24092/' >"$project/src/main/java/Example.java"
-  (cd "$project" && mvn -B -ntp -q -Dmaven.repo.local="$repository" compile exec:java) | tee "$work/example.log"
+  maven "$project" compile exec:java | tee "$work/example.log"
   grep -q 'order-17 paid' "$work/example.log" || die "the example of docs/develop/java-client.md did not print its record"
   for artifact in {client,proto,test-kit}'/*/*-'{sources,javadoc}.jar; do
     compgen -G "$dist/maven/io/flotilla/flotilla-$artifact" >/dev/null || die "dist/maven has no flotilla-$artifact"
   done
   say "ok: a separate Maven project ran the client example"
+}
+
+# check_boot VERSION [MAVEN_ARGUMENT]...
+check_boot() {
+  local application=$FLOTILLA_ROOT/testing/system-tests/src/test/clients/spring-boot project=$work/boot-$1 version
+  version=$(basename "$dist"/maven/io/flotilla/flotilla-client/*/)
+  install -D -t "$project/src/test/java/com/example" "$application"/*.java
+  sed "s#@BOOT@#$1#; s#@DIST@#$dist#; s#@FLOTILLA@#$version#" "$application/pom.xml" >"$project/pom.xml"
+  if ! maven "$project" -DfailIfNoTests -DargLine=-XX:TieredStopAtLevel=1 "${@:2}" test >"$project/log" 2>&1; then
+    cat "$project/log"
+    die "the application failed under Spring Boot $1"
+  fi
+  say "ok: the client and the test kit ran under Spring Boot $1"
+}
+
+check_spring() {
+  check_boot 3.5.16 # older Netty and kafka-clients
+  check_boot 4.2.0  # newer Netty, kafka-clients and gRPC
+  check_boot 4.1.0 '-Dtest=OrdersTest#nodeInProcessServesBothClients' # older gRPC and protobuf
 }
 
 inside() { docker exec "$container" bash -euo pipefail -c "$1" || die "failed in the container: $1"; }
@@ -148,6 +176,7 @@ fi
 for check in "${checks[@]}"; do
   case $check in
     tar) check_tar ;;
+    spring) check_spring ;;
     deb) check_deb ;;
     chart) check_chart ;;
   esac
