@@ -1,5 +1,6 @@
 package io.flotilla.gateway.consume;
 
+import com.google.common.primitives.Longs;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -10,27 +11,34 @@ final class DeliveryPacer {
     /** A client can become this many times slower before it misses its timeout. */
     private static final int DELIVERIES_PER_TIMEOUT = 6;
 
-    private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
-
     private final SubscribeSettings settings;
+    private final long timeoutNanos;
     private final long targetNanos;
+    private final long probeNanos;
 
     /** How many records the client is expected to process in targetNanos; 1 to max_unacked_records. */
     private long budget = 1;
 
-    private boolean acknowledged;
+    /** A client that is silent for longer may be waiting for more records: the window then doubles every probeNanos. */
+    private long silenceNanosMax;
+
+    /** The client acknowledges even responses without records, so it is most likely busy while it is silent. */
+    private boolean acknowledgesAll;
 
     /** The client has acknowledged several deliveries at once, so its rate depends on the window. */
     private boolean collects;
 
     DeliveryPacer(SubscribeSettings settings) {
         this.settings = settings;
-        this.targetNanos = TimeUnit.MILLISECONDS.toNanos(settings.ackTimeoutMs()) / DELIVERIES_PER_TIMEOUT;
+        this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(settings.ackTimeoutMs());
+        this.targetNanos = timeoutNanos / DELIVERIES_PER_TIMEOUT;
+        this.probeNanos = Math.min(TimeUnit.SECONDS.toNanos(1), timeoutNanos / 60);
     }
 
     /** Grows as in TCP's slow start, and shrinks at once. */
     void onAck(long records, long deliveries, long elapsedNanos) {
-        acknowledged = true;
+        acknowledgesAll |= records == 0;
+        silenceNanosMax = Math.min(timeoutNanos * 3 / 4, acknowledgesAll ? timeoutNanos : 3 * elapsedNanos);
         collects |= deliveries > 1;
         if (records > 0) {
             long measured = Math.max(1, records * targetNanos / Math.max(1, elapsedNanos));
@@ -47,8 +55,8 @@ final class DeliveryPacer {
         } else if (collects) {
             return (int) Math.min(room, budget);
         }
-        // A client that has never acknowledged may be waiting for more records.
-        long doublings = isProbing(window) ? Math.min(Integer.SIZE, (now - window.progressNanos()) / PROBE_NANOS) : 0;
+        long doublings =
+                unacked == 0 ? 0 : Longs.constrainToRange(overdueNanos(window, now) / probeNanos, 0, Integer.SIZE);
         long size = Math.min(settings.batchRecordsMax(), budget);
         // Only whole deliveries, or the small ones of the start would each be replaced by another small one.
         return unacked + size <= Math.min(settings.unackedRecordsMax(), (2 * budget) << doublings) ? (int) size : 0;
@@ -56,10 +64,13 @@ final class DeliveryPacer {
 
     /** Nanoseconds until {@link #room} can grow without an acknowledgement. */
     long waitNanos(AckWindow window, long now) {
-        return isProbing(window) ? PROBE_NANOS - (now - window.progressNanos()) % PROBE_NANOS : Long.MAX_VALUE;
+        long overdue = overdueNanos(window, now);
+        return settings.paced() && window.unackedRecords() > 0
+                ? probeNanos - (overdue < 0 ? overdue : overdue % probeNanos)
+                : Long.MAX_VALUE;
     }
 
-    private boolean isProbing(AckWindow window) {
-        return settings.paced() && !acknowledged && window.unackedRecords() > 0;
+    private long overdueNanos(AckWindow window, long now) {
+        return now - window.progressNanos() - silenceNanosMax;
     }
 }

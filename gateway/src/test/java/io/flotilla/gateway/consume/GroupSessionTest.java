@@ -110,6 +110,22 @@ class GroupSessionTest {
         assertThat(offsets()).hasSize(collected + 5_000);
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {0, 1})
+    void clientThatCollectsOnlyAfterItsFirstAcknowledgementIsServedBeforeItsTimeout(long first) {
+        leader.append(0, 20_000, 1);
+        join(subscribe.clearMaxBatchRecords());
+        send(ack(first));
+        if (first > 0) {
+            commit();
+        }
+
+        gateway.pass(first > 0 ? 12_000 : 58_000);
+
+        assertThat(offsets()).hasSizeGreaterThanOrEqualTo(5_000);
+        assertThat(sink.status).isEqualTo("open");
+    }
+
     @Test
     void aMemberWaitsForPendingOffsetsLongerThanItsRequestTimeout() {
         leader.append(0, 4, 1);
