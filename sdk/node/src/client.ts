@@ -7,7 +7,7 @@ import { FlotillaError, checkOptions, checkRange, fromMessage } from "./errors.j
 import { Keys } from "./keys.js";
 import { Lease, Lock, type LeaseOptions, type LockOptions } from "./locks.js";
 import { Publisher } from "./publisher.js";
-import { newRecord, type ConsumedRecord, type Data, type Published, type RecordOptions } from "./records.js";
+import { entriesOf, newRecord, type ConsumedRecord, type Data, type Published, type RecordOptions } from "./records.js";
 import type { Source } from "./streams.js";
 import { Committer, type Transaction, type TransactionOptions } from "./transactions.js";
 import { method, service, type ErrorMessage } from "./wire.js";
@@ -59,8 +59,10 @@ export class Client {
 
   /** Resolves to false if the queue exists with these settings, and fails if it has others. */
   async createQueue(name: string, options: TopicOptions = {}): Promise<boolean> {
-    const create = method<{ created: boolean }>("QueuesService", "CreateQueue");
-    return (await this.#connection.call(create, newTopic(name, options))).created;
+    const create = method<{ created: boolean; warnings: string[] }>("QueuesService", "CreateQueue");
+    const { created, warnings } = await this.#connection.call(create, newTopic(name, options));
+    warnings.forEach((warning) => this.#connection.warn(warning));
+    return created;
   }
 
   /** Stores a record once, and resolves when every in-sync replica has it. Concurrent calls share a request. */
@@ -162,7 +164,8 @@ export class Client {
   async #close(timeoutMs: number): Promise<void> {
     try {
       this.stop();
-      await Promise.all([...this.#connection.activities].map((activity) => activity.drain(timeoutMs)));
+      const ended = await Promise.all([...this.#connection.activities].map((activity) => activity.drain(timeoutMs)));
+      if (ended.includes(false)) this.#connection.warn("Closing while a handler or loop runs; inside one, call stop");
       await this.#publisher.flush(timeoutMs, true);
     } finally {
       this.#connection.grantsLeases = false;
@@ -180,5 +183,5 @@ function newTopic(name: string, options: TopicOptions): object {
   checkOptions(options, ["partitions", "replicationFactor", "configs"]);
   checkRange("partitions", options.partitions, 0);
   checkRange("replicationFactor", options.replicationFactor, 0);
-  return { name, ...options };
+  return { name, ...options, configs: Object.fromEntries(entriesOf(options.configs ?? {})) };
 }

@@ -48,7 +48,7 @@ const OPTIONS = "user password token ca cert key tls clientId connectTimeoutMs r
 /** A worker or a loop. Closing the client stops it, and waits for it. */
 export interface Activity {
   stop(): void;
-  drain(timeoutMs: number): Promise<unknown>;
+  drain(timeoutMs: number): Promise<boolean>;
 }
 
 export interface Broker {

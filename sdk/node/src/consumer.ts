@@ -1,7 +1,7 @@
 import type { Metadata } from "@grpc/grpc-js";
 import { MESSAGE_BYTES_MAX, Retry, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, checkRange } from "./errors.js";
-import { ConsumedRecord } from "./records.js";
+import { ConsumedRecord, entriesOf } from "./records.js";
 import { Resuming, Stream } from "./streams.js";
 import { Transaction } from "./transactions.js";
 import { streams, type RequestOf, type ResponseOf, type Subscribe } from "./wire.js";
@@ -51,7 +51,7 @@ const FENCED = [
 function position(start: unknown = "earliest"): Subscribe["position"] {
   if (start === "earliest") return "POSITION_EARLIEST";
   if (start === "latest") return "POSITION_LATEST";
-  throw new FlotillaError("INVALID_REQUEST", `start is ${start}; use 'earliest' or 'latest'`);
+  throw new FlotillaError("INVALID_REQUEST", `start is ${start}; use 'earliest' or 'latest', or read from a Date`);
 }
 
 /** The records of a topic, without a group. A failure neither repeats nor skips any. */
@@ -68,7 +68,7 @@ export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> 
     if (start instanceof Date) {
       this.#start = { timestampMs: checkRange("start", start.getTime(), 0, Number.MAX_SAFE_INTEGER) };
     } else if (typeof start === "object") {
-      this.#start = { offsets: start instanceof Map ? Object.fromEntries(start) : { ...start } };
+      this.#start = { offsets: Object.fromEntries(entriesOf(start)) };
     } else {
       this.#start = { position: position(start) };
     }
@@ -171,7 +171,16 @@ export class Transformer extends Member<[ConsumedRecord, Transaction]> {
     this.delivery = undefined;
     if (stream && delivery && this.processed === delivery.records.length) {
       const request = { topics: this.#output.seal(), ackTokens: [delivery.ackToken] };
-      await connection.call(streams.Transact, request, { retry: new Retry(connection, Infinity, this.stopped.signal) });
+      const retry = new Retry(connection, Infinity, this.stopped.signal);
+      await connection.call(streams.Transact, request, { retry }).catch((error: FlotillaError) => {
+        // The output may exceed a transaction's bytes or records. A new stream repeats it in smaller parts.
+        if (["MESSAGE_TOO_LARGE", "INVALID_REQUEST"].includes(error.reason) && this.processed > 1) {
+          this.subscribe.maxBatchRecords = this.processed >> 1;
+          this.subscribe.maxUnackedRecords = this.processed;
+          error.retriable = true;
+        }
+        throw error;
+      });
       stream.send({ ack: delivery.deliveryId });
     }
   }

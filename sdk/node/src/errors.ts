@@ -61,6 +61,7 @@ export function checkOptions(options: object, names: readonly string[]): void {
 }
 
 export function checkRange<T extends number | undefined>(name: string, value: T, min: number, max = 2 ** 31 - 1): T {
-  if (value === undefined || (typeof value === "number" && value >= min && value <= max)) return value;
+  if (value !== undefined && typeof value !== "number") throw new TypeError(`${name} is ${typeof value}, not number`);
+  if (value === undefined || (value >= min && value <= max)) return value;
   throw new FlotillaError("INVALID_REQUEST", `${name} is ${value}; use a number from ${min} to ${max}`);
 }

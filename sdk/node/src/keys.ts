@@ -3,7 +3,7 @@ import type { Metadata } from "@grpc/grpc-js";
 import type { Connection } from "./connection.js";
 import { checkOptions, type FlotillaError } from "./errors.js";
 import type { Lease, Lock } from "./locks.js";
-import { toBytes, type Data } from "./records.js";
+import { entriesOf, toBytes, type Data } from "./records.js";
 import { Resuming, Stream, type Source } from "./streams.js";
 import { kv, type KeyOperation, type RequestOf, type ResponseOf } from "./wire.js";
 
@@ -90,7 +90,7 @@ export class Keys {
   /** Writes all values or none; null deletes a key. Resolves to false if a key has another revision. */
   async update(values: Record<string, Data | null>, options: Conditions = {}): Promise<boolean> {
     checkOptions(options, ["lock", "ifRevisions"]);
-    const operations = Object.entries(values).map(([key, value]) =>
+    const operations = entriesOf(values).map(([key, value]) =>
       value === null ? { delete: { key } } : { put: { key, value: toBytes(value) } });
     return (await this.#commit(operations, options)).succeeded;
   }
@@ -105,7 +105,7 @@ export class Keys {
     const { lock, ifRevisions = {} } = options;
     const conditions = [
       ...(lock ? [{ holds: lock.proof() }] : []),
-      ...Object.entries(ifRevisions).map(([key, revision]) => ({ key, modRevision: String(BigInt(revision)) })),
+      ...entriesOf(ifRevisions).map(([key, revision]) => ({ key, modRevision: String(BigInt(revision)) })),
     ];
     const recent = performance.now() - this.#known.at < REVISION_AGE_MS;
     const { revision } = recent ? this.#known : await this.#connection.call(kv.DescribeStore, {});

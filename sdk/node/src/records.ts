@@ -56,6 +56,11 @@ export function toBytes(data: Data): Buffer {
   throw new TypeError(`expected a Buffer or a string, not ${typeof data}; encode it first, such as by JSON.stringify`);
 }
 
+/** Object.entries would find nothing in a Map. */
+export function entriesOf<T>(map: Record<string, T> | Iterable<[string, T]>): [string, T][] {
+  return Symbol.iterator in map ? [...map] : Object.entries(map);
+}
+
 export function newRecord(value: Data | null, options: RecordOptions = {}): PublishRecord {
   checkOptions(options, OPTIONS);
   const { key, headers } = options;
@@ -63,7 +68,7 @@ export function newRecord(value: Data | null, options: RecordOptions = {}): Publ
   return {
     key: optional(key ?? null),
     value: optional(value),
-    headers: headers && Object.entries(headers).map(([name, data]) => ({ key: name, value: optional(data) })),
+    headers: headers && entriesOf(headers).map(([name, data]) => ({ key: name, value: optional(data) })),
     partition: checkRange("partition", options.partition, 0),
     timestampMs: checkRange("timestampMs", options.timestampMs, 0, Number.MAX_SAFE_INTEGER),
     delayMs: checkRange("delayMs", options.delayMs, 0, Number.MAX_SAFE_INTEGER),

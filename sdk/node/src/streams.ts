@@ -167,8 +167,10 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
     this.stream?.interrupt();
   }
 
-  async drain(timeoutMs: number): Promise<void> {
-    if (!(await settles(this.#finished.promise, timeoutMs))) await this.#close();
+  async drain(timeoutMs: number): Promise<boolean> {
+    const finished = await settles(this.#finished.promise, timeoutMs);
+    if (!finished) await this.#close();
+    return finished;
   }
 
   async #close(): Promise<void> {

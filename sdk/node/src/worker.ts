@@ -1,6 +1,6 @@
-import { inspect } from "node:util";
+import { inspect, types } from "node:util";
 import { MESSAGE_BYTES_MAX, Retry, type Activity, type Connection } from "./connection.js";
-import { checkOptions, checkRange, fromMessage, known } from "./errors.js";
+import { FlotillaError, checkOptions, checkRange, fromMessage, known } from "./errors.js";
 import { ConsumedRecord } from "./records.js";
 import { Deferred, newStop, onAbort, settles, sleep } from "./timing.js";
 import { streams, type Acknowledgement, type Consumed, type ResponseOf } from "./wire.js";
@@ -23,13 +23,13 @@ export interface WorkOptions {
 /** A record that is locked for its handler. */
 export class Job extends ConsumedRecord {
   /** @internal */
-  outcome: Acknowledgement = { type: "ACKNOWLEDGE_TYPE_ACCEPT" };
+  outcome?: Acknowledgement = { type: "ACKNOWLEDGE_TYPE_ACCEPT" };
 
   constructor(
     record: Consumed,
     /** Counts from 1. */
     readonly attempt: number,
-    /** Aborted if the job's lock has ended. */
+    /** Aborted if the job's lock may have ended. */
     readonly lost: AbortSignal,
   ) {
     super(record);
@@ -37,12 +37,17 @@ export class Job extends ConsumedRecord {
 
   /** When the handler returns, the job waits this long, without using an attempt. */
   postpone(delayMs: number): void {
-    this.outcome = { type: "ACKNOWLEDGE_TYPE_POSTPONE", delayMs: checkRange("delayMs", delayMs, 0, DELAY_MS_MAX) };
+    this.#decide({ type: "ACKNOWLEDGE_TYPE_POSTPONE", delayMs: checkRange("delayMs", delayMs, 0, DELAY_MS_MAX) });
   }
 
   /** When the handler returns, the job becomes a dead letter. */
-  reject(reason = ""): void {
-    this.outcome = { type: "ACKNOWLEDGE_TYPE_REJECT", reason: toReason(reason) };
+  reject(reason: unknown = ""): void {
+    this.#decide({ type: "ACKNOWLEDGE_TYPE_REJECT", reason: toReason(reason) });
+  }
+
+  #decide(outcome: Acknowledgement): void {
+    if (!this.outcome) throw new FlotillaError("INVALID_RECORD_STATE", "the handler has returned; await its work");
+    this.outcome = outcome;
   }
 }
 
@@ -50,6 +55,14 @@ export class Job extends ConsumedRecord {
 function toReason(cause: unknown): string {
   const text = typeof cause === "string" || cause instanceof Error ? String(cause) : inspect(cause);
   return Buffer.from(text.slice(0, 1_000)).toString();
+}
+
+const signalled = new Set<Worker>();
+const onSignal = () => signalled.forEach((worker) => worker.stop());
+
+function setSignalled(worker: Worker, listens: boolean): void {
+  if (listens && signalled.add(worker).size === 1) SIGNALS.forEach((signal) => process.on(signal, onSignal));
+  if (!listens && signalled.delete(worker) && !signalled.size) SIGNALS.forEach((each) => process.off(each, onSignal));
 }
 
 function idOf(job: Job): string {
@@ -63,7 +76,7 @@ function idOf(job: Job): string {
 export class Worker implements Activity {
   readonly #stopping = newStop();
   readonly #finished = new Deferred();
-  readonly #renewed = new Map<string, { job: Job; lost: AbortController }>();
+  readonly #renewed = new Map<string, { job: Job; lost: AbortController; lockedAt: number }>();
   readonly #concurrency: number;
   readonly #lockMs: number;
   #running = 0;
@@ -76,7 +89,9 @@ export class Worker implements Activity {
     private readonly handler: (job: Job) => unknown,
     private readonly options: WorkOptions,
   ) {
-    if (typeof handler !== "function") throw new TypeError("the second argument of work must be the handler");
+    if (typeof handler !== "function" || types.isGeneratorFunction(handler)) {
+      throw new TypeError("the handler must be a plain or an async function");
+    }
     checkOptions(options, ["concurrency", "lockDurationMs", "signal"]);
     this.#concurrency = Math.floor(checkRange("concurrency", options.concurrency ?? 1, 1, 1_000));
     this.#lockMs = checkRange("lockDurationMs", options.lockDurationMs ?? 30_000, 1_000, DELAY_MS_MAX);
@@ -85,7 +100,7 @@ export class Worker implements Activity {
   async run(): Promise<void> {
     const renewals = new AbortController();
     const removeListener = onAbort(this.options.signal, this.stop);
-    if (!this.options.signal) SIGNALS.forEach((signal) => process.on(signal, this.stop));
+    if (!this.options.signal) setSignalled(this, true);
     this.connection.activities.add(this);
     void this.#renew(renewals.signal);
     try {
@@ -104,7 +119,7 @@ export class Worker implements Activity {
 
   /** A second signal has its usual effect. */
   readonly stop = (): void => {
-    SIGNALS.forEach((signal) => process.off(signal, this.stop));
+    setSignalled(this, false);
     this.#stopping.abort();
   };
 
@@ -137,7 +152,7 @@ export class Worker implements Activity {
     const lost = new AbortController();
     const job = new Job(record, attempt, lost.signal);
     this.#running++;
-    this.#renewed.set(receipt, { job, lost });
+    this.#renewed.set(receipt, { job, lost, lockedAt: performance.now() });
     try {
       if (this.#stopping.signal.aborted) job.postpone(0);
       else await this.handler.call(undefined, job);
@@ -153,6 +168,7 @@ export class Worker implements Activity {
 
   async #acknowledge(job: Job, receipt: string): Promise<void> {
     const request = { acknowledgements: [{ ...job.outcome, receipt }] };
+    job.outcome = undefined;
     const check = ({ results: [{ error }] }: ResponseOf<typeof streams.Acknowledge>) => {
       if (error) throw fromMessage(error);
     };
@@ -174,6 +190,10 @@ export class Worker implements Activity {
     for (let delayMs = intervalMs; await sleep(delayMs, finished); ) {
       const renewed = this.#renewed.size === 0 || (await this.#tryRenew(intervalMs));
       delayMs = renewed ? intervalMs : Math.min(1_000, intervalMs / 4);
+      // Renewals continue, since a late one regains a job that was not delivered again.
+      for (const { lost, lockedAt } of this.#renewed.values()) {
+        if (performance.now() - lockedAt > this.#lockMs) lost.abort();
+      }
     }
   }
 
@@ -181,17 +201,24 @@ export class Worker implements Activity {
     const receipts = [...this.#renewed.keys()];
     const renewal: Acknowledgement = { type: "ACKNOWLEDGE_TYPE_RENEW", delayMs: this.#lockMs };
     const acknowledgements = receipts.map((receipt) => ({ ...renewal, receipt }));
-    try {
-      const { results } = await this.connection.attempt(streams.Acknowledge, { acknowledgements }, timeoutMs);
+    const sent = performance.now();
+    const check = ({ results }: ResponseOf<typeof streams.Acknowledge>) => {
       results.forEach(({ error }, index) => {
         const running = this.#renewed.get(receipts[index]);
-        if (running && error && !error.retriable) {
+        if (running && !error) {
+          running.lockedAt = sent;
+        } else if (running && error && !error.retriable) {
           this.#renewed.delete(receipts[index]);
           this.connection.warn(`Cannot renew the lock of job ${idOf(running.job)}: ${error.message}`);
           running.lost.abort(fromMessage(error));
         }
       });
-      return !results.some(({ error }) => error?.retriable);
+      const retriable = results.find(({ error }) => error?.retriable)?.error;
+      if (retriable) throw fromMessage(retriable);
+    };
+    try {
+      await this.connection.attempt(streams.Acknowledge, { acknowledgements }, timeoutMs, { check });
+      return true;
     } catch (error) {
       this.connection.warnOfRetry(known(error));
       return false;

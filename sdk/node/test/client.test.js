@@ -88,6 +88,7 @@ test("wrong names fail without retries", async () => {
   await rejects(client.publish(name, ""), { reason: "UNKNOWN_TOPIC_OR_PARTITION" });
   await rejects(take(client.consume(name, { group: name })), { reason: "UNKNOWN_TOPIC_OR_PARTITION" });
   await rejects(client.work(name, () => {}), new RegExp(name));
+  await rejects(client.work(name, async function* () {}), TypeError);
   await rejects(client.publish(name, "", { delay: 5 }), /unknown option 'delay'/);
   await rejects(connect(`http://${servers}`), { reason: "INVALID_CONFIG" });
 });
@@ -118,6 +119,18 @@ test("transform repeats no output after an interruption", async () => {
     }
   }
   deepEqual((await take(client.read(`${name}-out`, { follow: true }), 100)).map(({ text }) => text), numbers(100));
+});
+
+test("transform takes smaller batches if its output does not fit", async () => {
+  await fill(2);
+  await client.createTopic(`${name}-out`);
+  let previous;
+  for await (const [record, output] of client.transform(name, { group: name, maxBatch: 2 })) {
+    numbers(11).forEach(() => output.publish(`${name}-out`, Buffer.alloc(1_000_000), { key: record.value }));
+    if (record.offset === 1 && previous !== output) client.stop();
+    previous = output;
+  }
+  match((await take(client.read(`${name}-out`, { follow: true }), 22)).map(({ key }) => key).join(""), /0{11}1{11}/);
 });
 
 test("concurrent transactions commit, except one that throws", async () => {
@@ -162,6 +175,31 @@ test("a job outlasts its lock and a stop, and a delayed one can be cancelled", a
 
   deepEqual(runs, ["now"]);
   deepEqual([await client.cancel(jobs[0]), await client.cancel(jobs[1])], [true, false]);
+});
+
+test("a job is lost once it could not be renewed for its lock duration", async () => {
+  await client.createQueue(name);
+  await client.publish(name, "job");
+  let token = "unused", lost;
+  const other = await connect(servers, { token: () => token, tls: false, logger: { warn() {} } });
+
+  await other.work(name, async (job) => {
+    token = undefined;
+    lost = await sleep(20_000, false, { signal: job.lost }).catch(() => true);
+    token = "unused";
+    other.stop();
+  }, { lockDurationMs: 1_000 });
+
+  await other.close();
+  ok(lost);
+});
+
+test("a Map serves in place of an object", async () => {
+  await client.createTopic(name, { configs: new Map([["cleanup.policy", "compact"]]) });
+  await rejects(client.publish(name, "without a key"), { reason: "INVALID_RECORD" });
+  await client.publish(name, "", { key: "", headers: new Map([["a", null]]) });
+  deepEqual((await take(client.read(name)))[0].headers, { a: null });
+  equal(await client.keys.update(new Map([[name, ""]]), { ifRevisions: new Map([[name, 1n]]) }), false);
 });
 
 test("keys and their watch", async () => {

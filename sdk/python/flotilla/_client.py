@@ -1,6 +1,5 @@
 """The blocking client."""
 
-import atexit
 import math
 import os
 import threading
@@ -8,10 +7,11 @@ import time
 import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from datetime import datetime
+from multiprocessing.util import Finalize
 from typing import Any, Self, TypeVar, Unpack
 
 from . import _errors
-from ._connection import Connection, Options, StubChannel
+from ._connection import Connection, Options, StubChannel, log
 from ._consumer import Consumer, Position, Reader, Transformer, subscription
 from ._keys import Keys
 from ._locks import Lease, Lock
@@ -19,7 +19,7 @@ from ._publisher import Delivery, Publisher
 from ._records import Data, Fields, Published, new_record, to_bytes, to_list
 from ._streams import Source
 from ._transactions import Committer, Transaction
-from ._worker import Job, Worker, stop_on_signal
+from ._worker import Job, Worker, check_handler, handling, stop_on_signal
 from .v1 import queues_pb2
 from .v1.admin_pb2 import CreateTopicsRequest, NewTopic
 
@@ -47,7 +47,8 @@ class Client:
         self._committer = Committer(connection)
         self._closing = threading.RLock()
         self.keys = Keys(connection)
-        atexit.register(self.close)
+        # Unlike atexit, this also runs at the end of a multiprocessing.Process.
+        self._at_exit = Finalize(None, self.close, exitpriority=0)
 
     def create_topic(
         self, name: str, *, partitions: int = 0, replication_factor: int = 0, configs: Configs | None = None
@@ -69,7 +70,10 @@ class Client:
         request = queues_pb2.CreateQueueRequest(
             name=name, partitions=partitions, replication_factor=replication_factor, configs=_strings(configs)
         )
-        return bool(self._connection.call("CreateQueue", request).created)
+        response: queues_pb2.CreateQueueResponse = self._connection.call("CreateQueue", request)
+        for warning in response.warnings:
+            log.warning("%s", warning)
+        return response.created
 
     def publish(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Published:
         """Stores a record once, and returns when every in-sync replica has it."""
@@ -131,6 +135,7 @@ class Client:
 
         After `stop`, or SIGTERM or SIGINT on the main thread, it finishes the running jobs and returns.
         """
+        check_handler(handler)
         worker = Worker(self._connection, to_list(queues), concurrency, lock_duration)
         with stop_on_signal(worker):
             worker.run(handler)
@@ -159,8 +164,14 @@ class Client:
                 resource.stop()
 
     def close(self, timeout: float = 30) -> None:
-        """Waits up to `timeout` for workers and loops to stop, and again to flush. Then releases the locks."""
-        self._close(timeout, threading.current_thread())
+        """Waits up to `timeout` for workers and loops to stop, and again to flush. Then releases the locks.
+
+        In a job's handler it only calls `stop`, because the job is not acknowledged yet.
+        """
+        if handling.get() is self._connection:
+            self.stop()
+        else:
+            self._close(timeout, threading.current_thread())
 
     def _close(self, timeout: float, closer: object) -> None:
         if os.getpid() != self._connection.pid:
@@ -168,7 +179,7 @@ class Client:
         with self._closing:
             if self._connection.closed.is_set():
                 return
-            atexit.unregister(self.close)
+            self._at_exit.cancel()
             deadline = time.monotonic() + timeout
             try:
                 self.stop()

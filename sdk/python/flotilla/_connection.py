@@ -11,7 +11,7 @@ import threading
 import time
 from collections.abc import Callable, Sequence
 from pathlib import Path
-from typing import Any, TypedDict, TypeVar
+from typing import Any, ClassVar, TypedDict, TypeVar
 
 import grpc
 
@@ -79,6 +79,8 @@ class Broker:
 class Connection:
     """Thread-safe."""
 
+    _open: ClassVar[set["Connection"]] = set()
+
     def __init__(self, addresses: str | Sequence[str], options: Options) -> None:
         if unknown := options.keys() - Options.__optional_keys__:
             raise TypeError(f"unknown option {min(unknown)!r}; use one of {sorted(Options.__optional_keys__)}")
@@ -94,6 +96,9 @@ class Connection:
         self.closed = threading.Event()
         # The workers, loops, locks and leases that closing the client must end.
         self.resources: set[object] = set()
+        for other in self._open.copy():  # gRPC can hang in the child of a process that was using it.
+            other.check_process()
+        self._open.add(self)
 
     def verify(self) -> None:
         """Tries every address at least once. Later calls retry for much longer, which would hide a wrong address."""
@@ -120,7 +125,8 @@ class Connection:
 
     def check_process(self) -> None:
         if os.getpid() != self.pid:
-            raise Error("CLOSED", "the client belongs to the parent process; connect only after the fork")
+            advice = "close it before the fork, or use multiprocessing's start method 'spawn'"
+            raise Error("CLOSED", f"the parent process had a client open when it forked; {advice}")
 
     def broker(self) -> Broker:
         self.check_process()
@@ -209,6 +215,7 @@ class Connection:
             brokers, self._brokers = self._brokers, {}
         for broker in brokers.values():
             broker.channel.close()
+        self._open.discard(self)
 
 
 class Retry:

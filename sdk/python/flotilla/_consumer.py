@@ -32,7 +32,7 @@ _FENCED = {
 
 def _position(start: object) -> stream_pb2.Position:
     if start not in ("earliest", "latest"):
-        raise Error("INVALID_REQUEST", f"start is {start!r}; use 'earliest' or 'latest'")
+        raise Error("INVALID_REQUEST", f"start is {start!r}; use 'earliest' or 'latest', or read from a datetime")
     return stream_pb2.POSITION_LATEST if start == "latest" else stream_pb2.POSITION_EARLIEST
 
 
@@ -142,5 +142,13 @@ class Transformer(_Member[tuple[Record, Batch]]):
         if stream and delivery and self._processed == len(delivery.records):
             request = self._output._seal()
             request.ack_tokens.append(delivery.ack_token)
-            self._connection.call("Transact", request, Retry(self._connection, stop=self._stopped))
+            try:
+                self._connection.call("Transact", request, Retry(self._connection, stop=self._stopped))
+            except Error as error:
+                # The output may exceed a transaction's bytes or records. A new stream repeats it in smaller parts.
+                if error.reason in ("MESSAGE_TOO_LARGE", "INVALID_REQUEST") and self._processed > 1:
+                    self._subscribe.max_batch_records = self._processed // 2
+                    self._subscribe.max_unacked_records = self._processed
+                    error.retriable = True
+                raise
             stream.send(ConsumeRequest(ack=delivery.delivery_id))

@@ -1,6 +1,7 @@
 """Runs the jobs of queues. It uses no stream, because a broken one would release the jobs that are still running."""
 
 import inspect
+import os
 import signal
 import threading
 import time
@@ -8,6 +9,7 @@ import traceback
 from collections.abc import Callable, Iterator
 from concurrent.futures import wait
 from contextlib import contextmanager, suppress
+from contextvars import ContextVar
 from types import FrameType
 from typing import Any
 
@@ -25,15 +27,20 @@ _ACKNOWLEDGE_SECONDS = 20
 _CONCURRENCY_MAX = 1_000
 _DELAY_SECONDS_MAX = 12 * 3600
 
+# The connection of the worker whose handler runs in this thread or task.
+handling: ContextVar[Connection | None] = ContextVar("handling", default=None)
+
 
 class Job(Record):
-    """A record that is locked for its handler. `attempt` counts from 1. `lost` is set if its lock has ended."""
+    """A record that is locked for its handler. `attempt` counts from 1. `lost` is set if its lock may have ended."""
 
-    __slots__ = ("_outcome", "attempt", "lost")
+    __slots__ = ("_locked_at", "_outcome", "attempt", "lost")
 
     def __init__(self, received: ReceivedRecord) -> None:
         super().__init__(received.record)
         self._outcome = Acknowledgement(receipt=received.receipt, type=stream_pb2.ACKNOWLEDGE_TYPE_ACCEPT)
+        # None once the broker has refused a renewal.
+        self._locked_at: float | None = time.monotonic()
         self.attempt = received.delivery_count
         self.lost = threading.Event()
 
@@ -43,9 +50,9 @@ class Job(Record):
             raise Error("INVALID_REQUEST", f"cannot postpone by {seconds} s; use 0 to {_DELAY_SECONDS_MAX}")
         self._decide(stream_pb2.ACKNOWLEDGE_TYPE_POSTPONE, delay_ms=to_ms(seconds))
 
-    def reject(self, reason: str = "") -> None:
+    def reject(self, reason: str | Exception = "") -> None:
         """When the handler returns, the job becomes a dead letter."""
-        self._decide(stream_pb2.ACKNOWLEDGE_TYPE_REJECT, reason)
+        self._decide(stream_pb2.ACKNOWLEDGE_TYPE_REJECT, str(reason))
 
     def _decide(self, kind: stream_pb2.AcknowledgeType, reason: str = "", delay_ms: int | None = None) -> None:
         text = reason[:1_000].encode(errors="replace").decode()
@@ -95,6 +102,7 @@ class Worker:
         self._finished.wait(max(0, deadline - time.monotonic()))
 
     def _serve(self, handler: Callable[[Job], object]) -> None:
+        outer = handling.set(self._connection)
         try:
             while job := self._receive():
                 self._running.add(job)
@@ -104,6 +112,7 @@ class Worker:
                     self._running.discard(job)
                     self._acknowledge(job)
         finally:
+            handling.reset(outer)
             self._stopping.set()
 
     def _receive(self) -> Job | None:
@@ -157,8 +166,11 @@ class Worker:
     def _renew(self) -> None:
         delay = self._renew_seconds
         while not self._finished.wait(delay):
-            jobs = [job for job in self._running.copy() if not job.lost.is_set()]
+            jobs = [job for job in self._running.copy() if job._locked_at is not None]
             delay = self._renew_seconds if not jobs or self._try_renew(jobs) else min(1, self._renew_seconds / 4)
+            for job in jobs:  # Renewals continue, since a late one regains a job that was not delivered again.
+                if job._locked_at is None or to_ms(time.monotonic() - job._locked_at) > self._request.lock_ms:
+                    job.lost.set()
 
     def _try_renew(self, jobs: list[Job]) -> bool:
         request = AcknowledgeRequest()
@@ -166,16 +178,27 @@ class Worker:
             request.acknowledgements.add(
                 receipt=job._outcome.receipt, type=stream_pb2.ACKNOWLEDGE_TYPE_RENEW, delay_ms=self._request.lock_ms
             )
+        sent = time.monotonic()
         try:
-            response: AcknowledgeResponse = self._connection.attempt("Acknowledge", request, self._renew_seconds)
+            broker = self._connection.broker()
+            results = self._connection.attempt("Acknowledge", request, self._renew_seconds, broker).results
         except Error as error:
             self._connection.warn(error)
             return False
-        for job, result in zip(jobs, response.results, strict=True):
-            if result.HasField("error") and not result.error.retriable and job in self._running:
+        for job, result in zip(jobs, results, strict=True):
+            if not result.HasField("error"):
+                job._locked_at = sent
+            elif result.error.retriable:
+                self._connection.on_failure(broker, _errors.from_message(result.error))
+            elif job in self._running:
                 log.warning("Cannot renew the lock of job %s: %s", job._id(), result.error.message)
-                job.lost.set()
-        return not any(result.error.retriable for result in response.results)
+                job._locked_at = None
+        return not any(result.error.retriable for result in results)
+
+
+def check_handler(handler: object) -> None:
+    if not callable(handler):
+        raise TypeError(f"the handler is {handler!r}; pass the function without calling it")
 
 
 # Only the main thread uses these.
@@ -216,3 +239,7 @@ def _restore_handlers() -> None:
             number, handler = _previous.popitem()
             if signal.getsignal(number) is _on_signal:
                 signal.signal(number, handler)
+
+
+if hasattr(os, "register_at_fork"):  # A handler's child process must not ignore SIGTERM.
+    os.register_at_fork(after_in_child=_restore_handlers)

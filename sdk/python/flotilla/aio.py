@@ -11,7 +11,7 @@ from ._connection import Options
 from ._publisher import Delivery
 from ._records import Data, Fields, Published, new_record, to_list
 from ._threads import in_thread, spawn
-from ._worker import Job, Worker, stop_on_signal
+from ._worker import Job, Worker, check_handler, handling, stop_on_signal
 
 __all__ = ["Client", "Keys", "connect"]
 
@@ -57,6 +57,8 @@ class Client:
 
     def __init__(self, client: _client.Client) -> None:
         threads = asyncio.Semaphore(_THREADS_MAX)
+        # Keeps the order of the calls that wait for the buffer.
+        self._sending = asyncio.Lock()
         self.blocking = client
         self.keys = Keys(client.keys)
         self.create_topic = _awaitable(client.create_topic, threads)
@@ -78,8 +80,9 @@ class Client:
     async def send(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Delivery:
         """Waits only while the buffer is full. Await the delivery for the outcome."""
         record = new_record(value, **fields)
-        while not isinstance(offered := self.blocking._publisher.offer(topic, record), Delivery):
-            await asyncio.wrap_future(offered)
+        async with self._sending:
+            while not isinstance(offered := self.blocking._publisher.offer(topic, record), Delivery):
+                await asyncio.wrap_future(offered)
         return offered
 
     async def work(
@@ -91,6 +94,7 @@ class Client:
         lock_duration: float = 30,
     ) -> None:
         """Runs each job in a task. If this call is cancelled, it first finishes the running jobs."""
+        check_handler(handler)
         loop = asyncio.get_running_loop()
         worker = Worker(self.blocking._connection, to_list(queues), concurrency, lock_duration)
 
@@ -111,7 +115,10 @@ class Client:
                 raise
 
     async def close(self, timeout: float = 30) -> None:
-        await in_thread(functools.partial(self.blocking._close, timeout, asyncio.current_task()))
+        if handling.get() is self.blocking._connection:
+            self.stop()
+        else:
+            await in_thread(functools.partial(self.blocking._close, timeout, asyncio.current_task()))
 
     async def __aenter__(self) -> Self:
         return self

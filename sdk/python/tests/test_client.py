@@ -137,6 +137,18 @@ class ClientTest(unittest.TestCase):
                     self.client.stop()
         self.assertEqual([record.text for record in self.awaited(100, "-out")], self.stored())
 
+    def test_transform_takes_smaller_batches_if_its_output_does_not_fit(self) -> None:
+        self.fill(2)
+        self.client.create_topic(self.name + "-out")
+        seen = []
+        for record, output in self.client.transform(self.name, group=self.name, max_batch=2):
+            for _ in range(6_000):
+                output.publish(self.name + "-out", record.value)
+            seen.append((record.offset, output))
+            if record.offset == 1 and seen[-2][1] is not output:
+                self.client.stop()
+        self.assertEqual([record.text for record in self.awaited(12_000, "-out")], ["0"] * 6_000 + ["1"] * 6_000)
+
     def test_transaction_that_raises_stores_nothing(self) -> None:
         self.fill(0)
         with self.assertRaises(KeyError), self.client.transaction() as transaction:
@@ -193,6 +205,47 @@ class ClientTest(unittest.TestCase):
         with self.assertRaisesRegex(TypeError, "flotilla.aio"):
             self.client.work(self.name, lambda job: never_run)
         self.assertEqual([self.client.cancel(job), self.client.cancel(job)], [True, False])
+
+    def test_handler_may_close_its_client_and_reject_with_an_exception(self) -> None:
+        self.client.create_queue(self.name)
+        self.client.publish(self.name, "job")
+
+        def handle(job: flotilla.Job) -> None:
+            self.client.close(timeout=1)
+            job.reject(ValueError("hopeless"))
+
+        with self.assertNoLogs("flotilla"):
+            self.client.work(self.name, handle)
+        self.assertIn("hopeless", str(self.awaited(1, ".dlq")[0].headers))
+
+    def test_job_is_lost_once_it_could_not_be_renewed_for_its_lock_duration(self) -> None:
+        self.client.create_queue(self.name)
+        self.client.publish(self.name, "job")
+        tokens, lost = ["unused"], []
+
+        def handle(job: flotilla.Job) -> None:
+            tokens.clear()
+            lost.append(job.lost.wait(20))
+            tokens.append("unused")
+            client.stop()
+
+        with flotilla.connect(SERVERS, token=lambda: tokens[0], tls=False) as client:
+            client.work(self.name, handle, lock_duration=1)
+        self.assertEqual(lost, [True])
+
+    def test_child_process_flushes_at_its_exit_and_cannot_connect_beside_an_inherited_client(self) -> None:
+        self.fill(0)
+        program = f"""if True:
+            import flotilla, multiprocessing
+            def send():
+                flotilla.connect({SERVERS!r}).send({self.name!r}, "child")
+            for _ in range(2):
+                child = multiprocessing.get_context("fork").Process(target=send, daemon=True)
+                child.start()
+                child.join(20)
+                inherited = flotilla.connect({SERVERS!r})"""
+        self.assertIn(b"'spawn'", subprocess.run([sys.executable, "-c", program], capture_output=True).stderr)
+        self.assertEqual(self.stored(), ["child"])
 
     def test_keys_and_their_watch(self) -> None:
         keys, a, b = self.client.keys, f"/{self.name}/a", f"/{self.name}/b"

@@ -551,7 +551,7 @@ public final class GroupCore {
     private Optional<FlotillaError> checkType(String group, ErrorCode code) {
         return isShareGroup.test(group)
                 ? Optional.of(GroupRequestValidation.error(
-                        code, "group '" + group + "' is a share group; use another group id, or delete that group"))
+                        code, "group '" + group + "' is a share group; use another group id, or read it as a queue"))
                 : Optional.empty();
     }
 
