@@ -67,6 +67,10 @@ final class PrefetchLimit {
         return limit;
     }
 
+    int max() {
+        return max;
+    }
+
     boolean isAdaptive() {
         return initial < max;
     }
@@ -106,6 +110,16 @@ final class PrefetchLimit {
             limit++;
         }
         raiseTo(Ints.max(floor, finished, finishedBefore, 2 * overtaken + 1));
+    }
+
+    /**
+     * A worker that has finished nothing since the cutoff gets its maximum at once. A few at a time, it would get the
+     * same records again, and use up their attempts.
+     */
+    void onTimedOut(long cutoffNanos) {
+        if (finished == 0 || finishedNanos <= cutoffNanos) {
+            raiseTo(max);
+        }
     }
 
     /** The worker holds this many records, and has reported that it waits for more. */

@@ -25,7 +25,7 @@ final class PrefetchWindow {
     /** In order of delivery. */
     private final Map<Receipt, Outstanding> locked = new LinkedHashMap<>();
 
-    /** They keep their places until the client acknowledges them. */
+    /** They count against the maximum until the client acknowledges them. */
     private final Map<Receipt, Outstanding> timedOut = new HashMap<>();
 
     /** The restarts that are not yet applied: their times, by the first response that they affect. Both ascend. */
@@ -64,6 +64,15 @@ final class PrefetchWindow {
         return locked.size() + timedOut.size();
     }
 
+    int lockedCount() {
+        return locked.size();
+    }
+
+    /** How many more records may be delivered; negative after the limit has fallen. */
+    int room() {
+        return Math.min(limit.records() - locked.size(), limit.max() - size());
+    }
+
     boolean hasLocks() {
         return !locked.isEmpty();
     }
@@ -76,7 +85,7 @@ final class PrefetchWindow {
     void onDelivered(List<Receipt> response, long nowNanos) {
         responses++;
         limit.onDelivered(nowNanos);
-        int windowSize = size() + response.size();
+        int windowSize = locked.size() + response.size();
         PartitionId partition = partitions.computeIfAbsent(response.get(0).partition(), id -> id);
         for (Receipt receipt : response) {
             locked.put(
@@ -122,7 +131,7 @@ final class PrefetchWindow {
                 break;
             }
         }
-        limit.onFinished(nowNanos - record.deliveredNanos, record.windowSize, size(), overtaken, nowNanos);
+        limit.onFinished(nowNanos - record.deliveredNanos, record.windowSize, locked.size(), overtaken, nowNanos);
     }
 
     private void applyRestarts() {
@@ -150,6 +159,9 @@ final class PrefetchWindow {
             }
         });
         expired.forEach(locked::remove);
+        if (!expired.isEmpty()) {
+            limit.onTimedOut(cutoffNanos);
+        }
         return expired;
     }
 

@@ -140,7 +140,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 throw Limits.invalid("the stream is already subscribed; open a new stream to change the subscription");
             } else if (request.getIdle() && request.getAcknowledgementsCount() == 0) {
                 sink.memory().release(bytes);
-                window.limit().onIdle(window.size());
+                window.limit().onIdle(window.lockedCount());
             } else {
                 acknowledge(subscription, request, bytes);
             }
@@ -305,13 +305,13 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             send(ReceiveStreamResponse.newBuilder());
         }
         if (!reportsIdle && window.hasLocks()) {
-            wait = Math.min(wait, window.limit().probe(window.size(), now));
+            wait = Math.min(wait, window.limit().probe(window.lockedCount(), now));
         }
         return Math.min(Math.min(wait, receive(current, now)), sentNanos + KEEPALIVE_NANOS - now);
     }
 
     private long receive(ReceiveRequest current, long now) {
-        int room = Math.min(RECEIVE_RECORDS_MAX, window.limit().records() - window.size());
+        int room = Math.min(RECEIVE_RECORDS_MAX, window.room());
         if (now < receiveNanos) {
             return receiveNanos - now;
         } else if (room > 0

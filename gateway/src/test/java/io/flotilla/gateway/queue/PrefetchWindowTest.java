@@ -64,6 +64,33 @@ class PrefetchWindowTest {
         assertThat(window.timeOut(0, false)).isEqualTo(records(1, 100));
     }
 
+    @Test
+    void timedOutRecordLeavesRoomAtTheSmallestAdaptiveLimit() {
+        var adaptive = new PrefetchWindow(new PrefetchLimit(1, 100, 300_000));
+        adaptive.onDelivered(records(0, 1), 0);
+        adaptive.onDelivered(records(1, 9), 1);
+        adaptive.onFinished(records(1, 2), 1_000_000_000L);
+        assertThat(adaptive.timeOut(0, true)).containsExactly(FIRST);
+        for (int job = 2; job < 9; job++) {
+            adaptive.onFinished(records(job, job + 1), job * 1_000_000_000L);
+        }
+
+        assertThat(adaptive.limit().records()).isOne();
+        assertThat(adaptive.room()).isOne();
+    }
+
+    @Test
+    void stuckWorkerFillsItsWindowOnceInsteadOfRetryingTheSameRecords() {
+        var adaptive = new PrefetchWindow(new PrefetchLimit(1, 100, 300_000));
+        adaptive.onDelivered(records(0, 1), 0);
+        adaptive.timeOut(0, true);
+        assertThat(adaptive.room()).isEqualTo(99);
+
+        adaptive.onDelivered(records(1, 100), 1);
+        adaptive.timeOut(1, true);
+        assertThat(adaptive.room()).isZero();
+    }
+
     private static List<Receipt> records(long from, long to) {
         return LongStream.range(from, to).mapToObj(FIRST::at).toList();
     }
