@@ -72,8 +72,10 @@ final class RestoreRun {
     /** The load runs on for this long, so that the history has all that the checkpoint has. */
     private static final Duration LOST = Duration.ofSeconds(5);
 
-    /** Longer than a lock, so that every unfinished job is delivered. */
-    private static final Duration QUIET = Duration.ofSeconds(10);
+    /**
+     * Longer than a lock that a load has extended to 10 s and a back-off, so that every unfinished job is delivered.
+     */
+    private static final Duration QUIET = Duration.ofSeconds(15);
 
     private final RunSettings settings;
     private final PrintWriter out;

@@ -25,7 +25,10 @@ final class JobQueue {
     static final int LOCK_MS = 5_000;
     static final int RECORDS_MAX = 200;
 
-    /** Longer than a lock and a back-off, so that any job that the group has not finished would be delivered. */
+    /**
+     * Longer than a lock and a back-off, but not than the 10 s to which a new leader extends locks. So the drain also
+     * waits until every job is finished.
+     */
     private static final Duration QUIET = Duration.ofMillis(LOCK_MS + 1_000);
 
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(60);
