@@ -119,8 +119,9 @@ class QueuesServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def CancelJob(self, request, context):
-        """Removes one job in any state, or one dead letter. Repeating it is safe. Fails with OFFSET_OUT_OF_RANGE beyond the
-        end of the partition. Needs feature level 16, and the ACLs of PurgeQueue.
+        """Removes one job or dead letter. Repeating it is safe. Fails with OFFSET_OUT_OF_RANGE beyond the end of the
+        partition, and with INVALID_RECORD_STATE while a worker holds a job that is ordered by key.
+        Needs feature level 16, and the ACLs of PurgeQueue.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -161,7 +161,10 @@ public final class QueueAdmin {
         }
     }
 
-    /** Removes one job in any state. Its partition and offset are those that its producer got. */
+    /**
+     * Removes one job, unless it is locked and ordered by key. Its partition and offset are those that its producer
+     * got.
+     */
     public CancelResult cancelJob(String name, int partition, long offset) {
         return cancel(name, partition, offset, false);
     }

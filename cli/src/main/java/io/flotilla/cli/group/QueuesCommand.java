@@ -67,7 +67,7 @@ public final class QueuesCommand implements Callable<Integer> {
         @Option(names = "--purge", description = "remove all unfinished jobs, even locked ones")
         private boolean purge;
 
-        @Option(names = "--cancel", description = "remove the job at --partition and --offset, even if it is locked")
+        @Option(names = "--cancel", description = "remove the job at --partition and --offset")
         private boolean cancel;
 
         @Option(names = "--redrive", description = "move the dead letters, or the one at --offset, back into the queue")

@@ -161,7 +161,7 @@ public record FeatureRange(int min, int max) {
     /** From this level on: a mirror stores where topics were promoted, which were deleted, and missed tombstones. */
     public static final int MIRROR_HISTORY = 16;
 
-    /** From this level on: a job can be postponed or cancelled. */
+    /** From this level on: jobs can be postponed or cancelled, queues are swept, and expired lock ids are stored. */
     public static final int JOB_CONTROL = 16;
 
     public FeatureRange {

@@ -56,6 +56,13 @@ final class PendingCancels {
                         context + " has no offset " + cancel.offset() + ", since its log ends at " + logEnd
                                 + "; use the partition and offset that the producer got"));
                 continue;
+            } else if (state.isLockedInOrder(cancel.offset())) {
+                cancel.fail(FlotillaError.notApplied(
+                        ErrorCode.INVALID_RECORD_STATE,
+                        "a worker holds offset " + cancel.offset() + " of " + context
+                                + ", and share.ordering=key allows"
+                                + " no other job of its key meanwhile; cancel it when its lock has ended"));
+                continue;
             }
             ShareState before = state.cancel(cancel.offset());
             if (before != null) {

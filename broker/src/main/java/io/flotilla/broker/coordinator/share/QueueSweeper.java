@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator.share;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicImage;
@@ -48,6 +49,9 @@ public final class QueueSweeper {
     /** Call every second with all local replicas that may belong to queues. */
     public synchronized void poll(Collection<Partition> replicas) {
         MetadataImage metadata = image.get();
+        if (metadata.featureLevel() < FeatureRange.JOB_CONTROL) {
+            return; // a sweep stores its settings
+        }
         Map<PartitionId, Sweep> next = new TreeMap<>();
         int firstSweeps = 0;
         for (Partition replica :

@@ -642,8 +642,9 @@ final class SharePartitionLeader {
                     from,
                     () -> reader.readAt(context.ports.readers(), from, part -> part.scan(from, limit, current)),
                     scan -> {
-                        if (state.nextOffset() == from) { // otherwise a purge or retention has counted some of it
-                            state.onCompacted(scan.end() - from - scan.records().size() - scan.hidden());
+                        // A purge or retention may have counted some of it meanwhile.
+                        if (state.nextOffset() == from && current.equals(config)) {
+                            state.onCompacted(scan.end() - from - scan.records().size() - scan.hidden(), scan.end());
                             onScanned.accept(scan);
                         }
                     });

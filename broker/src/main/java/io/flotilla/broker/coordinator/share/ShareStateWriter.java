@@ -2,6 +2,7 @@ package io.flotilla.broker.coordinator.share;
 
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.coordinator.share.core.SharePages;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
@@ -104,8 +105,14 @@ final class ShareStateWriter {
     private void send() {
         if (!context.isClosed()) {
             WriteShareState.Builder write = writes.element().setPartition(ShareGroups.message(context.id));
-            if (context.ports.image().get().featureLevel() < FeatureRange.MIRRORED_SHARE_STATE) {
+            int level = context.ports.image().get().featureLevel();
+            if (level < FeatureRange.MIRRORED_SHARE_STATE) {
                 write.getProgressBuilder().clearClientWrites();
+            }
+            if (level < FeatureRange.JOB_CONTROL) {
+                for (int i = 0; i < write.getPagesCount(); i++) {
+                    write.setPages(i, SharePages.withoutExpiredLockIds(write.getPages(i)));
+                }
             }
             context.then(
                     context.ports.coordinator().apply(context.request().setWrite(write)),

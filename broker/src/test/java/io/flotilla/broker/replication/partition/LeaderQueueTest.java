@@ -38,6 +38,7 @@ import io.flotilla.proto.internal.v1.DeadLetterSource;
 import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.ReopenRecords;
 import io.flotilla.proto.internal.v1.ReopenedRecords;
+import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.internal.v1.ShareState;
@@ -59,6 +60,7 @@ class LeaderQueueTest {
     private final ShareGroups groups = new ShareGroups(GroupQuota.unlimited(), group -> false);
     private final CompletableFuture<Void> deadLetterAck = new CompletableFuture<>();
     private final List<DeadLetterSink.Entry> deadLetters = new ArrayList<>();
+    private SharePage lastPage = SharePage.getDefaultInstance();
     private int coordinatorRequests;
     private long refusedOffset = -1;
     private CompletableFuture<Void> commit = CompletableFuture.completedFuture(null);
@@ -391,6 +393,48 @@ class LeaderQueueTest {
         assertThat(coordinatorRequests).isPositive();
     }
 
+    @Test
+    void expiredLockIdIsStoredOnlyFromItsFeatureLevel() {
+        produce();
+        for (int level : List.of(FeatureRange.QUEUES, FeatureRange.JOB_CONTROL)) {
+            image = image.withFeatureLevel(level);
+            long lockId = locked(receive()).lockId();
+            loop.pass(LOCK_MS);
+            assertThat(startOffset()).isDone();
+
+            assertThat(lastPage.getRuns(0).getLockId()).isEqualTo(level == FeatureRange.QUEUES ? 0 : -lockId);
+        }
+    }
+
+    @Test
+    void sweptJobsFollowALaterChangeOfTheDelayAndTheOrdering() {
+        makeQueue();
+        var delayed = Map.of("share.delivery.delay.ms", Long.toString(loop.wallMs() + 3_600_000));
+        image = Cluster.change(image, new MetadataRecord.GroupConfigsSet("orders", delayed))
+                .after();
+        produce();
+        produce();
+        sweepFor(2);
+        var ordered = Map.of("share.delivery.delay.ms", "-1", "share.ordering", "key");
+        image = Cluster.change(image, new MetadataRecord.GroupConfigsSet("orders", ordered))
+                .after();
+
+        var params = new AcquireParams(null, 10, 1 << 20, LOCK_MS, false);
+        assertThat(locked(queues.acquire("orders", List.of(ORDERS_0), params, LOCK_MS))
+                        .records())
+                .hasSize(1);
+    }
+
+    @Test
+    void sweepsWaitForTheirFeatureLevel() {
+        makeQueue();
+        image = image.withFeatureLevel(FeatureRange.QUEUES);
+        produce();
+        sweepFor(2);
+
+        assertThat(coordinatorRequests).isZero();
+    }
+
     private void makeQueue() {
         var retained =
                 new MetadataRecord.TopicConfigSet(Cluster.ORDERS, "retention.share.groups", Optional.of("orders"));
@@ -484,6 +528,7 @@ class LeaderQueueTest {
                     groups.load(request.getGroup(), request.getLoad()).value());
             return CompletableFuture.completedFuture(response.build());
         }
+        request.getWrite().getPagesList().forEach(page -> lastPage = page);
         response.setWritten(groups.write(request.getGroup(), request.getWrite()).value());
         return commit.thenApply(committed -> response.build());
     }

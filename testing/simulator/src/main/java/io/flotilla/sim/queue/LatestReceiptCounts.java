@@ -16,6 +16,7 @@ record LatestReceiptCounts(QueueLogs logs) implements QueuePredicate {
                 boolean latest = Math.abs(run.getLockId()) == held.lockId
                         || (held.isStored()
                                 && !held.released
+                                && !held.record.storedInEarlierFormat
                                 && run.getLockId() == 0
                                 && run.getDeliveries() == held.count);
                 check(!latest || held.record.isSettled(), "%s was refused, although no delivery followed", ack);

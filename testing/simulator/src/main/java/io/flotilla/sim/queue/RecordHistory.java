@@ -20,6 +20,9 @@ final class RecordHistory {
     /** Whether a CancelJob was sent for it. */
     boolean cancelled;
 
+    /** Whether it was stored below feature level 16, which forgets the ids of expired locks. */
+    boolean storedInEarlierFormat;
+
     /** Whether its dead letter is committed. */
     boolean deadLettered;
 

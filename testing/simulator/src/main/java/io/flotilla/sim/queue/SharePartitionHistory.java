@@ -130,6 +130,7 @@ final class SharePartitionHistory {
 
     private void add(RecordHistory record, ShareRun run, long nowMs) {
         unfinished.put(record.offset, run);
+        record.storedInEarlierFormat |= run.getDeliveries() > 0 && progress.getClientWrites() == 0;
         if (run.getLockId() != 0) {
             record.storedLocks.add(Math.abs(run.getLockId()));
         }

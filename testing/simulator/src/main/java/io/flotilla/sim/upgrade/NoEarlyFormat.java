@@ -74,7 +74,9 @@ public final class NoEarlyFormat implements Predicate {
                     "TransactionalIdValue.owner",
                     "KvChange.owner",
                     "KvSnapshotChunk.owners",
-                    "ShareProgress.client_writes" -> 16;
+                    "ShareProgress.client_writes",
+                    "ShareProgress.scan_settings",
+                    "ShareProgress.untouched_offset" -> 16;
             default -> 0;
         };
     }

@@ -177,6 +177,12 @@ record ParkedPage(long number, ParkedRecords stored) {
         return build(next, indexes, indexes.isEmpty() ? Map.of() : keys(), packed);
     }
 
+    ParkedRecords withoutExpiredLockIds() {
+        List<ShareRecord> packed = unpack();
+        packed.forEach(record -> record.lockId = Math.max(0, record.lockId));
+        return stored.toBuilder().setPacked(pack(packed)).build();
+    }
+
     private ParkedPage build(
             ParkedRecords.Builder next, BitSet indexes, Map<Long, Long> keys, List<ShareRecord> packed) {
         next.setIndexes(ByteString.copyFrom(indexes.toByteArray()))

@@ -65,6 +65,20 @@ public final class SharePages {
         return page.build();
     }
 
+    /** The page as it is stored below feature level 16, where no lock id is negated. */
+    public static SharePage withoutExpiredLockIds(SharePage page) {
+        SharePage.Builder result = page.toBuilder();
+        for (ShareRun.Builder run : result.getRunsBuilderList()) {
+            if (run.getLockId() < 0) {
+                run.setLockId(run.getState() == ShareState.SHARE_STATE_LOCKED ? -run.getLockId() : 0);
+            }
+        }
+        if (page.hasParked()) {
+            result.setParked(ParkedPage.of(page).withoutExpiredLockIds());
+        }
+        return result.build();
+    }
+
     private static boolean continues(ShareRecord previous, ShareRecord next) {
         return next.offset == previous.offset + 1
                 && next.state == previous.state

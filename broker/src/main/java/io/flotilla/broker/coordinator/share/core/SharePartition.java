@@ -8,6 +8,7 @@ import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
 import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.ParkedRecords;
+import io.flotilla.proto.internal.v1.ScanSettings;
 import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareProgress;
@@ -81,6 +82,9 @@ public final class SharePartition {
     /** The next offset of the last write; pages describe the offsets below it. */
     private long writtenNext;
 
+    /** No record from this offset on was delivered, has failed or was removed, so they can be scanned again. */
+    private long untouchedOffset;
+
     /** Since the last write. */
     private boolean changedByClient;
 
@@ -119,6 +123,7 @@ public final class SharePartition {
         this.progress = stored.getHead().getProgress().toBuilder();
         this.lastLockId = stateEpoch << Integer.SIZE;
         this.writtenNext = nextOffset();
+        this.untouchedOffset = progress.hasScanSettings() ? progress.getUntouchedOffset() : nextOffset();
         List<ShareRecord> released = new ArrayList<>();
         for (SharePage page : stored.getPagesList()) {
             for (ShareRun run : page.getRunsList()) {
@@ -143,8 +148,27 @@ public final class SharePartition {
         return loadedHead;
     }
 
+    /**
+     * If records were scanned ahead with other settings, forgets the untouched ones, so that they are scanned again.
+     */
     public void configure(ShareGroupConfig next) {
         config = next;
+        if (progress.hasScanSettings() && !progress.getScanSettings().equals(scanSettings())) {
+            progress.setScanSettings(scanSettings());
+            rewindTo(Math.max(untouchedOffset, startOffset()));
+        }
+    }
+
+    private ScanSettings scanSettings() {
+        return ScanSettings.newBuilder()
+                .setOrderedByKey(config.orderedByKey())
+                .setReadCommitted(config.readCommitted())
+                .setDelayMs(config.delayMs())
+                .build();
+    }
+
+    private void touchBelow(long end) {
+        untouchedOffset = Math.max(untouchedOffset, end);
     }
 
     public void setFailurePolicy(FailurePolicy next) {
@@ -255,6 +279,9 @@ public final class SharePartition {
         scanned.forEach(record -> found.add(ShareRecord.of(record, now.wallMs())));
         found.sort(UnfinishedRecords.BY_OFFSET);
         removals.add(Kind.LOST, page.baseOffset(), (long) page.count() - found.size());
+        if (found.size() < page.count()) {
+            touchBelow(page.baseOffset() + page.indexes().length());
+        }
         unpark.accept(page, found);
     }
 
@@ -275,6 +302,7 @@ public final class SharePartition {
 
     /** As {@link #onScanned}, for records that no consumer needs yet. It parks them, so no scan limit applies. */
     public void onScannedAhead(List<ScannedRecord> scanned, long end, int leaderEpoch, EventTime now) {
+        progress.setScanSettings(scanSettings());
         add(scanned, end, leaderEpoch, now, parking::addScannedAhead);
     }
 
@@ -290,7 +318,10 @@ public final class SharePartition {
     }
 
     /** Counts the records that a scan from {@link #nextOffset} no longer found. Call it before {@link #onScanned}. */
-    public void onCompacted(long count) {
+    public void onCompacted(long count, long scanEnd) {
+        if (count > 0) {
+            touchBelow(scanEnd);
+        }
         removals.add(Kind.LOST, nextOffset(), count);
     }
 
@@ -298,6 +329,12 @@ public final class SharePartition {
         return offset < nextOffset()
                 && !records.byOffset.containsKey(offset)
                 && !records.parked.pageOf(offset).contains(offset);
+    }
+
+    /** Whether a consumer holds the record, and thereby blocks its key. */
+    public boolean isLockedInOrder(long offset) {
+        ShareRecord record = records.byOffset.get(offset);
+        return record != null && record.isLocked() && record.isOrdered();
     }
 
     public boolean isDeadLettering(long offset) {
@@ -313,6 +350,7 @@ public final class SharePartition {
                     record.offset(), record.batchOffset(), now.wallMs(), record.keyHash(), record.sizeBytes());
             reopened.reopened = parking.isEnabled();
             records.add(reopened);
+            touchBelow(record.offset() + 1);
             changedByClient = true;
         }
         return finished;
@@ -320,12 +358,20 @@ public final class SharePartition {
 
     /** Forgets the offsets that the log has lost from its end, since new records will take them. */
     public void truncateTo(long logEnd) {
-        List.copyOf(records.byOffset.tailMap(logEnd).values()).forEach(records::remove);
-        records.removeParkedFrom(logEnd);
         if (logEnd < nextOffset()) {
-            records.onChanged(logEnd);
-            progress.setNextOffset(logEnd).clearScannedEpoch();
-            writtenNext = logEnd;
+            progress.clearScannedEpoch();
+        }
+        untouchedOffset = Math.min(untouchedOffset, logEnd);
+        rewindTo(logEnd);
+    }
+
+    private void rewindTo(long offset) {
+        List.copyOf(records.byOffset.tailMap(offset).values()).forEach(records::remove);
+        records.removeParkedFrom(offset);
+        if (offset < nextOffset()) {
+            records.onChanged(offset);
+            progress.setNextOffset(offset);
+            writtenNext = Math.min(writtenNext, offset);
         }
     }
 
@@ -372,12 +418,14 @@ public final class SharePartition {
     }
 
     private void remove(ShareRecord record, Kind kind) {
+        touchBelow(record.offset + 1);
         records.remove(record);
         removals.add(kind, record.offset, 1);
     }
 
     /** Finishes the parked records and the unscanned offsets below an offset, and returns their number. */
     private long skipTo(long end, Kind kind) {
+        touchBelow(end);
         long count = 0;
         for (long first = records.parked.firstOffset(); first < end; first = records.parked.firstOffset()) {
             long pageEnd = (first / SharePages.OFFSETS + 1) * SharePages.OFFSETS;
@@ -449,6 +497,7 @@ public final class SharePartition {
     }
 
     private void countDelivery(ShareRecord record) {
+        touchBelow(record.offset + 1);
         changedByClient = true;
         progress.setRedelivered(progress.getRedelivered() + Math.min(1, record.deliveries));
         record.deliveries++;
@@ -511,6 +560,8 @@ public final class SharePartition {
             }
             apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
             return Optional.empty();
+        } else if (record != null && ack.action() == LockAction.POSTPONE && isRepeated(ack, record)) {
+            ensurePostponed(record, ack, now);
         }
         return isRepeated(ack, record)
                 ? Optional.empty()
@@ -540,6 +591,20 @@ public final class SharePartition {
                                 || (records.locked.size() < config.locksMax() && !records.isBlocked(record)));
             case GAP, UNDO -> false;
         };
+    }
+
+    /**
+     * The stored state does not tell a postponed record from one that its stream has released. So unless this leader
+     * remembers the postponement, the delay applies from now, and the delivery count stays.
+     */
+    private void ensurePostponed(ShareRecord record, LockAck ack, EventTime now) {
+        if (!revoked.containsKey(new Lock(ack.offset(), ack.lockId()))) {
+            long delayMs = ack.delayMs() < 0 ? config.backoffMsAfter(record.deliveries) : ack.delayMs();
+            changedByClient = true;
+            records.makeResident(record);
+            unlock(record, LockAction.POSTPONE);
+            makeAvailable(record, Math.max(delayMs, record.deadlineMs - now.wallMs()), now);
+        }
     }
 
     private boolean isRepeated(LockAck ack, @Nullable ShareRecord record) {
@@ -691,6 +756,7 @@ public final class SharePartition {
     }
 
     private void fail(ShareRecord record, DeadLetterCause cause, String reason, EventTime now) {
+        touchBelow(record.offset + 1);
         if (applies(FailurePolicy.DROP)) {
             remove(record, Kind.DROPPED);
             drops = new Drops(drops == null ? 1 : drops.count() + 1, record.offset, DeadLetter.describe(cause));
@@ -886,6 +952,7 @@ public final class SharePartition {
 
     private WriteShareState.Builder seal(WriteShareState.Builder write, long number, long next) {
         writtenNext = next;
+        progress.setUntouchedOffset(progress.hasScanSettings() ? untouchedOffset : 0);
         progress.setClientWrites(progress.getClientWrites() + (changedByClient ? 1 : 0));
         return write.setStateEpoch(stateEpoch)
                 .setNumber(number)

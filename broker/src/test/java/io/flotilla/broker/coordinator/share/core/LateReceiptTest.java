@@ -48,6 +48,19 @@ class LateReceiptTest {
     }
 
     @Test
+    void earlierFormatOmitsTheExpiredLockIdsOfParkedRecords() {
+        expired(new long[100]);
+        queue.partition.limitMemory(0, 1 << 20, queue.now());
+
+        var page = SharePages.withoutExpiredLockIds(
+                queue.partition.takeWrites().get(0).getPages(0));
+
+        assertThat(ParkedPage.of(page).unpack())
+                .isNotEmpty()
+                .allMatch(record -> record.lockId == 0 && record.deliveries == 1);
+    }
+
+    @Test
     void renewalRegainsAnExpiredLockAndKeepsItsKeyBlocked() {
         Acquisition lock = expired(7, 7);
 
@@ -88,6 +101,25 @@ class LateReceiptTest {
         assertThat(queue.acquire(9).records())
                 .extracting(Acquisition.Delivery::deliveryCount)
                 .containsExactly(1, 1);
+    }
+
+    @Test
+    void postponementOfAReleasedRecordKeepsItsDelayAfterAFailover() {
+        queue.scanUnordered(1);
+        Acquisition lock = queue.acquire(1);
+        queue.ack(lock, 0, LockAction.RELEASE);
+        queue.commit();
+        queue.failOver();
+        var postpone = new LockAck(0, lock.lockId(), LockAction.POSTPONE, 60_000, "");
+
+        assertThat(queue.partition.acknowledge(postpone, queue.now())).isEmpty();
+        queue.after(59_999);
+        assertThat(queue.acquire(1).records()).isEmpty();
+        assertThat(queue.partition.acknowledge(postpone, queue.now()))
+                .as("repeated")
+                .isEmpty();
+        queue.after(1);
+        assertThat(offsets(queue.acquire(1))).containsExactly(0L);
     }
 
     @Test

@@ -144,6 +144,7 @@ class SharePartitionTest {
         queue.after(499);
         assertThat(queue.partition.acknowledge(postpone, queue.now())).isEmpty();
 
+        queue.after(499);
         assertThat(queue.acquire(1).records()).isEmpty();
         queue.after(1);
         assertThat(queue.acquire(1).records()).containsExactly(new Acquisition.Delivery(0, 2, 100));

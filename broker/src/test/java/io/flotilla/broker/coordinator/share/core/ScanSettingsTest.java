@@ -1,0 +1,64 @@
+package io.flotilla.broker.coordinator.share.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.image.ShareGroupConfig;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Records that were scanned without a consumer are scanned again when a config changes the result. */
+class ScanSettingsTest {
+    private final ShareFixture queue = new ShareFixture("share.record.ttl.ms", "100");
+
+    ScanSettingsTest() {
+        queue.partition.limitMemory(1 << 20, 1 << 20, queue.now());
+        queue.partition.onScannedAhead(
+                LongStream.range(0, 2_000)
+                        .mapToObj(offset -> new ScannedRecord(
+                                offset, 0, queue.nowMs, queue.nowMs + (offset == 5 ? 1 : 1_000), 0, 100))
+                        .toList(),
+                2_000,
+                1,
+                queue.now());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "share.ordering, key, 0",
+        "share.delivery.delay.ms, 5, 0",
+        "share.isolation.level, read_uncommitted, 0",
+        "share.retry.backoff.ms, 5, 2000"
+    })
+    void changeRewindsTheScanOnAnotherLeader(String key, String value, long next) {
+        alterAfterFailover(key, value);
+
+        assertThat(queue.partition.nextOffset()).isEqualTo(next);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"cancelled", "purged", "expired", "accepted"})
+    void finishedRecordIsNotScannedAgain(String end) {
+        queue.after(end.equals("expired") ? 200 : 1);
+        switch (end) {
+            case "cancelled" -> queue.partition.cancel(5);
+            case "purged" -> queue.partition.purge(6, 1);
+            case "expired" -> queue.partition.expire(queue.now());
+            default -> queue.ack(queue.acquire(1), 5, LockAction.ACCEPT);
+        }
+
+        alterAfterFailover("share.ordering", "key");
+
+        assertThat(queue.partition.nextOffset()).isEqualTo(6);
+        assertThat(queue.partition.isFinished(5)).isTrue();
+    }
+
+    private void alterAfterFailover(String key, String value) {
+        queue.commit();
+        queue.failOver();
+        queue.partition.configure(ShareGroupConfig.of(Map.of(key, value)));
+        queue.commit();
+        queue.failOver();
+    }
+}
