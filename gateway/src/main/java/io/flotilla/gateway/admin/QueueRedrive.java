@@ -288,7 +288,10 @@ final class QueueRedrive {
                         letter,
                         ErrorCode.INVALID_RECORD,
                         "it comes from another group or topic; to retry it, run flotilla share-groups --redrive"
-                                + " for its group; then remove it with flotilla queues --purge --dead-letters");
+                                + " for its group; then remove it with flotilla queues --cancel --dead-letters"
+                                + " --queue " + jobs.name() + " --partition "
+                                + letter.getRecord().getPartition() + " --offset "
+                                + letter.getRecord().getOffset());
             } else {
                 own.add(letter);
             }

@@ -30,7 +30,7 @@ import java.util.function.Function;
 
 /**
  * The steps of a {@link QueueCreation} for a topic that exists, and is not a queue yet. The topic keeps its retention,
- * since it may have readers that no coordinator knows.
+ * since it may have readers that no coordinator knows. It gets no size limit, which it might already exceed.
  */
 record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request, TopicImage topic) {
     private static final int CONCURRENT_GROUPS = 100;
@@ -81,10 +81,6 @@ record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request
 
     private ConfigAlteration alteration() {
         Map<String, String> configs = new TreeMap<>();
-        String limit = TopicConfigKey.PARTITION_MAX_BYTES.key();
-        if (!request.getAdopt() && !topic.configs().containsKey(limit)) {
-            configs.putAll(Maps.filterKeys(QueueConfigs.defaults(topic.name()), limit::equals));
-        }
         List<String> retaining = new ArrayList<>(Queues.retainingGroups(topic.configs()));
         retaining.add(topic.name());
         configs.put(TopicConfigKey.RETENTION_SHARE_GROUPS.key(), String.join(",", retaining));
@@ -111,16 +107,14 @@ record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request
                             : "; it has dropped " + dropped + " failed jobs, which another group can still read"));
         }
         String limit = TopicConfigKey.PARTITION_MAX_BYTES.key();
-        if (request.getAdopt()
-                && !request.containsConfigs(limit)
-                && !topic.configs().containsKey(limit)) {
+        if (!request.containsConfigs(limit) && !topic.configs().containsKey(limit)) {
             warnings.add("the topic has no size limit, and now keeps every unfinished job; " + limit
                     + " limits it, but deletes finished jobs even if other groups have not read them");
         }
         return warnings;
     }
 
-    /** A size limit would delete records that other groups have not read, also those that the caller cannot see. */
+    /** A topic that other groups read may not hold jobs. Includes the groups that the caller cannot see. */
     private CompletableFuture<Void> checkNoOtherReaders() {
         CallContext broker =
                 CallContext.internal("queue-adoption").until(call.caller().deadlineNanos());

@@ -7,12 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.util.concurrent.Futures;
+import com.google.protobuf.ByteString;
 import io.flotilla.cli.Main;
 import io.flotilla.client.Admin;
 import io.flotilla.client.DeadLetterId;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.QueueAdmin;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.record.DeadLetterHeaders;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResult;
 import io.flotilla.proto.v1.AcknowledgeType;
@@ -70,7 +72,7 @@ class QueueOperationsTest {
         List<ReceivedRecord> held = receive("early", 1);
 
         String create = "--create --queue early --partitions 2 --config share.retry.backoff.ms=5";
-        assertThat(run(0, create)).contains("adopted", "dropped 1 ");
+        assertThat(run(0, create)).contains("adopted", "dropped 1 ", "no size limit");
         assertThat(run(0, create)).contains("exists");
 
         acknowledge("early", held, ACKNOWLEDGE_TYPE_REJECT);
@@ -79,7 +81,7 @@ class QueueOperationsTest {
                 TIMEOUT,
                 () -> queues.describeQueue("early").deadLetters().orElse(0) == 1);
         assertThat(StubQueue.describe(receive("early", 9))).containsExactly("ready#1");
-        assertThat(queues.describeQueue("early").configs()).containsKey("partition.max.bytes");
+        assertThat(queues.describeQueue("early").configs()).doesNotContainKey("partition.max.bytes");
     }
 
     @Test
@@ -196,6 +198,40 @@ class QueueOperationsTest {
         produce("tight.dlq", "letter");
         assertThat(run(1, "--redrive --queue tight --offset 0")).contains("is full");
         assertThat(queues.describeQueue("tight").deadLetters()).hasValue(1);
+    }
+
+    @Test
+    void foreignLetterIsRefusedWithTheCommandThatDeletesItAlone() {
+        queues.createQueue("own", 1, 1, Map.of());
+        produce("own.dlq", "kept");
+        var letter = StubQueue.record("foreign");
+        letter.addHeadersBuilder().setKey(DeadLetterHeaders.GROUP).setValue(ByteString.copyFromUtf8("audit"));
+        stream.publish(PublishRequest.newBuilder()
+                .setTopic("own.dlq")
+                .addRecords(letter)
+                .build());
+
+        String remedy = "--cancel --dead-letters --queue own --partition 0 --offset 1";
+        assertThat(run(1, "--redrive --queue own --offset 1")).contains(remedy);
+        run(0, remedy);
+        assertThat(queues.describeQueue("own").deadLetters()).hasValue(1);
+    }
+
+    @Test
+    void runningJobOfAnOrderedKeyIsNotCancelled() {
+        queues.createQueue("serial", 1, 1, Map.of("share.ordering", "key"));
+        var job = StubQueue.record("job").setKey(ByteString.copyFromUtf8("key"));
+        stream.publish(PublishRequest.newBuilder()
+                .setTopic("serial")
+                .addRecords(job)
+                .addRecords(job)
+                .build());
+        List<ReceivedRecord> held = receive("serial", 1);
+
+        String cancel = "--cancel --queue serial --partition 0 --offset 0";
+        assertThat(run(1, cancel)).contains("a worker holds", "INVALID_RECORD_STATE");
+        acknowledge("serial", held, AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE);
+        assertThat(run(0, cancel)).contains("cancelled");
     }
 
     @Test
