@@ -1,4 +1,4 @@
-import { randomBytes, randomInt } from "node:crypto";
+import { X509Certificate, createPrivateKey, randomBytes, randomInt } from "node:crypto";
 import { readFileSync } from "node:fs";
 import * as grpc from "@grpc/grpc-js";
 import { CONNECTION_FAILED, FlotillaError, checkOptions, closed, fromStatus, known } from "./errors.js";
@@ -95,7 +95,7 @@ export class Connection {
         failures.set(broker.address, known(error).message);
       }
     }
-    const advice = usesTls(this.#options) ? "that it uses TLS with this CA" : "whether it needs TLS (the option ca)";
+    const advice = usesTls(this.#options) ? "the certificates of both sides" : "whether it needs TLS (the option ca)";
     const message = `cannot connect; check the cluster's addresses, and ${advice}. `;
     throw new FlotillaError(CONNECTION_FAILED, message + [...failures.values()].join("; "), true);
   }
@@ -249,19 +249,26 @@ function usesTls({ tls, ca, cert, user, token }: ConnectOptions): boolean {
 }
 
 function credentials(options: ConnectOptions): grpc.ChannelCredentials {
-  const read = (name: "ca" | "cert" | "key") => {
-    const value = options[name];
+  const read = (what: string, value: string | Buffer | undefined, parse: (pem: Buffer) => unknown) => {
     if (!value) return null;
-    const pem = typeof value === "string" && !value.includes("-----BEGIN") ? readFileSync(value) : Buffer.from(value);
-    if (!pem.includes("-----BEGIN")) throw new Error(`${name} is not in PEM format`);
-    return pem;
+    const isPath = typeof value === "string" && !value.includes("-----BEGIN");
+    try {
+      const pem = isPath ? readFileSync(value) : Buffer.from(value);
+      parse(pem);
+      return pem;
+    } catch (error) {
+      throw new Error(`cannot load ${what}${isPath ? ` from ${value}` : ""} as PEM in UTF-8: ${error}`);
+    }
   };
   try {
     if (options.password && !options.user) throw new Error("password is set, but user is not");
     if (options.key && !options.cert) throw new Error("key is set, but cert is not");
-    return usesTls(options)
-      ? grpc.credentials.createSsl(read("ca"), read("key") ?? read("cert"), read("cert"))
-      : grpc.credentials.createInsecure();
+    if (!usesTls(options)) return grpc.credentials.createInsecure();
+    return grpc.credentials.createSsl(
+      read("the CA", options.ca, (pem) => new X509Certificate(pem)),
+      read("an unencrypted key", options.key || options.cert, createPrivateKey),
+      read("the certificate", options.cert, (pem) => new X509Certificate(pem)),
+    );
   } catch (error) {
     throw new FlotillaError("INVALID_CONFIG", (error as Error).message);
   }

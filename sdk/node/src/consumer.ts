@@ -63,6 +63,7 @@ export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> 
     checkOptions(options, ["start", "partition", "follow", "signal"]);
     super(connection, options.signal);
     const { start, follow } = options;
+    this.endless = Boolean(follow);
     const partition = checkRange("partition", options.partition, 0);
     this.#request = { topic, partition, stopAtEnd: !follow, maxMessageBytes: MESSAGE_BYTES_MAX };
     if (start instanceof Date) {

@@ -39,7 +39,9 @@ export class Publisher {
   readonly #topics = new Map<string, Topic>();
   #usedBytes = 0;
   #room = new Deferred();
-  #failures?: { count: number; first: FlotillaError };
+  /** A flush does not clear them: another caller may have sent the record, and would see its own flush succeed. */
+  #failures?: { count: number; first: FlotillaError; maybeApplied: boolean };
+  #unreported = false;
   #closed = false;
 
   /** A program that neither flushes nor closes must not exit with 0 after a failure. */
@@ -105,12 +107,14 @@ export class Publisher {
 
   #onUnawaitedFailure(topic: Topic, error: FlotillaError): void {
     if (this.connection.closed.signal.aborted) return; // Closing has reported it.
-    if (!this.#failures) {
+    if (!this.#unreported) {
       this.connection.warn(`Failed to publish to ${topic.name}: ${error.reason}: ${error.message}`);
-      this.#failures = { count: 0, first: error };
+      this.#unreported = true;
       process.once("exit", this.#failOnExit);
     }
+    this.#failures ??= { count: 0, first: error, maybeApplied: false };
     this.#failures.count++;
+    this.#failures.maybeApplied ||= error.maybeApplied;
   }
 
   async #send(topic: Topic, records: PublishRecord[], deadline: number): Promise<(Result | FlotillaError)[]> {
@@ -156,12 +160,12 @@ export class Publisher {
     if (unsent > 0) {
       const message = `${unsent} records are not acknowledged, and may be lost`;
       throw new FlotillaError("REQUEST_TIMED_OUT", message, true, true);
-    } else if (this.#failures) {
-      const { count, first } = this.#failures;
-      this.#failures = undefined;
+    } else if (this.#failures && (this.#unreported || !close)) {
+      const { count, first, maybeApplied } = this.#failures;
+      this.#unreported = false;
       process.off("exit", this.#failOnExit);
-      const message = `${count} records have failed; the first failure: ${first.message}`;
-      throw new FlotillaError(first.reason, message, first.retriable, first.maybeApplied);
+      const message = `${count} records have failed in this client; the first failure: ${first.message}`;
+      throw new FlotillaError(first.reason, message, false, maybeApplied);
     }
   }
 }

@@ -92,6 +92,8 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
   protected stream?: Stream<Q, R>;
   /** The number of items of the last response whose iteration has completed. */
   protected processed = 0;
+  /** A loop that has an end must not look complete after a stop of the client, or an abort. */
+  protected endless = true;
   readonly #finished = new Deferred();
   #started = false;
   #running = true;
@@ -112,7 +114,7 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
   async *[Symbol.asyncIterator](): AsyncGenerator<T, void> {
     if (this.#started) throw new FlotillaError("CLOSED", "this object serves one loop; get another from the client");
     this.#started = true;
-    this.connection.activities.add(this);
+    if (this.endless) this.connection.activities.add(this);
     const removeListener = onAbort(this.signal, () => this.stop());
     try {
       let due = 0;
@@ -127,6 +129,7 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
           }
         }
       }
+      if (!this.endless) this.signal?.throwIfAborted();
     } finally {
       removeListener();
       await this.#close();

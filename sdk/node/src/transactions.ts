@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import type { Connection } from "./connection.js";
+import { Retry, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, known } from "./errors.js";
 import type { Lock } from "./locks.js";
 import { newRecord, type Data, type RecordOptions } from "./records.js";
@@ -46,8 +46,10 @@ export class Committer {
     const result = await body(transaction);
     const topics = transaction.seal();
     if (topics.length === 0) return result;
+    const request = { transactionalId, topics, lock: lock?.proof() };
+    const retry = new Retry(this.connection, this.connection.retryTimeoutMs);
     const turn = Promise.allSettled([this.#turns.get(transactionalId)]).then(() =>
-      this.connection.call(streams.Transact, { transactionalId, sequence: this.#next(), topics, lock: lock?.proof() }));
+      this.connection.call(streams.Transact, { ...request, sequence: this.#next() }, { retry }));
     this.#turns.set(transactionalId, turn);
     try {
       await turn;

@@ -59,11 +59,12 @@ test("concurrent calls get their own offsets, until they fill the buffer twice",
   deepEqual([results[500].value.offset, results.at(-1).reason.reason], [500, "BUFFER_FULL"]);
 });
 
-test("an invalid record fails alone, and flush reports it once", async () => {
+test("an invalid record fails alone, and every flush reports it", async () => {
   await client.createTopic(name, { configs: { "cleanup.policy": "compact" } });
   for (const number of numbers(100)) {
     await client.send(name, number, { key: number === "50" ? null : number, partition: number === "20" ? 7 : 0 });
   }
+  await rejects(client.flush(), /2 records have failed/);
   await rejects(client.flush(), /2 records have failed/);
   deepEqual(await stored(), numbers(100).filter((number) => number !== "20" && number !== "50"));
 });
@@ -84,12 +85,21 @@ test("a program without close stores its records, or else fails", async () => {
   deepEqual(await stored(), ["x"]);
 });
 
+test("a read is not truncated in silence", async () => {
+  await fill(3);
+  const seen = [];
+  for await (const record of client.read(name)) if (seen.push(record.offset)) client.stop();
+  deepEqual(seen, [0, 1, 2]);
+  await rejects(take(client.read(name, { signal: AbortSignal.abort() })), { name: "AbortError" });
+});
+
 test("wrong names fail without retries", async () => {
   await rejects(client.publish(name, ""), { reason: "UNKNOWN_TOPIC_OR_PARTITION" });
   await rejects(take(client.consume(name, { group: name })), { reason: "UNKNOWN_TOPIC_OR_PARTITION" });
   await rejects(client.work(name, () => {}), new RegExp(name));
   await rejects(client.work(name, async function* () {}), TypeError);
   await rejects(client.publish(name, "", { delay: 5 }), /unknown option 'delay'/);
+  await rejects(connect(servers, { ca: import.meta.filename }), /cannot load .*client.test.js/);
   await rejects(connect(`http://${servers}`), { reason: "INVALID_CONFIG" });
 });
 

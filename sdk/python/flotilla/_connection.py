@@ -7,6 +7,7 @@ import math
 import os
 import random
 import re
+import ssl
 import threading
 import time
 from collections.abc import Callable, Sequence
@@ -119,7 +120,7 @@ class Connection:
                 if not error.retriable:
                     raise
                 failures[address] = error.message
-        advice = "that it uses TLS with this CA" if self._credentials else "whether it needs TLS (ca=...)"
+        advice = "the certificates of both sides" if self._credentials else "whether it needs TLS (ca=...)"
         message = f"cannot connect; check the cluster's addresses, and {advice}. " + "; ".join(failures.values())
         raise Error(_errors.CONNECTION_FAILED, message, retriable=True)
 
@@ -277,21 +278,23 @@ def _parse(addresses: str | Sequence[str]) -> list[str]:
 
 
 def _credentials(options: Options) -> Any:
-    def read(path: str | Path | None) -> bytes | None:
-        try:
-            pem = Path(path).read_bytes() if path else None
-        except OSError as error:
-            shown = "the option, which must be a path" if "-----BEGIN" in str(path) else path
-            raise Error("INVALID_CONFIG", f"cannot read {shown}: {error.strerror}") from None
-        if pem is not None and b"-----BEGIN" not in pem:
-            raise Error("INVALID_CONFIG", f"{path} is not a PEM file")
-        return pem
-
     for option, needed in (("password", "user"), ("key", "cert")):
         if options.get(option) and not options.get(needed):
             raise Error("INVALID_CONFIG", f"{option} is set, but {needed} is not")
     tls = options.get("tls")
     if not (any(options.get(name) for name in ("ca", "cert", "user", "token")) if tls is None else tls):
         return None
-    cert = options.get("cert")
-    return grpc.ssl_channel_credentials(read(options.get("ca")), read(options.get("key") or cert), read(cert))
+    ca, cert, key = options.get("ca"), options.get("cert"), options.get("key") or options.get("cert")
+    if "-----BEGIN" in f"{ca}{cert}{key}":
+        raise Error("INVALID_CONFIG", "ca, cert and key must be paths, not the content of their files")
+    # gRPC would report a bad file as a failure to connect.
+    context, loading = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), f"ca={ca}"
+    try:
+        if ca:
+            context.load_verify_locations(ca)
+        if cert:
+            loading = f"cert={cert} with its unencrypted key={key}"
+            context.load_cert_chain(cert, key, password="")
+    except OSError as error:
+        raise Error("INVALID_CONFIG", f"cannot load {loading} as PEM in UTF-8: {error}") from None
+    return grpc.ssl_channel_credentials(*(Path(path).read_bytes() if path else None for path in (ca, key, cert)))

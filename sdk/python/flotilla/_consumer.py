@@ -73,6 +73,9 @@ class Reader(Source[Record]):
     def _open(self) -> Stream:
         return Stream(self._connection, "Read", self._request)
 
+    def _is_endless(self) -> bool:
+        return not self._request.stop_at_end
+
     def _decode(self, response: ReadResponse) -> Sequence[Record]:
         if response.next_offsets:
             self._request.ClearField("start")  # It would skip the first records of a new partition.

@@ -35,39 +35,42 @@ class _Batch:
         self.count = 0
         self.bytes = 0
         self.sealed = False
-        # The number of the report that includes its failures.
-        self.report = -1
         self.results: Future[_Results] = pending()
 
 
 class _Failures:
-    """Counts the failed records whose error the application has not seen. Thread-safe."""
+    """Counts the failed records whose `result` has not raised. Thread-safe.
+
+    A flush does not clear them: another thread may have sent the record, and would then see its own flush succeed.
+    """
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
         self._count = 0
         self._last: Error | None = None
-        self._reports = 0
+        self._maybe_applied = False
+        self.reported = False
 
-    def add(self, batch: _Batch, errors: list[Error]) -> None:
+    def add(self, topic: str, errors: list[Error]) -> None:
         with self._lock:
             if not self._count:
-                log.warning("Failed to publish to %s: %s", batch.topic, errors[0])
+                log.warning("Failed to publish to %s: %s", topic, errors[0])
+                self._maybe_applied = False
             self._count += len(errors)
             self._last = errors[0]
-            batch.report = self._reports
+            self._maybe_applied |= any(error.maybe_applied for error in errors)
+            self.reported = False
 
-    def on_seen(self, batch: _Batch) -> None:
+    def on_seen(self) -> None:
         with self._lock:
-            self._count -= batch.report == self._reports
+            self._count -= 1
 
     def report(self) -> None:
         with self._lock:
-            count, self._count, last = self._count, 0, self._last
-            self._reports += 1
-        if count and last:
-            message = f"{count} records have failed; the last failure: {last.message}"
-            raise Error(last.reason, message, last.retriable, last.maybe_applied)
+            self.reported = True
+            if self._count and self._last:
+                message = f"{self._count} records have failed in this client; the last failure: {self._last.message}"
+                raise Error(self._last.reason, message, maybe_applied=self._maybe_applied)
 
 
 class _Topic:
@@ -102,7 +105,7 @@ class Delivery:
             return Published(self._batch.topic, result.partition, result.offset)
         failures, self._failures = self._failures, None
         if failures:
-            failures.on_seen(self._batch)
+            failures.on_seen()
         raise Error(result.reason, result.message, result.retriable, result.maybe_applied)
 
     def __await__(self) -> Generator[Any, None, Published]:
@@ -160,7 +163,7 @@ class Publisher:
             except Exception as unexpected:
                 results = [Error("UNKNOWN_SERVER_ERROR", repr(unexpected), maybe_applied=True)] * batch.count
             if errors := [result for result in results if isinstance(result, Error)]:
-                self._failures.add(batch, errors)
+                self._failures.add(batch.topic, errors)
             del batch.request, batch.records  # The application may keep its deliveries.
             with self._lock:
                 topic.batches.popleft()
@@ -214,7 +217,8 @@ class Publisher:
         wait([batch.results for batch in batches], timeout)
         if unsent := sum(batch.count for batch in batches if not batch.results.done()):
             raise Error("REQUEST_TIMED_OUT", f"{unsent} records are not acknowledged, and may be lost", True, True)
-        self._failures.report()
+        if not (close and self._failures.reported):
+            self._failures.report()
 
 
 class _Outcomes:

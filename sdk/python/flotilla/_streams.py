@@ -113,6 +113,9 @@ class Source(ABC, Generic[T]):
     @abstractmethod
     def _decode(self, response: Any) -> Sequence[T]: ...
 
+    def _is_endless(self) -> bool:
+        return True
+
     def _can_resume(self, error: Error) -> bool:
         """Whether a new stream helps after an error that is not retriable."""
         return False
@@ -148,7 +151,8 @@ class Source(ABC, Generic[T]):
         if self._owner:
             raise Error("CLOSED", f"a {type(self).__name__} serves one loop; get another from the client")
         self._owner = owner
-        self._connection.resources.add(self)
+        if self._is_endless():  # Stopping the client must not make a partial read look complete.
+            self._connection.resources.add(self)
 
     def _track(self, items: Sequence[T]) -> Iterator[T]:
         stopped, clock = self._stopped.is_set, time.monotonic
@@ -204,7 +208,7 @@ class Source(ABC, Generic[T]):
 
     def close(self) -> None:
         """Ends the stream without waiting for the current iteration. The end of a loop calls it."""
-        if self not in self._connection.resources:
+        if self._finished.is_set() or self._connection.closed.is_set():
             self._stopped.set()
             return
         self.stop()

@@ -6,7 +6,7 @@ import uuid
 from typing import Self, Unpack
 from weakref import WeakValueDictionary
 
-from ._connection import Connection
+from ._connection import Connection, Retry
 from ._errors import Error
 from ._locks import Lock
 from ._records import Data, Fields, new_record
@@ -47,11 +47,12 @@ class Committer:
             request.lock.CopyFrom(lock._proof())
         with self._lock:
             turn = self._turns.setdefault(request.transactional_id, threading.Lock())
+        retry = Retry(self._connection, self._connection.retry_timeout)
         with turn:
             with self._lock:  # The clock continues the sequence of an earlier process.
                 request.sequence = self._sequence = max(self._sequence + 1, time.time_ns())
             try:
-                self._connection.call("Transact", request)
+                self._connection.call("Transact", request, retry)
             except Error as error:
                 if lock and error.reason == "PRODUCER_FENCED":
                     raise lock._on_fenced(error.maybe_applied) from error

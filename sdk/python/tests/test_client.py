@@ -75,13 +75,14 @@ class ClientTest(unittest.TestCase):
         stored = self.stored()
         self.assertEqual([int(stored[offset]) for offset in offsets], list(range(200)))
 
-    def test_invalid_record_fails_alone_and_flush_reports_it_once(self) -> None:
+    def test_invalid_record_fails_alone_and_every_flush_reports_it(self) -> None:
         self.client.create_topic(self.name, configs={"cleanup.policy": "compact"})
         for number in range(100):
             key = None if number == 50 else str(number)
             self.client.send(self.name, str(number), key=key, partition=7 if number == 20 else 0)
-        with self.fails(".*: 2 records have failed"):
-            self.client.flush()
+        for _ in range(2):
+            with self.fails(".*: 2 records have failed"):
+                self.client.flush()
         self.assertEqual(self.stored(), [str(number) for number in range(100) if number not in (20, 50)])
 
     def test_topic_that_was_created_again_gets_a_new_token(self) -> None:
@@ -97,6 +98,14 @@ class ClientTest(unittest.TestCase):
         subprocess.run(program, check=True)
         self.assertEqual(self.stored(), ["late"])
 
+    def test_stop_does_not_truncate_a_read(self) -> None:
+        self.fill(3)
+        seen = []
+        for record in self.client.read(self.name):
+            seen.append(record.offset)
+            self.client.stop()
+        self.assertEqual(seen, [0, 1, 2])
+
     def test_wrong_names_fail_without_retries(self) -> None:
         with self.fails("UNKNOWN_TOPIC_OR_PARTITION"):
             self.client.publish(self.name, "")
@@ -104,6 +113,8 @@ class ClientTest(unittest.TestCase):
             list(self.client.consume(self.name, group=self.name))
         with self.fails(f".*{self.name}"):
             self.client.work(self.name, print, concurrency=3)
+        with self.fails("INVALID_CONFIG: cannot load .*test_client.py"):
+            flotilla.connect(SERVERS, cert=__file__)
         with self.fails("INVALID_CONFIG: address 'http://"):
             flotilla.connect(f"http://{SERVERS}")
 
