@@ -32,7 +32,7 @@ class QueueExamplesTest {
 
     @ParameterizedTest
     @CsvSource({
-        "examples/python/worker.py, /usr/bin/python3 -m flotilla.v1.stream_pb2_grpc, NOT_FOUND",
+        "examples/python/worker.py, /usr/bin/python3 -m flotilla.v1.stream_pb2_grpc, UNKNOWN_TOPIC",
         "examples/curl/worker.sh, jq --version, UNKNOWN_TOPIC"
     })
     void twoWorkersRunEachJobOnceAndAcceptIt(Path file, String toolProbe, String notFound, @TempDir Path folder)

@@ -526,6 +526,7 @@ class TransactTest {
                 settings.apply(Subscribe.newBuilder()
                         .setGroup(topicAndGroup)
                         .addTopics(topicAndGroup)
+                        .setMaxBatchRecords(500)
                         .setTransactional(true)));
     }
 
