@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
  * idle workers and ahead of more urgent jobs. See "Prefetch" in docs/design/queues.md. One thread.
  */
 final class PrefetchLimit {
+    static final int PAUSE_MS = 1_000;
+
     /** How long a record may wait at its worker. */
     private static final long SLACK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -119,6 +121,19 @@ final class PrefetchLimit {
     void onTimedOut(long cutoffNanos) {
         if (finished == 0 || finishedNanos <= cutoffNanos) {
             raiseTo(max);
+        }
+    }
+
+    /** Whether {@link #onPause} would lower the limit. */
+    boolean hasGrown() {
+        return limit > floor + 1;
+    }
+
+    /** The worker has no records, and none has arrived for PAUSE_MS. The next jobs may be slower than the last. */
+    void onPause() {
+        if (hasGrown()) {
+            limit = floor + 1;
+            finished = 0;
         }
     }
 

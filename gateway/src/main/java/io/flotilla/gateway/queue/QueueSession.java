@@ -320,8 +320,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 && receiveFailure == null
                 && leaders.error() == null
                 && unresolvedTopics == 0) {
+            int waitMs = window.limit().hasGrown() ? PrefetchLimit.PAUSE_MS : current.getWaitMs();
             receiving = queues.receiveForStream(
-                    current.toBuilder().setMaxRecords(room).build(), rankings, loop, caller);
+                    current.toBuilder().setMaxRecords(room).setWaitMs(waitMs).build(), rankings, loop, caller);
             var unused = receiving.whenComplete((response, error) -> execute(() -> {
                 receiving = null;
                 if (error == null) {
@@ -338,6 +339,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         long now = context.clock().nanos();
         if (records.isEmpty()) { // shortly before the call's deadline, Receive no longer waits
             receiveNanos = now + (caller.expired(now + RETRY_NANOS) ? RETRY_NANOS : 0);
+            if (window.size() == 0) {
+                window.limit().onPause();
+            }
         } else if (ending) {
             var unused = update(QueueApi.receipts(records), Acknowledgement.newBuilder(), now + RELEASE_TIMEOUT_NANOS);
         } else {

@@ -566,6 +566,20 @@ class QueueApiTest {
     }
 
     @Test
+    void workerThatWasFastStartsSmallAgainAfterAPause() {
+        leaders.get(0).records = 300;
+        var worker = defaultWorker();
+        worker.working(1, 1, () -> worker.finished < 300 ? 1 : 2_000);
+        loop.pass(5_000);
+
+        leaders.get(0).thawWith(40);
+        loop.pass(0);
+
+        assertThat(worker.finished).isEqualTo(300);
+        assertThat(worker.held()).isEqualTo(2);
+    }
+
+    @Test
     void trickleOfJobsDoesNotOpenTheWindow() {
         var worker = defaultWorker().working(1, 1, () -> 800);
         for (int i = 0; i < 50; i++) {
