@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto";
 import type { Metadata } from "@grpc/grpc-js";
 import type { Connection } from "./connection.js";
-import { checkOptions, type FlotillaError } from "./errors.js";
+import { checkOptions, known, type FlotillaError } from "./errors.js";
 import type { Lease, Lock } from "./locks.js";
 import { entriesOf, toBytes, type Data } from "./records.js";
 import { Resuming, Stream, type Source } from "./streams.js";
@@ -88,10 +88,11 @@ export class Keys {
   }
 
   /** Writes all values or none; null deletes a key. Resolves to false if a key has another revision. */
-  async update(values: Record<string, Data | null>, options: Conditions = {}): Promise<boolean> {
-    checkOptions(options, ["lock", "ifRevisions"]);
+  async update(values: Record<string, Data | null>, options: Conditions & { lease?: Lease } = {}): Promise<boolean> {
+    checkOptions(options, ["lock", "lease", "ifRevisions"]);
+    const lease = options.lease?.id.toString();
     const operations = entriesOf(values).map(([key, value]) =>
-      value === null ? { delete: { key } } : { put: { key, value: toBytes(value) } });
+      value === null ? { delete: { key } } : { put: { key, value: toBytes(value), lease } });
     return (await this.#commit(operations, options)).succeeded;
   }
 
@@ -108,7 +109,11 @@ export class Keys {
       ...entriesOf(ifRevisions).map(([key, revision]) => ({ key, modRevision: String(BigInt(revision)) })),
     ];
     const recent = performance.now() - this.#known.at < REVISION_AGE_MS;
-    const { revision } = recent ? this.#known : await this.#connection.call(kv.DescribeStore, {});
+    const { revision } = recent ? this.#known : await this.#connection.call(kv.DescribeStore, {}).catch((error) => {
+      known(error).maybeApplied = false;
+      if (!known(error).reason.endsWith("AUTHORIZATION_FAILED")) throw error;
+      return this.#known; // The write names the missing ACL.
+    });
     const request = { conditions, operations, requestId: randomUUID(), knownRevision: revision };
     const response = await this.#connection.call(kv.Txn, request);
     if (response.succeeded) this.#known = { revision: response.revision, at: performance.now() };

@@ -221,10 +221,13 @@ test("keys and their watch", async () => {
   equal(await keys.update({ [a]: null }, { ifRevisions: { [a]: revision } }), false);
   await client.lease(async (lease) => {
     await keys.put(b, "", { lease });
+    await keys.update({ [b]: "2" }, { lease });
     deepEqual((await keys.list(`/${name}/`)).map((entry) => entry.key), [a, b]);
   });
   equal(await keys.get(b), undefined);
-  for (const expected of [`${2n ** 60n + 1n}`, "", "null"]) equal(`${(await changes.next()).value.value}`, expected);
+  for (const expected of [`${2n ** 60n + 1n}`, "", "2", "null"]) {
+    equal(`${(await changes.next()).value.value}`, expected);
+  }
   await changes.return();
 });
 

@@ -76,6 +76,7 @@ class Keys:
         values: Mapping[str, Data | None],
         *,
         if_revisions: Mapping[str, int] | None = None,
+        lease: Lease | None = None,
         lock: Lock | None = None,
     ) -> bool:
         """Writes all values or none; None deletes a key.
@@ -85,7 +86,7 @@ class Keys:
         operations = [
             KeyOperation(delete=kv_pb2.DeleteRequest(key=key))
             if value is None
-            else KeyOperation(put=kv_pb2.PutRequest(key=key, value=to_bytes(value)))
+            else KeyOperation(put=kv_pb2.PutRequest(key=key, value=to_bytes(value), lease=lease.id if lease else 0))
             for key, value in values.items()
         ]
         return self._commit(operations, lock, if_revisions).succeeded
@@ -104,7 +105,12 @@ class Keys:
             request.conditions.add(key=key, mod_revision=revision)
         request.known_revision, seen_at = self._known
         if time.monotonic() - seen_at > _REVISION_AGE_SECONDS:
-            request.known_revision = self._connection.call("DescribeStore", kv_pb2.DescribeStoreRequest()).revision
+            try:
+                request.known_revision = self._connection.call("DescribeStore", kv_pb2.DescribeStoreRequest()).revision
+            except Error as error:
+                error.maybe_applied = False
+                if not error.reason.endswith("AUTHORIZATION_FAILED"):  # The write names the missing ACL.
+                    raise
         response: TxnResponse = self._connection.call("Txn", request)
         if response.succeeded:
             self._known = (response.revision, time.monotonic())

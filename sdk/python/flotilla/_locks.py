@@ -12,7 +12,7 @@ from . import _errors
 from ._connection import Connection, Retry, log
 from ._errors import Error
 from ._records import to_ms
-from ._threads import in_thread, spawn
+from ._threads import Event, in_thread, spawn
 from .v1.kv_pb2 import GrantLeaseRequest, KeepAliveRequest, LockRequest, LockToken, RevokeLeaseRequest
 
 _REVOKE_SECONDS = 5
@@ -29,7 +29,7 @@ class _Grant:
         self._expiry = sent + self._ttl
         self.id: int = response.lease
         self.token = 0
-        self.ended = threading.Event()
+        self.ended = Event()
         spawn(self._renew)
 
     def is_valid(self) -> bool:
@@ -74,7 +74,7 @@ class _Held(ABC):
         return self._grant is not None and self._grant.is_valid()
 
     @property
-    def lost(self) -> threading.Event:
+    def lost(self) -> Event:
         """Set when `held` becomes false."""
         return self._current().ended
 
@@ -135,6 +135,9 @@ class Lease(_Held):
     @property
     def id(self) -> int:
         return self._current().id
+
+    def __repr__(self) -> str:
+        return f"Lease({self._grant.id if self._grant else ''})"
 
 
 class Lock(_Held):

@@ -17,7 +17,7 @@ from . import _errors
 from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
 from ._errors import Error
 from ._records import Record, to_ms
-from ._threads import spawn
+from ._threads import Event, spawn
 from .v1 import stream_pb2
 from .v1.stream_pb2 import Acknowledgement, AcknowledgeRequest, AcknowledgeResponse, ReceivedRecord, ReceiveRequest
 
@@ -42,7 +42,7 @@ class Job(Record):
         # None once the broker has refused a renewal.
         self._locked_at: float | None = time.monotonic()
         self.attempt = received.delivery_count
-        self.lost = threading.Event()
+        self.lost = Event()
 
     def postpone(self, seconds: float) -> None:
         """When the handler returns, the job waits this long, without using an attempt."""

@@ -267,9 +267,10 @@ class ClientTest(unittest.TestCase):
         self.assertFalse(keys.update({a: None}, if_revisions={a: revision}))
         with self.client.lease() as lease:
             keys.put(b, "", lease=lease)
+            keys.update({b: "2"}, lease=lease)
             self.assertEqual([entry.key for entry in keys.list(f"/{self.name}/")], [a, b])
         self.assertIsNone(keys.get(b))
-        self.assertEqual([change[:2] for change in islice(changes, 3)], [(a, b"3"), (b, b""), (b, None)])
+        self.assertEqual([change[:2] for change in islice(changes, 4)], [(a, b"3"), (b, b""), (b, b"2"), (b, None)])
 
     def test_lost_lock_is_noticed_and_fences_writes(self) -> None:
         self.fill(0)
@@ -339,6 +340,14 @@ class AsyncioTest(unittest.IsolatedAsyncioTestCase):
         await asyncio.wait([worker])
 
         self.assertEqual([await self.client.cancel(job) for job in jobs], [False, False])
+
+    async def test_loss_of_a_lock_is_awaited(self) -> None:
+        async with self.client.lock(self.name, ttl=4) as lock:
+            await self.client.keys.delete((await self.client.keys.list(self.name + "/"))[0].key)
+            with self.assertRaisesRegex(TypeError, "event loop"):
+                lock.lost.wait()
+            await asyncio.wait_for(lock.lost, 60)
+            self.assertFalse(lock.held)
 
     async def test_cancelled_waiter_leaves_the_queue_of_its_lock(self) -> None:
         async with self.client.lock(self.name):
