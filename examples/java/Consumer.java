@@ -14,8 +14,7 @@ class Consumer {
                 while (stream.hasNext()) {
                     ConsumeResponse response = stream.read();
                     for (ConsumedRecord record : response.getRecordsList()) {
-                        String key = record.getKey().toStringUtf8();
-                        System.out.println(key + " " + record.getValue().toStringUtf8());
+                        System.out.println(record.getKey().toStringUtf8() + " " + record.getValue().toStringUtf8());
                     }
                     var ack = ConsumeRequest.newBuilder().setAck(response.getDeliveryId());
                     // Without a timeout, a broken stream can block this write forever.
