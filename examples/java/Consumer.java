@@ -1,6 +1,5 @@
 import io.flotilla.proto.v1.*;
 import io.grpc.*;
-import io.grpc.Metadata;
 
 /** Prints records as a member of a consumer group. Arguments: BROKER TOPIC GROUP */
 class Consumer {
@@ -14,15 +13,16 @@ class Consumer {
                 while (stream.hasNext()) {
                     ConsumeResponse response = stream.read();
                     for (ConsumedRecord record : response.getRecordsList()) {
-                        System.out.println(record.getKey().toStringUtf8() + " " + record.getValue().toStringUtf8());
+                        String key = record.getKey().toStringUtf8();
+                        System.out.println(key + " " + record.getValue().toStringUtf8());
                     }
                     var ack = ConsumeRequest.newBuilder().setAck(response.getDeliveryId());
                     // Without a timeout, a broken stream can block this write forever.
                     stream.write(ack.build(), 10, java.util.concurrent.TimeUnit.SECONDS);
                 }
             } catch (StatusException | java.util.concurrent.TimeoutException e) {
-                Metadata trailers = Status.trailersFromThrowable(e);
-                var retriable = Metadata.Key.of("flotilla-retriable", Metadata.ASCII_STRING_MARSHALLER);
+                var trailers = Status.trailersFromThrowable(e);
+                var retriable = io.grpc.Metadata.Key.of("flotilla-retriable", io.grpc.Metadata.ASCII_STRING_MARSHALLER);
                 if (trailers != null && "false".equals(trailers.get(retriable))) {
                     throw e;
                 }
