@@ -31,7 +31,7 @@ final class ReceiveWarnings {
                         ? ", and a failing job is dropped after " + config.deliveriesMax() + " attempts"
                         : "";
                 warnings.add("topic '" + name + "' is not a queue: retention deletes unfinished jobs" + drops
-                        + "; run flotilla queues --create --queue " + name);
+                        + "; run flotilla queues --create --queue " + name + (topic.autoCreated() ? "" : " --adopt"));
             }
         }
         return warnings;

@@ -135,7 +135,9 @@ class QueueHttpTest {
 
         assertThat(post(200, "/v1/groups/plain/receive", "{}").at("/warnings/0").asText())
                 .contains(
-                        "'plain' is not a queue", "dropped after 5 attempts", "flotilla queues --create --queue plain");
+                        "'plain' is not a queue",
+                        "dropped after 5 attempts",
+                        "flotilla queues --create --queue plain --adopt");
     }
 
     @Test
