@@ -37,6 +37,7 @@ class QueueExamplesTest {
     })
     void twoWorkersRunEachJobOnceAndAcceptIt(Path file, String toolProbe, String notFound, @TempDir Path folder)
             throws IOException {
+        assertThat(Files.readAllLines(Repository.ROOT.resolve(file))).hasSizeLessThanOrEqualTo(20);
         try (var probe = new ClientProcess(toolProbe, folder.resolve("probe"))) {
             assumeTrue(probe.awaitExit() == 0 || System.getenv("CI") != null, "run scripts/check-examples.sh first");
         }
