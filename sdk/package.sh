@@ -9,8 +9,9 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../scripts/lib.sh"
 
-case "${1:--h}" in
-  -*) usage_of "$0"; exit 2 ;;
+case "${1:-}" in
+  -h | --help) usage_of "$0"; exit 0 ;;
+  '' | -*) die "give the directory for the packages; see --help" ;;
 esac
 mkdir -p "$1"
 output=$(cd "$1" && pwd) work=$(mktemp -d)
