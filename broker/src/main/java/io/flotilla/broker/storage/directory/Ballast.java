@@ -13,7 +13,7 @@ import java.util.Random;
 final class Ballast {
     static final String FILE = "ballast";
 
-    /** The ballast grows by this much. One step is enough for the catalogue or the offsets of some 50,000 logs. */
+    /** The ballast grows by this much. One step is enough for the catalogue or the offsets of some 40,000 logs. */
     private static final int STEP_BYTES = 4 << 20;
 
     /** One byte more than the LZ4 window, so a file system cannot compress the repeated block. */
@@ -35,9 +35,18 @@ final class Ballast {
         this.bytes = Math.min(freeBytesMin, STEP_BYTES);
     }
 
-    /** Makes the next refill large enough to replace a file of this size, even once it has grown by a quarter. */
+    /** Whether a checkpoint on a full disk can first write journal entries that have no space allocated. */
+    boolean coversJournalWrite() {
+        return bytes >= STEP_BYTES;
+    }
+
+    /**
+     * Makes the next refill large enough for one journal write, and then to replace a file of this size, even once it
+     * has grown by a quarter.
+     */
     synchronized void cover(long fileBytes) {
-        long wanted = Math.min(freeBytesMin, ((fileBytes + fileBytes / 4) / STEP_BYTES + 1) * STEP_BYTES);
+        long needed = BlockWriter.BUFFERED_BYTES_MAX + fileBytes + fileBytes / 4;
+        long wanted = Math.min(freeBytesMin, (needed / STEP_BYTES + 1) * STEP_BYTES);
         if (wanted > bytes) {
             bytes = wanted;
             isAllocated = false;

@@ -9,16 +9,19 @@ import java.nio.ByteBuffer;
 
 /**
  * Buffers the entries of a preallocated journal file, and writes them as whole blocks over space that has been written
- * before. An fsync then changes no file system metadata. Like the page cache, it rewrites the last partial block.
- * Thread-safe; the caller closes the file. A write that fails on a full disk is safe to retry, because no fsync has
- * failed.
+ * before. An fsync then changes no file system metadata. Large entries may extend the file instead. Like the page
+ * cache, it rewrites the last partial block. Thread-safe; the caller closes the file. A write that fails on a full disk
+ * is safe to retry, because no fsync has failed.
  */
 final class BlockWriter {
     /** The file doubles in size, but grows by at most this much at a time. Each growth delays one commit. */
     private static final int GROWTH_BYTES_MAX = 1 << 20;
 
     /** A larger commit takes several writes. */
-    private static final int BUFFERED_BYTES_MAX = 1 << 20;
+    static final int BUFFERED_BYTES_MAX = 1 << 20;
+
+    /** Growth is at most this many times the bytes appended since the last one, not counting large entries. */
+    private static final int GROWTH_FACTOR_MAX = 4;
 
     private static final ByteBuffer ZEROS = allocate(GROWTH_BYTES_MAX);
 
@@ -30,8 +33,13 @@ final class BlockWriter {
     /** A multiple of the block size. */
     private long bufferStart;
 
-    /** The file's size in whole blocks. It covers every entry that {@link #append} has accepted. */
+    /** The file's size in whole blocks. It covers every buffered entry, unless {@link #extending}. */
     private long allocatedBytes;
+
+    /** The next write extends the file, and so may find the disk full. */
+    private boolean extending;
+
+    private long smallBytesSinceGrowth;
 
     private boolean hasUnwritten;
 
@@ -52,6 +60,7 @@ final class BlockWriter {
         this.buffer = buffer;
         this.bufferStart = size - buffer.position();
         this.allocatedBytes = file.size() / BLOCK_BYTES * BLOCK_BYTES;
+        this.smallBytesSinceGrowth = size;
     }
 
     /**
@@ -75,18 +84,26 @@ final class BlockWriter {
         return allocatedBytes;
     }
 
-    /** Buffers an entry and allocates its space. On a full disk it throws, and no part of the entry is written. */
-    synchronized void append(ByteBuffer entry) {
+    /**
+     * Buffers an entry and allocates its space. On a full disk it throws, and no part of the entry is written.
+     *
+     * @param large if set, no space is allocated for this entry, or for those that share its write
+     */
+    synchronized void append(ByteBuffer entry, boolean large) {
         if (lastWriteFailed || buffer.position() + entry.remaining() > BUFFERED_BYTES_MAX) {
             flush();
         }
         long end = roundUp(bufferStart + buffer.position() + entry.remaining());
-        if (end > allocatedBytes) {
-            long ahead = Math.min(allocatedBytes, GROWTH_BYTES_MAX);
+        extending |= large && end > allocatedBytes;
+        if (end > allocatedBytes && !extending) {
+            long ahead = Math.min(
+                    Math.min(allocatedBytes, GROWTH_BYTES_MAX), roundUp(GROWTH_FACTOR_MAX * smallBytesSinceGrowth));
             if (!DirectoryHealth.runIfSpace(() -> growTo(Math.max(end, allocatedBytes + ahead)))) {
                 growTo(end);
             }
+            smallBytesSinceGrowth = 0;
         }
+        smallBytesSinceGrowth += large ? 0 : entry.remaining();
         if (entry.remaining() > buffer.remaining()) {
             buffer = allocate(2 * (int) (end - bufferStart)).put(buffer.flip());
         }
@@ -122,6 +139,8 @@ final class BlockWriter {
             write();
             lastWriteFailed = false;
             hasUnwritten = false;
+            extending = false;
+            allocatedBytes = Math.max(allocatedBytes, bufferStart + roundUp(buffer.position()));
             int tail = buffer.position() % BLOCK_BYTES;
             int whole = buffer.position() - tail;
             if (whole > 0) {

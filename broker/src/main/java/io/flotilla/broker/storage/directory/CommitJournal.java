@@ -33,7 +33,11 @@ public final class CommitJournal implements FlushJournal {
     /** Above this, logs are fsynced in place until the journal has been trimmed. Bounds the replay time. */
     private static final long BYTES_MAX = 1L << 30;
 
+    /** A larger entry extends the file itself, since zeros ahead of it would double the bytes written. */
+    private static final int SMALL_ENTRY_BYTES_MAX = 8 << 10;
+
     private final Disk disk;
+    private final Ballast ballast;
 
     /** The logs whose active segment has bytes that are durable only here. */
     private final Map<PartitionId, DirtyLog> dirty = new TreeMap<>();
@@ -57,7 +61,8 @@ public final class CommitJournal implements FlushJournal {
     private record DirtyLog(LogSegment segment, long firstGeneration, long lastFile) {}
 
     /** Opens the journal after its replay. */
-    CommitJournal(Disk disk, JournalState state) {
+    CommitJournal(Disk disk, Ballast ballast, JournalState state) {
+        this.ballast = ballast;
         this.disk = disk;
         this.firstFile = state.firstFile();
         this.lastFile = state.lastFile();
@@ -190,7 +195,7 @@ public final class CommitJournal implements FlushJournal {
                         dataCrc)
                 .writeTo(buffer);
         hasNewEntries = true;
-        return active.append(buffer);
+        return active.append(buffer, length > SMALL_ENTRY_BYTES_MAX && ballast.coversJournalWrite());
     }
 
     @Override

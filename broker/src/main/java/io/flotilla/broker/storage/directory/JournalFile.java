@@ -83,8 +83,13 @@ final class JournalFile {
 
     /** Appends an entry, durable after {@link #sync}. Returns false, with no effect, on a full disk. */
     boolean append(ByteBuffer entry) {
+        return append(entry, false);
+    }
+
+    /** @param large see {@link BlockWriter#append} */
+    boolean append(ByteBuffer entry, boolean large) {
         long end = size + entry.remaining();
-        boolean added = DirectoryHealth.runIfSpace(() -> write(entry));
+        boolean added = DirectoryHealth.runIfSpace(() -> write(entry, large));
         if (added) {
             size = end;
         } else if (blocks == null) {
@@ -103,11 +108,11 @@ final class JournalFile {
         return added;
     }
 
-    private void write(ByteBuffer entry) {
+    private void write(ByteBuffer entry, boolean large) {
         if (blocks == null) {
             file.append(entry);
         } else {
-            blocks.append(entry);
+            blocks.append(entry, large);
         }
     }
 

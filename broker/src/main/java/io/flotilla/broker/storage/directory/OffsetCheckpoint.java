@@ -90,7 +90,7 @@ public final class OffsetCheckpoint {
                 recovered,
                 state == null
                         ? RecoveryPointJournal.replay(disk, recovered.checkpoint())
-                        : new CommitJournal(disk, state));
+                        : new CommitJournal(disk, file.ballast(), state));
         if (recovered.replayFailure() == null) {
             DirectoryHealth.runIfSpace(() -> checkpoint.update(Map.of()));
             if (state != null) {
@@ -443,7 +443,7 @@ public final class OffsetCheckpoint {
         disk.deleteIfExists(CommitJournal.SPARE); // left over from a journal that DirectoryRepair renamed
         CommitJournal.createFile(disk, number);
         writeFile(Map.of(), state);
-        journal = new CommitJournal(disk, state);
+        journal = new CommitJournal(disk, file.ballast(), state);
         old.close();
         disk.deleteIfExists(RecoveryPointJournal.FILE);
         CommitJournal.deleteUnlistedFiles(disk, state);

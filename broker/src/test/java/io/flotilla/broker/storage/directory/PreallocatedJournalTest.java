@@ -28,13 +28,17 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Repeats the commit journal's cases in the format of feature level 9, and adds those of recycled files. */
 class PreallocatedJournalTest extends CommitJournalTest {
     private static final long FIRST = CommitJournal.firstPreallocatedNumber(0);
     private static final int COMMITS = 100;
+    private static final int LARGE_BYTES = 40_000;
 
     private int writes;
+    private long writtenBytes;
     private ByteBuffer lastWritten = ByteBuffer.allocate(0);
     private boolean overwritesNeedSpace;
 
@@ -60,6 +64,7 @@ class PreallocatedJournalTest extends CommitJournalTest {
                             throw new DiskException(DiskException.Kind.FULL, "no space left for " + path);
                         }
                         writes++;
+                        writtenBytes += bytes.remaining();
                         lastWritten = bytes.duplicate();
                         super.overwrite(position, bytes);
                     }
@@ -85,6 +90,79 @@ class PreallocatedJournalTest extends CommitJournalTest {
         assertThat(writes).isOne();
         assertThat(disk.syncCount()).isEqualTo(syncs + 1);
         assertThat(disk.seen().size(recycled)).isEqualTo(size);
+    }
+
+    @Test
+    void largeEntriesAreWrittenWithoutZeros() {
+        restartWithReserve(8 << 20);
+        writtenBytes = 0;
+
+        for (int i = 0; i < COMMITS; i++) {
+            commitLarge();
+            if (i % 10 == 0) {
+                IntStream.range(0, 3).forEach(small -> commit(log));
+            }
+        }
+
+        assertThat(writtenBytes).isBetween((long) COMMITS * LARGE_BYTES, COMMITS * LARGE_BYTES * 12L / 10);
+        long acknowledged = log.durableEnd();
+        losePageCache();
+        restart();
+        assertThat(log.logEnd()).isEqualTo(acknowledged);
+    }
+
+    @Test
+    void aPowerLossWhileAnEntryExtendsTheFileKeepsEarlierCommits() {
+        for (int seed = 0; seed < 40; seed++) {
+            restartWithReserve(8 << 20);
+            commitLarge();
+            long acknowledged = log.durableEnd();
+            log.appendAsLeader(Batches.ofBytes(LARGE_BYTES), 0, 10);
+            assertThat(log.beginCommit().tryJournal()).isTrue();
+            var random = new Random(seed);
+            disk.failPowerAfter(seed % 3, () -> disk.crash(random));
+
+            assertThat(losesPower(directory::completeRecovery)).isTrue();
+
+            restart();
+            assertThat(log.logEnd()).as("seed %d", seed).isGreaterThanOrEqualTo(acknowledged);
+            assertThat(isTrusted()).as("seed %d", seed).isTrue();
+        }
+    }
+
+    /** The smaller reserve has too little ballast for an entry. */
+    @ParameterizedTest
+    @ValueSource(ints = {16 << 10, 8 << 20})
+    void aLogIsCreatedAfterTheDiskFilledDuringALargeCommit(int reserveBytes) {
+        restartWithReserve(reserveBytes);
+        var created = new PartitionId(PARTITION.topic(), 1);
+        directory.create(Map.of(created, "orders"));
+        disk.limitFreeBytes(LARGE_BYTES + 1_000);
+
+        commitLarge();
+        directory.openLog(created);
+
+        assertThat(directory.health().isOffline()).isFalse();
+        disk.limitFreeBytes(64 << 20);
+        commit(log);
+        long end = log.logEnd();
+        assertThat(log.durableEnd()).isEqualTo(end);
+        disk.crash(new Random(1));
+        restart();
+        assertThat(log.logEnd()).isEqualTo(end);
+        assertThat(isTrusted()).isTrue();
+    }
+
+    private void restartWithReserve(int bytes) {
+        settings = new DirectorySettings("cluster", 1, settings.idWhenNew(), LogConfig.DEFAULT, bytes);
+        restart();
+        enableJournal();
+        commit(log);
+    }
+
+    private void commitLarge() {
+        log.appendAsLeader(Batches.ofBytes(LARGE_BYTES), 0, 10);
+        commit(log);
     }
 
     @Test
