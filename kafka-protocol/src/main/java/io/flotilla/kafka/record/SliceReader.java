@@ -167,6 +167,9 @@ public final class SliceReader {
                     cursor.readAhead((int) Math.min(wanted, Math.min(runEnd - position, SliceCursor.READ_BYTES)));
                     cursor.seek(position, nextOffset);
                     addNext(cursor, size, memory, step);
+                    if (hasRecords && !full && position == cursor.end()) {
+                        copySmallBatches(cursor, size, memory, step);
+                    }
                 }
             }
         } catch (LogTruncatedException | CorruptLogException | DiskException e) {
@@ -243,6 +246,25 @@ public final class SliceReader {
         nextOffset = offset;
         if (appendTimes != null && !gapEnd.hasRemaining()) { // no limit counts the batches that are left out
             appendTimes.add(offset - 1, appendTimeMs);
+        }
+    }
+
+    /** Copies the small batches that the cursor has already read, up to the first that needs {@link #addNext}. */
+    private void copySmallBatches(SliceCursor cursor, Limit size, Limit memory, Step step) {
+        int room = expectedBytes(size, memory);
+        while (true) {
+            BatchView batch = cursor.nextVerified((int) Math.min(Math.min(room, REGION_BYTES_MIN), step.bytesLeft));
+            if (batch == null || isOmitted(batch) || !FetchConverter.passesThrough(batch, options.zstdAllowed)) {
+                return;
+            }
+            lastBatchBytes = batch.end() - batch.payloadPosition();
+            addCopy(batch, false, Math.min(room, slice.length() - position));
+            room -= lastBatchBytes;
+            step.bytesLeft -= batch.sizeBytes();
+            runBytes += batch.sizeBytes();
+            gapEnd.limit(0);
+            position = cursor.end();
+            advance(cursor.nextOffset(), batch.appendTimeMs());
         }
     }
 

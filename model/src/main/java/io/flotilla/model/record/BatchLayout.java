@@ -75,12 +75,15 @@ public final class BatchLayout {
         }
     }
 
+    static final byte HEADER_CRC_TAG_BYTE = 0x25;
+    static final byte CRC_TAG_BYTE = 0x2D;
+
     private static final FixedField[] FIELDS = {
         new FixedField(1, "base_offset", (byte) 0x09, BASE_OFFSET, 8),
         new FixedField(2, "leader_epoch", (byte) 0x15, LEADER_EPOCH, 4),
         new FixedField(3, "append_time_ms", (byte) 0x19, APPEND_TIME_MS, 8),
-        new FixedField(4, "header_crc", (byte) 0x25, HEADER_CRC, 4),
-        new FixedField(5, "crc", (byte) 0x2D, CRC, 4),
+        new FixedField(4, "header_crc", HEADER_CRC_TAG_BYTE, HEADER_CRC, 4),
+        new FixedField(5, "crc", CRC_TAG_BYTE, CRC, 4),
         new FixedField(6, "attributes", (byte) 0x35, ATTRIBUTES, 4),
         new FixedField(7, "last_offset_delta", (byte) 0x3D, LAST_OFFSET_DELTA, 4),
         new FixedField(8, "record_count", (byte) 0x45, RECORD_COUNT, 4),

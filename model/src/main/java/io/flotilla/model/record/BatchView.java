@@ -39,6 +39,23 @@ public final class BatchView {
         return this;
     }
 
+    /**
+     * Like {@link #moveTo}, for unchecked bytes. Returns whether a whole entry is there, and the bytes that its
+     * checksums do not cover are right. Its fields are valid once both checksums match.
+     */
+    public boolean tryMoveTo(int position) {
+        long length = Varint.readMinimal(buffer, position + 1, buffer.limit());
+        entry = position;
+        body = position + 1 + Varint.width(length);
+        end = body + Varint.value(length);
+        return length != Varint.MALFORMED
+                && Varint.value(length) >= BatchLayout.MIN_BODY_BYTES
+                && Varint.value(length) <= buffer.limit() - body
+                && buffer.get(position) == BatchLayout.ENTRY_TAG
+                && buffer.get(body + BatchLayout.HEADER_CRC - 1) == BatchLayout.HEADER_CRC_TAG_BYTE
+                && buffer.get(body + BatchLayout.CRC - 1) == BatchLayout.CRC_TAG_BYTE;
+    }
+
     public ByteBuffer buffer() {
         return buffer;
     }

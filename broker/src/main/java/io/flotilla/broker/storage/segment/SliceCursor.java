@@ -121,14 +121,41 @@ public final class SliceCursor {
         int at = load(start, Math.min(left, HEADERS_BYTES));
         check(BatchCheck.prefix(bytes, at, bytes.limit(), left));
         int body = batch.moveTo(at).bodyPosition();
-        crc.reset();
-        crc.update(window.range(body, body + BatchLayout.HEADER_CRC_END));
-        if ((int) crc.getValue() != batch.headerCrc() || batch.baseOffset() != baseOffset) {
+        if (crcOf(body, body + BatchLayout.HEADER_CRC_END) != batch.headerCrc() || batch.baseOffset() != baseOffset) {
             throw slice.corrupt(baseOffset, start, "expected a valid header for offset " + baseOffset);
         }
         end = start + batch.sizeBytes();
         nextOffset = batch.nextOffset();
         return batch;
+    }
+
+    /**
+     * Moves to the next batch if the window has all of it, and its base offset and both checksums are right. That
+     * proves that these are the bytes that were validated at the append, so the fields are not checked again.
+     *
+     * @return the whole batch, valid until the cursor moves; null if the caller must use {@link #next} instead
+     */
+    public @Nullable BatchView nextVerified(int bytesMax) {
+        if (!isInWindow(end, 1) || !batch.tryMoveTo(end - windowStart) || batch.sizeBytes() > bytesMax) {
+            return null;
+        }
+        int body = batch.bodyPosition();
+        if (batch.baseOffset() != nextOffset
+                || crcOf(body, body + BatchLayout.HEADER_CRC_END) != batch.headerCrc()
+                || crcOf(body + BatchLayout.CRC_START, batch.end()) != batch.crc()) {
+            return null;
+        }
+        start = end;
+        baseOffset = nextOffset;
+        end += batch.sizeBytes();
+        nextOffset += batch.lastOffsetDelta() + 1L;
+        return batch;
+    }
+
+    private int crcOf(int from, int to) {
+        crc.reset();
+        crc.update(window.range(from, to));
+        return (int) crc.getValue();
     }
 
     /** The position in the slice after the current batch. */
