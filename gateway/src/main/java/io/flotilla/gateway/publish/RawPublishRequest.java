@@ -273,6 +273,11 @@ public final class RawPublishRequest {
         return bytes.length;
     }
 
+    /** Such requests have the same {@link PublishSession#overheadBytes}. */
+    public boolean hasSameTopicAndCount(RawPublishRequest other) {
+        return recordCount == other.recordCount && topic.equals(other.topic);
+    }
+
     String topic() {
         return topic;
     }

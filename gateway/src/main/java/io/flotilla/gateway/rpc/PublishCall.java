@@ -1,6 +1,7 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.request.network.CallControl;
+import io.flotilla.broker.request.network.JoinedRequests;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.PublishSession;
 import io.flotilla.gateway.publish.RawPublishRequest;
@@ -24,6 +25,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -31,15 +33,22 @@ import org.jspecify.annotations.Nullable;
  * Adapts a Publish or PublishStream call to a {@link PublishSession}. Sends responses in request order, and stops
  * reading at the limits on requests in flight. Thread-safe.
  */
-final class PublishCall extends ServerCall.Listener<RawPublishRequest> {
+final class PublishCall extends ServerCall.Listener<List<RawPublishRequest>> {
     static final int REQUESTS_MAX = 4_096;
     static final int BYTES_MAX = 16 << 20;
 
-    static final IncomingMarshaller<RawPublishRequest> MARSHALLER = new IncomingMarshaller<>() {
+    static final IncomingMarshaller<List<RawPublishRequest>> MARSHALLER = new IncomingMarshaller<>() {
         @Override
-        public RawPublishRequest parse(InputStream message) {
+        public List<RawPublishRequest> parse(InputStream message) {
             try {
-                return RawPublishRequest.parse(MessageBytes.owned(message));
+                List<byte[]> serialized = message instanceof JoinedRequests joined
+                        ? joined.requests()
+                        : List.of(MessageBytes.owned(message));
+                List<RawPublishRequest> requests = new ArrayList<>(serialized.size());
+                for (byte[] request : serialized) {
+                    requests.add(RawPublishRequest.parse(request));
+                }
+                return requests;
             } catch (IOException e) { // the status of gRPC's own marshaller
                 throw Status.INTERNAL
                         .withDescription("Invalid protobuf byte sequence")
@@ -49,7 +58,7 @@ final class PublishCall extends ServerCall.Listener<RawPublishRequest> {
         }
     };
 
-    private final ServerCall<RawPublishRequest, PublishResponse> call;
+    private final ServerCall<List<RawPublishRequest>, PublishResponse> call;
     private final CallSink<PublishResponse> sink;
     private final PublishSession session;
     private final Executor eventLoop;
@@ -90,7 +99,7 @@ final class PublishCall extends ServerCall.Listener<RawPublishRequest> {
 
     /** @param overheadBytesMax for a request's length, the most that {@link PublishSession#overheadBytes} can be */
     PublishCall(
-            ServerCall<RawPublishRequest, PublishResponse> call,
+            ServerCall<List<RawPublishRequest>, PublishResponse> call,
             PublishSession session,
             Executor eventLoop,
             LongUnaryOperator overheadBytesMax) {
@@ -104,10 +113,12 @@ final class PublishCall extends ServerCall.Listener<RawPublishRequest> {
         call.request(1);
     }
 
-    static PublishCall start(ServerCall<RawPublishRequest, PublishResponse> call, CallContext caller, PublishApi api) {
+    static PublishCall start(
+            ServerCall<List<RawPublishRequest>, PublishResponse> call, CallContext caller, PublishApi api) {
         CallControl control = call.getAttributes().get(CallControl.ATTRIBUTE);
         if (control != null && !call.getMethodDescriptor().getType().serverSendsOneMessage()) {
             control.coalesceResponses();
+            control.joinRequests();
         }
         Executor eventLoop = eventLoop(control);
         return new PublishCall(call, api.open(caller, eventLoop), eventLoop, api::overheadBytesMax);
@@ -129,34 +140,66 @@ final class PublishCall extends ServerCall.Listener<RawPublishRequest> {
     }
 
     @Override
-    public synchronized void onMessage(RawPublishRequest request) {
-        InFlight added = collecting;
-        if (added == null || !added.group.tryAdd(request)) {
-            publishCollected();
-            added = new InFlight(new RequestGroup(session, request));
-            collecting = added;
-            inFlight.add(added);
+    public synchronized void onMessage(List<RawPublishRequest> requests) {
+        long[] overheadBytes = new long[requests.size()];
+        long totalBytes = 0;
+        for (int i = 0; i < overheadBytes.length; i++) {
+            overheadBytes[i] = i > 0 && requests.get(i).hasSameTopicAndCount(requests.get(i - 1))
+                    ? overheadBytes[i - 1]
+                    : session.overheadBytes(requests.get(i));
+            totalBytes += overheadBytes[i];
         }
-        retain(request, added);
+        long unreservedBytes = sink.memory().shrinkOverhead(totalBytes);
+        sink.memory().charge(unreservedBytes);
+        Runnable release = runOnLast(requests.size(), sink.memory().retainRequest());
+        int added = 0;
+        try {
+            while (added < requests.size()) {
+                InFlight target = collect(requests.get(added), overheadBytes[added]);
+                target.chargedBytes += Math.min(unreservedBytes, overheadBytes[added]);
+                target.releases.add(release);
+                added++;
+                publishSoon(target);
+            }
+        } finally {
+            for (; added < requests.size(); added++) {
+                release.run();
+            }
+        }
         reading = false;
-        if (unary || !added.group.isJoinable()) {
-            publishCollected();
-        } else if (added.releases.size() == 1) {
-            eventLoop.execute(this::publishCollected); // once the requests that have arrived are read
-        }
         drain();
     }
 
-    private void retain(RawPublishRequest request, InFlight target) {
-        long overheadBytes = session.overheadBytes(request);
-        long unreservedBytes = sink.memory().shrinkOverhead(overheadBytes);
-        sink.memory().charge(unreservedBytes);
-        target.releases.add(sink.memory().retainRequest());
+    private static Runnable runOnLast(int calls, Runnable action) {
+        var left = new AtomicInteger(calls);
+        return () -> {
+            if (left.decrementAndGet() == 0) {
+                action.run();
+            }
+        };
+    }
+
+    private InFlight collect(RawPublishRequest request, long overheadBytes) {
+        InFlight target = collecting;
+        if (target == null || !target.group.tryAdd(request)) {
+            publishCollected();
+            target = new InFlight(new RequestGroup(session, request));
+            collecting = target;
+            inFlight.add(target);
+        }
         target.bytes += request.sizeBytes() + overheadBytes;
         target.overheadBytes += overheadBytes;
-        target.chargedBytes += unreservedBytes;
         inFlightBytes += request.sizeBytes() + overheadBytes;
         inFlightRequests++;
+        return target;
+    }
+
+    private void publishSoon(InFlight collected) {
+        if (unary || !collected.group.isJoinable()) {
+            publishCollected();
+        } else if (collected.releases.size() == 1) {
+            eventLoop.execute(this::publishCollected); // once the requests that have arrived are read
+        }
     }
 
     private synchronized void publishCollected() {

@@ -3,6 +3,7 @@ package io.flotilla.gateway.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.gateway.publish.PublishSession;
 import io.flotilla.gateway.publish.RawPublishRequest;
 import io.flotilla.proto.v1.PublishRecord;
@@ -10,6 +11,7 @@ import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.PublishResult;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.grpc.Attributes;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -26,6 +28,8 @@ class PublishCallTest {
     private final List<PublishResponse> sent = new ArrayList<>();
     private final List<Status> closed = new ArrayList<>();
     private int requested;
+    private int reservations;
+    private long chargedBytes;
     private boolean ready = true;
     private boolean cancelled;
     private final PublishCall stream =
@@ -33,8 +37,8 @@ class PublishCallTest {
 
     @Test
     void responsesKeepTheOrderOfRequestsAndPrecedeTheStatus() {
-        stream.onMessage(request(1));
-        stream.onMessage(request(1));
+        stream.onMessage(List.of(request(1)));
+        stream.onMessage(List.of(request(1)));
         stream.onHalfClose();
 
         pending.get(1).complete(response(1));
@@ -48,7 +52,7 @@ class PublishCallTest {
 
     @Test
     void cancelledCallDoesNotEndWithOk() {
-        stream.onMessage(request(1));
+        stream.onMessage(List.of(request(1)));
         stream.onHalfClose();
 
         cancelled = true;
@@ -60,8 +64,8 @@ class PublishCallTest {
 
     @Test
     void readingStopsAtTheByteLimitUntilAResponseIsSent() {
-        stream.onMessage(request(PublishCall.BYTES_MAX / 2));
-        stream.onMessage(request(PublishCall.BYTES_MAX / 2));
+        stream.onMessage(List.of(request(PublishCall.BYTES_MAX / 2)));
+        stream.onMessage(List.of(request(PublishCall.BYTES_MAX / 2)));
         assertThat(requested).isEqualTo(2);
 
         pending.get(0).complete(response(0));
@@ -72,7 +76,7 @@ class PublishCallTest {
     void readingStopsAtTheRequestLimitIfTheClientDoesNotReadResponses() {
         ready = false;
         for (int i = 0; i < PublishCall.REQUESTS_MAX; i++) {
-            stream.onMessage(request(1));
+            stream.onMessage(List.of(request(1)));
             pending.get(i).complete(response(i));
         }
         assertThat(requested).isEqualTo(PublishCall.REQUESTS_MAX);
@@ -89,8 +93,8 @@ class PublishCallTest {
         Queue<Runnable> eventLoop = new ArrayDeque<>();
         requested = 0;
         var call = new PublishCall(new RecordingCall(), new ManualSession(), eventLoop::add, length -> 1);
-        call.onMessage(request(1));
-        call.onMessage(request(1));
+        call.onMessage(List.of(request(1)));
+        call.onMessage(List.of(request(1)));
         eventLoop.remove().run();
         assertThat(pending).hasSize(1);
         pending.get(0).complete(response(0).toBuilder().mergeFrom(response(1)).build());
@@ -98,15 +102,31 @@ class PublishCallTest {
         assertThat(sent).containsExactly(response(0), response(1));
 
         for (int i = 0; i < PublishCall.REQUESTS_MAX; i++) {
-            call.onMessage(request(1));
+            call.onMessage(List.of(request(1)));
         }
 
         assertThat(requested).isEqualTo(2 + PublishCall.REQUESTS_MAX);
     }
 
     @Test
+    void joinedRequestsRespondSeparatelyAndTheLastReleasesTheirMemory() {
+        stream.onMessage(List.of(request(1), request(2), request(3)));
+        assertThat(chargedBytes).isEqualTo(3);
+
+        pending.get(2).complete(response(2));
+        pending.get(0).complete(response(0));
+        assertThat(sent).containsExactly(response(0));
+        assertThat(reservations).isOne();
+
+        pending.get(1).complete(response(1));
+        assertThat(sent).containsExactly(response(0), response(1), response(2));
+        assertThat(reservations).isZero();
+        assertThat(chargedBytes).isZero();
+    }
+
+    @Test
     void cancellationReachesTheSession() {
-        stream.onMessage(request(1));
+        stream.onMessage(List.of(request(1)));
         stream.onCancel();
 
         assertThat(pending.get(0)).isDone();
@@ -147,7 +167,29 @@ class PublishCallTest {
         }
     }
 
-    private final class RecordingCall extends ServerCall<RawPublishRequest, PublishResponse> {
+    private final class RecordingCall extends ServerCall<List<RawPublishRequest>, PublishResponse>
+            implements CallMemory {
+        @Override
+        public Attributes getAttributes() {
+            return Attributes.newBuilder().set(CallMemory.ATTRIBUTE, this).build();
+        }
+
+        @Override
+        public Runnable retainRequest() {
+            reservations++;
+            return () -> reservations--;
+        }
+
+        @Override
+        public void charge(long bytes) {
+            chargedBytes += bytes;
+        }
+
+        @Override
+        public void release(long bytes) {
+            chargedBytes -= bytes;
+        }
+
         @Override
         public void request(int messages) {
             requested += messages;
@@ -177,7 +219,7 @@ class PublishCallTest {
         }
 
         @Override
-        public MethodDescriptor<RawPublishRequest, PublishResponse> getMethodDescriptor() {
+        public MethodDescriptor<List<RawPublishRequest>, PublishResponse> getMethodDescriptor() {
             var method = StreamServiceGrpc.getPublishStreamMethod();
             return method.toBuilder(PublishCall.MARSHALLER, method.getResponseMarshaller())
                     .build();

@@ -200,6 +200,11 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
     }
 
     @Override
+    public void joinRequests() {
+        reader.joinRequests();
+    }
+
+    @Override
     public void refuse(ErrorCode code, String message) {
         refused = true;
         reader.stop();

@@ -23,6 +23,12 @@ public interface CallControl {
     /** Makes many small responses cheaper. Call it when a stream starts, and use the call only on the event loop. */
     void coalesceResponses();
 
+    /**
+     * Makes many small requests cheaper: a message may then be {@link JoinedRequests}, which share one reservation
+     * without overhead. Call it when a stream starts.
+     */
+    void joinRequests();
+
     /** Fails the call, which its service sees as a cancellation. */
     void refuse(ErrorCode code, String message);
 }

@@ -373,6 +373,13 @@ public final class MemoryBudget {
             return reservation;
         }
 
+        /** Returns a granted reservation, or null if memory is short. */
+        @Nullable
+        Reservation tryReserve(int bytes) {
+            Reservation reservation = new Reservation(this, bytes, () -> {});
+            return spareBytes() >= bytes && reservation.tryGrantFromPool() ? reservation : null;
+        }
+
         private synchronized void addRunningTimers(List<StallTimer> running) {
             for (Account account : accounts) {
                 if (account.progressNanos != STOPPED) {

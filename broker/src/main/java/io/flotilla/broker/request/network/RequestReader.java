@@ -62,8 +62,8 @@ final class RequestReader implements CallMemory {
     /** All of {@link #compressed} has arrived. */
     private boolean decompressing;
 
-    /** Set while gRPC delivers the empty message that stands for it. */
-    private @Nullable InputStream decompressed;
+    /** Decompressed or joined requests, while gRPC delivers the empty message that stands for them. */
+    private @Nullable InputStream substitute;
 
     /** Null until a service takes the stream, and after its call has ended; data is then discarded. */
     private @Nullable BudgetedCall call;
@@ -77,6 +77,7 @@ final class RequestReader implements CallMemory {
     private int readAheadBytes;
     private long recentBytes;
     private long recentNanos;
+    private boolean joining;
     private boolean reading;
     private boolean stallTimerRunning;
     private boolean endOfStreamPending;
@@ -91,6 +92,10 @@ final class RequestReader implements CallMemory {
 
     void start(BudgetedCall started) {
         call = started;
+    }
+
+    void joinRequests() {
+        joining = true;
     }
 
     /** Any thread. */
@@ -157,6 +162,9 @@ final class RequestReader implements CallMemory {
                 continue;
             }
             if (remaining == 0) {
+                if (joining && !prefix.isReadable() && deliverJoined(data)) {
+                    continue;
+                }
                 prefix.writeBytes(data, Math.min(prefix.writableBytes(), data.readableBytes()));
                 if (prefix.isWritable() || !admit(data.readableBytes())) {
                     return;
@@ -175,6 +183,28 @@ final class RequestReader implements CallMemory {
             }
             deliver(data.readSlice(bytes));
         }
+    }
+
+    /** Returns false if the next message has to be admitted alone. Joined requests never wait for memory. */
+    private boolean deliverJoined(ByteBuf data) throws Http2Exception {
+        JoinedRequests joined = demand == 0 ? null : JoinedRequests.find(data);
+        if (joined == null) {
+            return false;
+        }
+        requestBytes = joined.available() + joined.count() * REQUEST_OVERHEAD_BYTES;
+        reservedOverheadBytes = 0;
+        reservation = connection.memory().tryReserve(requestBytes);
+        if (reservation == null) {
+            return false;
+        }
+        demand--;
+        joined.readFrom(data);
+        connection.consume(stream, joined.wireBytes() - PREFIX_BYTES);
+        updateReadAhead(joined.available());
+        Objects.requireNonNull(call).admitOne();
+        substitute = joined;
+        deliver(heapBuffer(PREFIX_BYTES).writerIndex(PREFIX_BYTES));
+        return true;
     }
 
     private boolean admit(int receivedBytes) throws Http2Exception {
@@ -261,15 +291,15 @@ final class RequestReader implements CallMemory {
         decompressing = false;
         reservation = request.reservation();
         reservation.shrink(planReservation(content.available()));
-        decompressed = content;
+        substitute = content;
         deliver(takePrefix().setZero(0, PREFIX_BYTES));
         return true;
     }
 
     /** The request for a message that gRPC delivers. */
     InputStream contentOf(InputStream delivered) {
-        InputStream content = Objects.requireNonNullElse(decompressed, delivered);
-        decompressed = null;
+        InputStream content = Objects.requireNonNullElse(substitute, delivered);
+        substitute = null;
         return content;
     }
 

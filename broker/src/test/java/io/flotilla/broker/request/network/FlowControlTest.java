@@ -3,12 +3,15 @@ package io.flotilla.broker.request.network;
 import static io.flotilla.broker.request.network.ClientTransportTest.request;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.model.wire.MessageBytes;
 import io.flotilla.proto.v1.LogServiceGrpc;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.grpc.CallOptions;
+import io.grpc.ClientCall;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -20,11 +23,18 @@ import io.grpc.Status;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ClientCalls;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -44,12 +54,16 @@ class FlowControlTest {
     private static final MethodDescriptor<ProduceRequest, ProduceResponse> HELD = method("Held", MethodType.UNARY);
     private static final MethodDescriptor<ProduceRequest, ProduceResponse> COUNT =
             method("Count", MethodType.BIDI_STREAMING);
+    private static final MethodDescriptor<InputStream, ProduceResponse> JOIN =
+            method("Join", MethodType.BIDI_STREAMING).toBuilder(MessageBytes.UNPARSED, SERVED.getResponseMarshaller())
+                    .build();
     private static final ProduceRequest MEDIUM = request(new byte[100_000]);
     private static final int RESPONSES = 40_000;
 
     private final MemoryBudget budget = new MemoryBudget(128 << 20, 60_000, new SystemClock());
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private final AtomicInteger sent = new AtomicInteger();
+    private final Queue<List<byte[]>> joined = new ConcurrentLinkedQueue<>();
     private Server server;
     private ManagedChannel channel;
 
@@ -66,6 +80,7 @@ class FlowControlTest {
                 .addMethod(SERVED, (call, headers) -> readAfter(CompletableFuture.allOf(), call))
                 .addMethod(HELD, (call, headers) -> readAfter(released, call))
                 .addMethod(COUNT, (call, headers) -> count(call))
+                .addMethod(JOIN, (call, headers) -> join(call))
                 .build();
         var clock = new SystemClock();
         server = new ClientTransport(budget, 16 << 20, new LogReaders(Runnable::run, clock), Runnable::run, clock)
@@ -150,6 +165,62 @@ class FlowControlTest {
 
         await(() -> budget.usedBytes() == 0);
         assertThat(sent).hasValueLessThan(RESPONSES / 2);
+    }
+
+    @Test
+    void joinedRequestsKeepTheirBytesAndOrderAmongLargeAndCompressedOnes() {
+        var stream = channel.newCall(JOIN, CallOptions.DEFAULT.withCompression("gzip"));
+        var response = new CompletableFuture<Status>();
+        stream.start(
+                new ClientCall.Listener<>() {
+                    @Override
+                    public void onClose(Status status, Metadata trailers) {
+                        response.complete(status);
+                    }
+                },
+                new Metadata());
+        var random = new Random(1);
+        List<ByteString> requests = new ArrayList<>();
+        for (int i = 1; i <= 20_000; i++) {
+            byte[] request = new byte[random.nextInt(i % 97 == 0 ? 40_000 : 1 << random.nextInt(11))];
+            random.nextBytes(request);
+            requests.add(ByteString.copyFrom(request));
+            stream.setMessageCompression(i % 89 == 0);
+            stream.sendMessage(new ByteArrayInputStream(request));
+        }
+        stream.halfClose();
+
+        released.complete(null);
+
+        assertThat(response.join().getCode()).isEqualTo(Status.Code.OK);
+        assertThat(joined).hasSizeLessThan(requests.size() / 2);
+        assertThat(joined.stream()
+                        .flatMap(List::stream)
+                        .map(ByteString::copyFrom)
+                        .toList())
+                .isEqualTo(requests);
+    }
+
+    private ServerCall.Listener<InputStream> join(ServerCall<InputStream, ProduceResponse> call) {
+        call.getAttributes().get(CallControl.ATTRIBUTE).joinRequests();
+        var unused = released.thenRun(() -> call.request(1));
+        return new ServerCall.Listener<>() {
+            @Override
+            public void onMessage(InputStream message) {
+                try {
+                    joined.add(
+                            message instanceof JoinedRequests all ? all.requests() : List.of(message.readAllBytes()));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+                call.request(1);
+            }
+
+            @Override
+            public void onHalfClose() {
+                call.close(Status.OK, new Metadata());
+            }
+        };
     }
 
     private void call(ProduceRequest request) {
