@@ -61,6 +61,12 @@ final class BrokerLinks {
         private long notBeforeNanos = Long.MIN_VALUE;
         private long pauseNanos = NOT_DUE;
 
+        /** When the oldest request last got its response, if that was a grown batch. */
+        private long progressNanos = Long.MIN_VALUE;
+
+        /** Sets {@link #progressNanos} at the next check: callbacks do not know the time. */
+        private boolean progressed;
+
         Link(BrokerNode broker) {
             this.brokerId = broker.id();
             this.endpoint = broker.endpoint();
@@ -69,8 +75,10 @@ final class BrokerLinks {
         @Override
         public void onResponse(ProduceResult response) {
             backoff.reset();
+            InFlightBatch oldest = oldest();
             InFlightBatch flight = flights.remove(response.correlationId());
             if (flight != null) {
+                progressed |= flight.equals(oldest) && flight.queue().isGrown(flight.batch());
                 listener.onResponse(flight, response);
             }
         }
@@ -104,6 +112,24 @@ final class BrokerLinks {
                 stream = transport.open(endpoint, this);
             }
             return stream;
+        }
+
+        private @Nullable InFlightBatch oldest() {
+            return flights.isEmpty() ? null : flights.values().iterator().next();
+        }
+
+        /** The time behind grown batches does not count, up to the delivery timeout: a new quota makes it long. */
+        boolean isOverdue(long nowNanos, long requestTimeoutNanos, long deliveryTimeoutNanos) {
+            progressNanos = progressed ? nowNanos : progressNanos;
+            progressed = false;
+            InFlightBatch oldest = oldest();
+            if (oldest == null) {
+                return false;
+            }
+            long sentNanos = oldest.batch().sentNanos();
+            long startNanos =
+                    nowNanos - sentNanos > deliveryTimeoutNanos ? sentNanos : Math.max(sentNanos, progressNanos);
+            return nowNanos - startNanos > requestTimeoutNanos + GRACE_NANOS;
         }
 
         void settlePause(long nowNanos) {
@@ -202,12 +228,9 @@ final class BrokerLinks {
     }
 
     /** Aborts streams whose oldest batch has had no response for the request timeout plus the grace period. */
-    void breakOverdue(long nowNanos, long requestTimeoutNanos) {
+    void breakOverdue(long nowNanos, long requestTimeoutNanos, long deliveryTimeoutNanos) {
         for (Link link : new ArrayList<>(links.values())) {
-            boolean overdue = link.flights.values().stream()
-                    .limit(1)
-                    .anyMatch(flight -> nowNanos - flight.batch().sentNanos() > requestTimeoutNanos + GRACE_NANOS);
-            if (overdue) {
+            if (link.isOverdue(nowNanos, requestTimeoutNanos, deliveryTimeoutNanos)) {
                 link.abort(FlotillaError.unknown(
                         ErrorCode.REQUEST_TIMED_OUT,
                         "broker " + link.brokerId + " at " + link.endpoint

@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides the result of each produce attempt: acknowledge, retry in order, resend under a new producer id, or fail.
- * Owned by the producer's loop.
+ * Decides the result of each produce attempt: acknowledge, retry in order, split, resend under a new producer id, or
+ * fail. Owned by the producer's loop.
  *
  * <p>A new producer id causes no duplicates, because only batches that are provably in no log receive it. A batch is in
  * doubt if one of its attempts has an unknown outcome. Such a batch is handled as follows (see
@@ -99,6 +99,9 @@ final class Deliveries implements BrokerLinks.Listener {
         LOG.debug("{} of {} rejected by broker {}: {}", batch, queue.key(), flight.brokerId(), error);
         if (settings.idempotent() && isSequenceError(error.code())) {
             outOfSequence(queue, batch, error);
+        } else if (error.code() == ErrorCode.MESSAGE_TOO_LARGE
+                && batch.records().size() > 1) {
+            queue.putBackToSplit(batch);
         } else if (error.code().mayPass()) {
             queue.pause(TimeUnit.MILLISECONDS.toNanos(error.retryAfterMs()));
             retryOrFail(flight, error);
@@ -142,7 +145,7 @@ final class Deliveries implements BrokerLinks.Listener {
     }
 
     private void retryOrFail(InFlightBatch flight, FlotillaError error) {
-        if (flight.batch().attempts() > settings.retriesMax()) {
+        if (flight.batch().attempts() - flight.batch().splits() > settings.retriesMax()) {
             fail(flight.queue(), flight.batch(), error);
         } else {
             flight.queue().putBack(flight.batch());

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 final class PartitionQueue {
     private static final long NO_GAP = Long.MAX_VALUE;
 
-    private static final int BATCHES_PER_BACKLOG_MIN = 16;
-
     private final Key key;
     private final ProducerSettings settings;
     private final Backoff backoff;
     private final BatchBuffers buffers;
+    private final BatchSizer sizer;
+    private BatchSizer.Limits limits = new BatchSizer.Limits(0, 0, 0);
 
     /** Batches not in flight, by ordinal. Only the last may still be open. */
     private final TreeMap<Long, ProducerBatch> waiting = new TreeMap<>();
@@ -34,8 +34,11 @@ final class PartitionQueue {
     /** The size of all records that were ever added. */
     private long addedBytes;
 
-    /** The size limit of the last batch, if a backlog has raised it. */
-    private int backlogBatchBytes;
+    /** The size limit of the last batch. */
+    private int batchBytesMax;
+
+    /** Waiting batches may be too large. They are split once nothing is in flight. */
+    private boolean splitDue;
 
     private @Nullable Identity identity;
     /** The base sequence of the next batch that is sent for the first time under this producer id. */
@@ -69,6 +72,7 @@ final class PartitionQueue {
         this.key = key;
         this.settings = settings;
         this.backoff = backoff;
+        this.sizer = new BatchSizer(settings.delivery());
     }
 
     Key key() {
@@ -84,30 +88,47 @@ final class PartitionQueue {
         return waiting.size() + inFlight.size();
     }
 
-    /** Appends a record to the last batch, or to a new one if that is full. A backlog raises the first limit. */
-    void add(PendingRecord record, int batchBytesMax, int backlogBatchBytesMax) {
+    void setLimits(BatchSizer.Limits changed) {
+        splitDue |= changed.max() < limits.max();
+        batchBytesMax = Math.min(batchBytesMax, changed.max());
+        limits = changed;
+    }
+
+    /** Appends a record to the last batch, or to a new one if that is full. */
+    void add(PendingRecord record) {
         addedBytes += record.sizeBytes();
         Map.Entry<Long, ProducerBatch> last = waiting.lastEntry();
-        if (last != null && last.getValue().tryAdd(record, Math.max(batchBytesMax, backlogBatchBytes))) {
+        if (last != null && last.getValue().tryAdd(record, batchBytesMax)) {
             return;
         }
-        long backlogBytes = isEmpty() ? 0 : addedBytes - oldest().position;
-        backlogBatchBytes = (int) Math.min(backlogBatchBytesMax, backlogBytes / batchesPerBacklog());
-        int expected = Math.max(Math.max(batchBytesMax, backlogBatchBytes), record.sizeBytes());
-        ProducerBatch batch = new ProducerBatch(
-                nextOrdinal++, addedBytes, record, settings.batching().codec(), buffers.take(expected));
+        if (isEmpty()) {
+            sizer.advance(record.enqueuedNanos());
+        }
+        batchBytesMax = sizer.nextBatchBytes(isEmpty() ? 0 : addedBytes - oldest().position, limits);
+        byte[] array = buffers.take(Math.max(batchBytesMax, record.sizeBytes()));
+        var batch = new ProducerBatch(
+                nextOrdinal++, addedBytes, record, settings.batching().codec(), array);
         waiting.put(batch.ordinal, batch);
     }
 
-    /**
-     * Few batches may be in flight (R20), so a new batch may grow to the backlog divided by this. At any rate that
-     * delivers the backlog within the delivery timeout, the batches in flight before it take less than a request
-     * timeout.
-     */
-    private long batchesPerBacklog() {
-        ProducerSettings.Timing timing = settings.delivery().timing();
-        long ahead = Math.max(1, settings.delivery().inFlightMax() - 1);
-        return Math.max(BATCHES_PER_BACKLOG_MIN, ahead * timing.deliveryTimeoutMs() / timing.requestTimeoutMs());
+    /** Replaces each oversized batch with its parts, and shifts the ordinals behind it. Nothing may be in flight. */
+    private void splitOversized() {
+        List<ProducerBatch> batches = removeAll();
+        long shift = 0;
+        for (ProducerBatch batch : batches) {
+            long ordinal = batch.ordinal + shift;
+            List<ProducerBatch> parts = batch.splitIfOversized(limits.max());
+            if (gapOrdinal != NO_GAP && gapOrdinal > ordinal) {
+                gapOrdinal += parts.size() - 1;
+            }
+            for (ProducerBatch part : parts) {
+                part.ordinal = ordinal++;
+                waiting.put(part.ordinal, part);
+            }
+            shift += parts.size() - 1;
+        }
+        nextOrdinal += shift;
+        splitDue = false;
     }
 
     /**
@@ -116,15 +137,19 @@ final class PartitionQueue {
      */
     @Nullable
     ProducerBatch nextToSend(long nowNanos) {
+        sizer.advance(nowNanos);
         if (pauseNanos > 0) {
             notBeforeNanos = nowNanos + pauseNanos;
             pauseNanos = 0;
         }
-        boolean mayFollow = !draining || inFlight.isEmpty();
+        boolean mayFollow = !(draining || splitDue) || inFlight.isEmpty();
         if (!mayFollow || nowNanos < notBeforeNanos) {
             return null;
         }
         draining = false;
+        if (splitDue) {
+            splitOversized();
+        }
         Map.Entry<Long, ProducerBatch> first = waiting.firstEntry();
         boolean tooFarAhead = first != null
                 && !inFlight.isEmpty()
@@ -144,6 +169,11 @@ final class PartitionQueue {
 
     private boolean canGrow(ProducerBatch batch) {
         return !batch.isClosed() && !batch.isFull() && !batch.isAwaited() && waiting.lastKey() == batch.ordinal;
+    }
+
+    /** Whether the batch is larger than it would be with batch.size set. */
+    boolean isGrown(ProducerBatch batch) {
+        return limits.grown() > limits.initial() && batch.reservedBytes() > limits.initial();
     }
 
     long lingerLeftNanos(ProducerBatch batch, long nowNanos) {
@@ -188,6 +218,7 @@ final class PartitionQueue {
         if (batch.attempts() == 1) { // the transport may still be reading an earlier attempt
             buffers.release(batch.array);
         }
+        sizer.acknowledged(batch.reservedBytes());
         misrouted = false;
         backoff.reset();
         sequenceResetReason = null;
@@ -216,6 +247,14 @@ final class PartitionQueue {
             draining = true;
             pause(backoff.nextNanos());
         }
+    }
+
+    /** Requeues a batch that the leader found too large. Its parts need no backoff. */
+    void putBackToSplit(ProducerBatch batch) {
+        draining = true;
+        splitDue = true;
+        batch.markOversized();
+        putBack(batch);
     }
 
     /** Delays the next attempt by at least this long. */

@@ -3,6 +3,7 @@ package io.flotilla.client.internal.batch;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.RecordHeader;
+import io.flotilla.model.record.RecordReader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -116,6 +117,11 @@ public final class PendingRecord {
         }
         batch.add(timestampMs, written.key(), written.value(), written.headers());
         content = null;
+    }
+
+    /** Takes its content back from a batch, so that it can be appended to another. */
+    void restore(RecordReader record) {
+        content = new Content(record.keyBytes(), record.valueBytes(), record.headers());
     }
 
     void join(FlushPhases.Phase joined) {

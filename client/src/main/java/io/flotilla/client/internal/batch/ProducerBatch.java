@@ -8,6 +8,7 @@ import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.RecordReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -15,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A batch of one partition's records: filled, encoded, then sent until it completes. Owned by the loop. */
 final class ProducerBatch {
-    /** Its fixed index among the batches of its partition. */
-    final long ordinal;
+    /** Its index among the batches of its partition. It rises when an earlier batch is split. */
+    long ordinal;
 
     /** The size of its partition's records up to its own first one. */
     final long position;
@@ -27,14 +28,17 @@ final class ProducerBatch {
     /** The initial buffer, from {@link BatchBuffers}. */
     final byte[] array;
 
+    private final Codec codec;
     private final RecordBatchBuilder builder;
     private final List<PendingRecord> records = new ArrayList<>();
     private int reservedBytes;
     private boolean full;
+    private boolean oversized;
     private @Nullable ByteBuffer entry;
     private @Nullable Identity identity;
 
     private int attempts;
+    private int splits;
     private long sentNanos;
     private boolean inFlight;
 
@@ -47,6 +51,7 @@ final class ProducerBatch {
         this.position = position;
         this.createdNanos = first.enqueuedNanos();
         this.array = array;
+        this.codec = codec;
         this.builder = new RecordBatchBuilder(codec, array);
         add(first);
     }
@@ -70,6 +75,57 @@ final class ProducerBatch {
         record.writeTo(builder);
         records.add(record);
         reservedBytes += record.sizeBytes();
+    }
+
+    /**
+     * Returns its parts if the leader has rejected its size, or if it was never sent and exceeds the limit; otherwise
+     * itself. Each record keeps its sequence number, so a log never holds both this batch and one of its parts.
+     */
+    List<ProducerBatch> splitIfOversized(int bytesMax) {
+        int bytes = BatchLayout.MAX_PREFIX_BYTES + builder.uncompressedBytes();
+        if (oversized) {
+            splits++;
+            return split(Math.min(bytesMax, bytes / 2));
+        }
+        return attempts == 0 && bytes > bytesMax && records.size() > 1 ? split(bytesMax) : List.of(this);
+    }
+
+    private List<ProducerBatch> split(int bytesMax) {
+        BatchView whole = BatchView.at(close(), 0);
+        RecordReader reader = RecordReader.of(whole);
+        List<ProducerBatch> parts = new ArrayList<>();
+        long partPosition = position - records.get(0).sizeBytes();
+        for (int i = 0; reader.next(); i++) {
+            PendingRecord record = records.get(i);
+            record.restore(reader);
+            partPosition += record.sizeBytes();
+            if (parts.isEmpty() || !parts.get(parts.size() - 1).tryAdd(record, bytesMax)) {
+                var initial = new byte[BatchLayout.MAX_PREFIX_BYTES + record.sizeBytes()];
+                parts.add(new ProducerBatch(ordinal, partPosition, record, codec, initial));
+            }
+        }
+        int sequence = whole.baseSequence();
+        for (ProducerBatch part : parts) {
+            part.full = true;
+            part.attempts = attempts;
+            part.splits = splits;
+            part.inDoubt = inDoubt;
+            if (identity != null) {
+                part.close(identity, sequence);
+                sequence = sequenceAfter(sequence, part.sequences());
+            }
+        }
+        return parts;
+    }
+
+    /** Records that the leader has rejected its size. */
+    void markOversized() {
+        oversized = true;
+    }
+
+    /** The attempts that ended in a split. As in Kafka, they do not count as retries. */
+    int splits() {
+        return splits;
     }
 
     List<PendingRecord> records() {

@@ -156,8 +156,6 @@ final class RecordRouter {
     private final class TopicQueues implements PartitionChooser.TopicPartitions {
         private final List<PartitionQueue> queues = new ArrayList<>();
         private TopicView view;
-        private int batchBytesMax;
-        private int backlogBatchBytesMax;
         private final PartitionChooser chooser;
 
         TopicQueues(TopicView view) {
@@ -168,15 +166,7 @@ final class RecordRouter {
 
         void follow(TopicView changed) {
             view = changed;
-            batchBytesMax = settings.batching().batchBytes();
-            backlogBatchBytesMax = 0;
-            String limit = changed.configs().get("max.message.bytes");
-            if (limit != null && limit.matches("\\d{1,9}")) {
-                batchBytesMax = Math.min(batchBytesMax, Integer.parseInt(limit));
-                // A batch can grow when the leader applies the topic's compression.type.
-                backlogBatchBytesMax =
-                        Math.min(settings.batching().backlogBatchBytes(), Integer.parseInt(limit) / 16 * 15);
-            }
+            var limits = BatchSizer.Limits.of(settings.batching(), changed.configs());
             while (queues.size() < changed.partitions().size()) {
                 PartitionQueue.Key key = new PartitionQueue.Key(changed.name(), changed.id(), queues.size());
                 queues.add(new PartitionQueue(
@@ -185,6 +175,7 @@ final class RecordRouter {
                         new Backoff(settings.delivery().timing().retries(), random::nextDouble),
                         buffers));
             }
+            queues.forEach(queue -> queue.setLimits(limits));
         }
 
         int partitions() {
@@ -193,7 +184,7 @@ final class RecordRouter {
 
         void add(PendingRecord record) {
             if (record.partition() != PendingRecord.ANY_PARTITION) {
-                queues.get(record.partition()).add(record, batchBytesMax, backlogBatchBytesMax);
+                queues.get(record.partition()).add(record);
                 return;
             }
             int chosen;
@@ -209,7 +200,7 @@ final class RecordRouter {
                         partitionerError("the partitioner chose partition " + chosen + " of topic " + view.name()
                                 + ", which has partitions 0 to " + (queues.size() - 1)));
             } else {
-                queues.get(chosen).add(record, batchBytesMax, backlogBatchBytesMax);
+                queues.get(chosen).add(record);
             }
         }
 

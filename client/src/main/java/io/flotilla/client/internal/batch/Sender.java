@@ -108,7 +108,7 @@ public final class Sender implements RecordRouter.Rejections {
         long wait = metadata.advance(now);
         wait = Math.min(wait, router.expire(now));
         wait = Math.min(wait, expire(now));
-        links.breakOverdue(now, requestTimeoutNanos);
+        links.breakOverdue(now, requestTimeoutNanos, deliveryTimeoutNanos);
         FlotillaError discardReason = transaction == null ? null : transaction.discardReason();
         if (discardReason != null) {
             failAll(discardReason);
@@ -260,7 +260,7 @@ public final class Sender implements RecordRouter.Rejections {
 
     private void launch(PartitionQueue queue, ProducerBatch batch, BrokerNode leader, long now) {
         ByteBuffer entry = queue.launch(batch, now);
-        if (transaction != null && batch.attempts() == 1) {
+        if (transaction != null && !BatchView.at(entry, entry.position()).isTransactional()) {
             BatchPatch.transactional(BatchView.at(entry, entry.position()), true);
         }
         PartitionQueue.Key key = queue.key();

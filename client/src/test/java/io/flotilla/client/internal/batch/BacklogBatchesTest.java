@@ -2,75 +2,136 @@ package io.flotilla.client.internal.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.client.ProducerConfig;
-import io.flotilla.model.id.TopicId;
-import io.flotilla.model.retry.Backoff;
+import io.flotilla.client.internal.batch.SenderStory.Attempt;
+import io.flotilla.client.internal.batch.SenderStory.Sent;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** A producer that keeps its buffer full, and a broker that reads its stream at a fixed rate. */
 class BacklogBatchesTest {
-    private static final Map<String, String> DEFAULTS = Map.of("bootstrap.servers", "localhost:1");
+    private static final PendingRecord.Content RECORD = new PendingRecord.Content(null, new byte[4_000], List.of());
+    private static final int FAST = 20_000_000;
 
-    @Test
-    void batchesGrowWithTheBacklogUpToTheRequestSize() {
-        assertThat(batchSizes(DEFAULTS, 20_000))
-                .allMatch(bytes -> bytes <= 1 << 20)
-                .anyMatch(bytes -> bytes > 1_000_000);
-    }
+    private final List<Integer> sizes = new ArrayList<>();
+    private final Set<byte[]> lateArrays = Collections.newSetFromMap(new IdentityHashMap<>());
+    private int retries;
 
-    @Test
-    void shortBacklogKeepsTheDefaultSize() {
-        assertThat(batchSizes(DEFAULTS, 200)).isNotEmpty().allMatch(bytes -> bytes <= 16_384);
-    }
-
-    @Test
-    void configuredBatchSizeIsNeverExceeded() {
-        assertThat(batchSizes(Map.of("bootstrap.servers", "localhost:1", "batch.size", "16384"), 2_000))
-                .isNotEmpty()
-                .allMatch(bytes -> bytes <= 16_384);
-    }
-
-    /** At the lowest quota or link rate that still delivers the whole backlog in time. */
     @ParameterizedTest
-    @CsvSource({"5, 30000, 120000", "5, 5000, 120000", "5, 30000, 1200000", "32, 30000, 120000"})
-    void noBatchTimesOutBehindTheOthersInFlight(int inFlight, int requestMs, int deliveryMs) {
-        List<Integer> sizes = batchSizes(
-                Map.of(
-                        "bootstrap.servers", "localhost:1",
-                        "max.in.flight.requests.per.connection", String.valueOf(inFlight),
-                        "request.timeout.ms", String.valueOf(requestMs),
-                        "delivery.timeout.ms", String.valueOf(deliveryMs)),
-                10_000);
-        double bytesPerMs = sum(sizes) / deliveryMs;
-        assertThat(sum(sizes.subList(sizes.size() - inFlight, sizes.size() - 1)) / bytesPerMs)
-                .isLessThan(requestMs + 1_000);
+    @CsvSource({"1, none", "6, none", "6, lz4"})
+    void backlogFillsBatchesToWhatAConsumerFetchesByDefault(int partitions, String codec) throws InterruptedException {
+        produce(new SenderStory(Map.of("compression.type", codec), partitions), 150, FAST);
+
+        assertThat(sizes).allMatch(bytes -> bytes < 1 << 20);
+        assertThat(sizes.stream().filter(bytes -> bytes > 750_000).count()).isGreaterThan(60);
     }
 
-    private static double sum(List<Integer> sizes) {
-        return sizes.stream().mapToInt(bytes -> bytes).sum();
+    @Test
+    void recordAfterABacklogWaitsOnlyForItsLingerInASmallArray() throws InterruptedException {
+        var story = new SenderStory(Map.of(), 1);
+        produce(story, 50, FAST);
+        story.send(1);
+
+        assertThat(story.after(10).attempts().get(0).command().entry().array().length)
+                .isLessThan(17_000);
     }
 
-    private static List<Integer> batchSizes(Map<String, String> config, int records) {
-        ProducerSettings settings = ProducerConfig.of(config).settings();
-        ProducerSettings.Batching batching = settings.batching();
-        var queue = new PartitionQueue(
-                new PartitionQueue.Key("songs", new TopicId(new UUID(0, 1)), 0),
-                settings,
-                new Backoff(new Backoff.Limits(10, 10)),
-                new BatchBuffers(batching));
-        var content = new PendingRecord.Content(null, new byte[1_000], List.of());
-        for (int i = 0; i < records; i++) {
-            queue.add(
-                    new PendingRecord(new PendingRecord.Target("songs", 0, 0), content, new SenderStory.Sent()),
-                    batching.batchBytes(),
-                    batching.backlogBatchBytes());
+    @ParameterizedTest
+    @CsvSource({"batch.size, 16384, 16384", "max.request.size, 100000, 100000", "buffer.memory, 1000000, 250000"})
+    void configuredLimitIsNeverExceeded(String key, String value, int bytesMax) throws InterruptedException {
+        produce(new SenderStory(Map.of(key, value), 1), 50, FAST);
+
+        assertThat(Collections.max(sizes)).isBetween(bytesMax / 2, bytesMax);
+    }
+
+    @Test
+    void batchesOfAQueueStayAtASixteenthOfTheBacklog() throws InterruptedException {
+        produce(new SenderStory(Map.of(), 6).topicConfig("retention.share.groups", "workers"), 100, FAST);
+
+        assertThat(Collections.max(sizes)).isLessThan(400_000);
+    }
+
+    @Test
+    void topicsLimitIsNeverExceeded() throws InterruptedException {
+        produce(new SenderStory(Map.of(), 1).topicConfig("max.message.bytes", "300000"), 50, FAST);
+
+        assertThat(Collections.max(sizes)).isBetween(250_000, 300_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1", "6", "14"})
+    void grownArraysAreReusedAndFollowBufferMemory(int partitions) throws InterruptedException {
+        produce(new SenderStory(Map.of("buffer.memory", "8000000"), partitions), 150, FAST);
+
+        assertThat(lateArrays.stream().mapToLong(array -> array.length).sum()).isLessThan(2 * 8_000_000);
+    }
+
+    /** The lowest rates deliver a full buffer only just within the delivery timeout. */
+    @ParameterizedTest
+    @CsvSource({
+        "1, 5, 30000, 120000, 320000", "6, 5, 30000, 120000, 350000", "6, 5, 30000, 120000, 900000",
+        "30, 5, 30000, 120000, 400000", "1, 5, 5000, 120000, 320000", "6, 5, 2000, 120000, 5000000",
+        "1, 5, 30000, 1200000, 32000", "1, 32, 30000, 120000, 320000"
+    })
+    void noRequestTimesOutUnderAQuota(int partitions, String inFlight, String requestMs, String deliveryMs, int rate)
+            throws InterruptedException {
+        var config = Map.of(
+                "max.in.flight.requests.per.connection", inFlight,
+                "request.timeout.ms", requestMs,
+                "delivery.timeout.ms", deliveryMs);
+        produce(new SenderStory(config, partitions), 100, rate);
+
+        assertThat(retries).isZero();
+    }
+
+    @Test
+    void quotaThatIsSetAtFullSpeedTimesNothingOutAndShrinksTheBatches() throws InterruptedException {
+        produce(new SenderStory(Map.of(), 6), 200, FAST, 400_000);
+
+        assertThat(retries).isZero();
+        assertThat(sizes.subList(sizes.size() - 50, sizes.size())).allMatch(bytes -> bytes < 400_000);
+    }
+
+    /** Each rate applies to an equal share of the records. As a quota does, it allows a burst and a debt. */
+    private void produce(SenderStory story, int megabytes, int... bytesPerSecond) throws InterruptedException {
+        int records = megabytes * 250;
+        List<Sent> sent = new ArrayList<>();
+        Deque<Attempt> unread = new ArrayDeque<>();
+        long tokens = bytesPerSecond[0];
+        int streams = story.streamsOpened();
+        int done = 0;
+        while (done < records) {
+            while (sent.size() < records && story.hasRoomFor(RECORD)) {
+                sent.add(story.offer(sent.size() % story.partitions(), 0, RECORD));
+            }
+            if (story.after(10).streamsOpened() > streams) {
+                streams = story.streamsOpened();
+                retries++;
+                unread.clear();
+            }
+            unread.addAll(story.attempts());
+            int rate = bytesPerSecond[done * bytesPerSecond.length / records];
+            tokens = Math.min(rate, tokens + rate / 100);
+            while (tokens > 0 && !unread.isEmpty()) {
+                Attempt attempt = unread.remove();
+                sizes.add(attempt.batch().uncompressedSize());
+                tokens -= attempt.batch().uncompressedSize();
+                if (done > records / 2) {
+                    lateArrays.add(attempt.command().entry().array());
+                }
+                story.acknowledge(attempt, 0);
+            }
+            while (done < sent.size() && sent.get(done).isDone()) {
+                assertThat(sent.get(done++).offset()).isNotNegative();
+            }
         }
-        return queue.removeAll().stream()
-                .map(batch -> batch.close().remaining())
-                .toList();
     }
 }

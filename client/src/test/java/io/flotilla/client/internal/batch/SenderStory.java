@@ -1,7 +1,9 @@
 package io.flotilla.client.internal.batch;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
+import io.flotilla.client.ProducerConfig;
 import io.flotilla.client.internal.batch.ProduceTransport.ProduceCommand;
 import io.flotilla.client.internal.routing.BrokerNode;
 import io.flotilla.client.internal.routing.MetadataFollower;
@@ -20,6 +22,7 @@ import io.flotilla.model.record.Codec;
 import io.flotilla.model.retry.Backoff;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -33,10 +36,12 @@ final class SenderStory {
     private static final TopicId TOPIC = new TopicId(new UUID(0, 1));
     private static final Endpoint BROKER = new Endpoint("broker", 1);
 
-    private final Inbox inbox = new Inbox(1 << 20, 1, () -> {});
+    private final Inbox inbox;
+    private final Map<String, String> topicConfigs = new HashMap<>();
     private final Brokers brokers = new Brokers();
     private final Sender sender;
     private final int partitions;
+    private final long bufferBytes;
     private long nowNanos;
     private long revision = 1;
     private int epoch;
@@ -82,6 +87,10 @@ final class SenderStory {
             return new Attempt(command, batch.producerId(), batch.baseSequence());
         }
 
+        BatchView batch() {
+            return BatchView.at(command.entry(), command.entry().position());
+        }
+
         int epoch() {
             return command.destination().leaderEpoch();
         }
@@ -93,11 +102,13 @@ final class SenderStory {
         private ProduceTransport.StreamListener stream;
         private WatchTransport.Listener watch;
         private int watchesOpened;
+        private int streamsOpened;
         private long nextProducerId = 1;
 
         @Override
         public ProduceStream open(Endpoint broker, StreamListener listener) {
             stream = listener;
+            streamsOpened++;
             return new ProduceStream() {
                 @Override
                 public void send(ProduceCommand command) {
@@ -141,7 +152,24 @@ final class SenderStory {
     }
 
     SenderStory(int batchBytes, int partitions, Sender.Transaction transaction) {
-        this.partitions = partitions;
+        this(settings(batchBytes), partitions, transaction);
+    }
+
+    /** A producer with the defaults and these configs, which has written one record to partition 0. */
+    SenderStory(Map<String, String> config, int partitions) {
+        this(settings(config), partitions, null);
+        topicConfigs.put("max.message.bytes", "1048588");
+        assertThatCode(() -> send(1)).doesNotThrowAnyException();
+        acknowledge(after(10).attempts().get(0), 0);
+    }
+
+    private static ProducerSettings settings(Map<String, String> config) {
+        var all = new HashMap<>(config);
+        all.put("bootstrap.servers", "localhost:1");
+        return ProducerConfig.of(all).settings();
+    }
+
+    private static ProducerSettings settings(int batchBytes) {
         var delivery = new ProducerSettings.Delivery(
                 Acks.ALL,
                 true,
@@ -149,8 +177,13 @@ final class SenderStory {
                 Integer.MAX_VALUE,
                 new ProducerSettings.Timing(
                         DELIVERY_TIMEOUT_MS, 1_000, new Backoff.Limits(10, 10), new Backoff.Limits(10, 10)));
-        var settings = new ProducerSettings(
-                new ProducerSettings.Batching(batchBytes, 0, 1 << 20, 1_000, Codec.NONE), delivery);
+        return new ProducerSettings(new ProducerSettings.Batching(batchBytes, 0, 1 << 20, 1_000, Codec.NONE), delivery);
+    }
+
+    private SenderStory(ProducerSettings settings, int partitions, Sender.Transaction transaction) {
+        this.partitions = partitions;
+        this.bufferBytes = settings.batching().bufferBytes();
+        this.inbox = new Inbox(bufferBytes, 1, () -> {});
         var random = new SplittableRandom(1);
         var metadata = new MetadataFollower(brokers, List.of(BROKER), new Backoff.Limits(10, 10), random);
         sender = new Sender(
@@ -178,11 +211,17 @@ final class SenderStory {
 
     /** Adds a record to the inbox without running the sender. Only the topic "songs" exists. */
     Sent offer(String topic, int partition) throws InterruptedException {
+        return offer(
+                new PendingRecord.Target(topic, partition, 0), new PendingRecord.Content(null, new byte[8], List.of()));
+    }
+
+    Sent offer(int partition, long timestampMs, PendingRecord.Content content) throws InterruptedException {
+        return offer(new PendingRecord.Target("songs", partition, timestampMs), content);
+    }
+
+    private Sent offer(PendingRecord.Target target, PendingRecord.Content content) throws InterruptedException {
         Sent listener = new Sent();
-        PendingRecord record = new PendingRecord(
-                new PendingRecord.Target(topic, partition, 0),
-                new PendingRecord.Content(null, new byte[8], List.of()),
-                listener);
+        PendingRecord record = new PendingRecord(target, content, listener);
         record.enqueuedAt(nowNanos);
         inbox.offer(record, 0);
         return listener;
@@ -214,7 +253,8 @@ final class SenderStory {
                 true,
                 new MetadataUpdate.Brokers(List.of(new BrokerNode(1, BROKER, "", false)), List.of()),
                 new MetadataUpdate.Topics(
-                        List.of(new TopicView("songs", TOPIC, Collections.nCopies(partitions, partition), Map.of())),
+                        List.of(new TopicView(
+                                "songs", TOPIC, Collections.nCopies(partitions, partition), Map.copyOf(topicConfigs))),
                         List.of())));
         advance();
         return this;
@@ -225,6 +265,23 @@ final class SenderStory {
         List<Attempt> seen = List.copyOf(brokers.attempts);
         brokers.attempts.clear();
         return seen;
+    }
+
+    SenderStory topicConfig(String key, String value) {
+        topicConfigs.put(key, value);
+        return leaderEpoch(epoch);
+    }
+
+    boolean hasRoomFor(PendingRecord.Content content) {
+        return bufferBytes - inbox.usedBytes() >= content.sizeBytes();
+    }
+
+    int partitions() {
+        return partitions;
+    }
+
+    int streamsOpened() {
+        return brokers.streamsOpened;
     }
 
     int watchesOpened() {

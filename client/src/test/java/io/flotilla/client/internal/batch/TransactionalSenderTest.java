@@ -16,7 +16,7 @@ class TransactionalSenderTest {
     private Identity producer = new Identity(70, 0);
     private FlotillaError discardReason;
 
-    private final SenderStory story = new SenderStory(1, 2, new Sender.Transaction() {
+    private final Sender.Transaction transaction = new Sender.Transaction() {
         @Override
         public String id() {
             return "payments";
@@ -36,7 +36,20 @@ class TransactionalSenderTest {
         public FlotillaError discardReason() {
             return discardReason;
         }
-    });
+    };
+
+    private final SenderStory story = new SenderStory(1, 2, transaction);
+
+    @Test
+    void partsOfASplitBatchKeepItsTransactionAndSequences() throws InterruptedException {
+        var batching = new SenderStory(1_000, 1, transaction);
+        batching.send(2);
+        List<Attempt> parts = batching.reject(batching.attempts().get(0), ErrorCode.MESSAGE_TOO_LARGE)
+                .attempts();
+
+        assertThat(parts).map(Attempt::sequence).containsExactly(0, 1);
+        assertThat(parts).map(Attempt::batch).allMatch(part -> part.isTransactional() && part.crcMatches());
+    }
 
     @Test
     void eachEpochStartsAtSequenceZero() throws InterruptedException {

@@ -1,0 +1,133 @@
+package io.flotilla.client.internal.batch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.client.internal.batch.SenderStory.Attempt;
+import io.flotilla.client.internal.batch.SenderStory.Sent;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.Outcome;
+import io.flotilla.model.record.BatchValidator;
+import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.RecordHeader;
+import io.flotilla.model.record.RecordReader;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The topic's max.message.bytes is lowered while batches are queued and in flight. */
+class BatchSplitTest {
+    private static final int LIMIT = 2_000;
+
+    private final List<Sent> sent = new ArrayList<>();
+    private final List<PendingRecord.Content> contents = new ArrayList<>();
+    private final Map<Long, Integer> nextSequences = new HashMap<>(Map.of(1L, 1));
+
+    /** Each record's timestamp is its index. */
+    private final List<Long> log = new ArrayList<>();
+
+    private SenderStory story = new SenderStory(Map.of(), 1);
+
+    @ParameterizedTest
+    @CsvSource({"none, true", "none, false", "lz4, true", "gzip, false"})
+    void everyRecordIsStoredOnceAndInOrder(String codec, boolean inMetadata) throws InterruptedException {
+        story = new SenderStory(Map.of("compression.type", codec, "retries", "1"), 1);
+        offer(1_000, 300);
+        story.after(10);
+        if (inMetadata) {
+            story.topicConfig("max.message.bytes", String.valueOf(LIMIT));
+        }
+        serve();
+
+        assertThat(log).isEqualTo(LongStream.range(0, 1_000).boxed().toList());
+        assertThat(sent).map(Sent::offset).isEqualTo(log);
+    }
+
+    @Test
+    void onlyARecordAboveTheLimitFails() throws InterruptedException {
+        offer(70, 300);
+        offer(1, LIMIT);
+        offer(200, 300);
+        serve();
+
+        assertThat(sent.remove(70).outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(log).hasSize(270).isSorted().doesNotHaveDuplicates();
+        assertThat(sent).map(Sent::offset).isSorted();
+    }
+
+    @Test
+    void batchInDoubtThatWasNotAppendedIsStored() throws InterruptedException {
+        offer(20, 300);
+        story.after(10).attempts();
+        story.streamBreaks();
+        serve();
+
+        assertThat(sent).map(Sent::offset).isEqualTo(log);
+    }
+
+    @Test
+    void batchInDoubtThatWasAppendedIsNotStoredAgain() throws InterruptedException {
+        offer(20, 300);
+        append(story.after(10).attempts().get(0).batch());
+        story.streamBreaks();
+        serve();
+
+        assertThat(log).hasSize(20);
+        assertThat(sent).map(Sent::outcome).containsOnly(Outcome.UNKNOWN);
+    }
+
+    @Test
+    void unsentBatchIsSplitWithoutARejection() throws InterruptedException {
+        offer(20, 300);
+        story.after(0).topicConfig("max.message.bytes", String.valueOf(LIMIT));
+
+        assertThat(story.after(10).attempts())
+                .isNotEmpty()
+                .allMatch(attempt -> attempt.batch().sizeBytes() <= LIMIT);
+    }
+
+    private void offer(int records, int valueBytes) throws InterruptedException {
+        for (int i = 0; i < records; i++) {
+            var value = new byte[valueBytes];
+            new Random(i / 2).nextBytes(value);
+            var header = new RecordHeader("é" + i, i % 2 == 0 ? null : ByteBuffer.wrap(value, 0, i % 5));
+            var content = new PendingRecord.Content(i % 2 == 0 ? null : new byte[i % 3], value, List.of(header));
+            contents.add(content);
+            sent.add(story.offer(0, sent.size(), content));
+        }
+    }
+
+    private void serve() {
+        while (!sent.stream().allMatch(Sent::isDone)) {
+            for (Attempt attempt : story.after(10).attempts()) {
+                if (attempt.batch().sizeBytes() > LIMIT) {
+                    story.reject(attempt, ErrorCode.MESSAGE_TOO_LARGE);
+                } else if (attempt.sequence() != nextSequences.getOrDefault(attempt.producerId(), 0)) {
+                    story.reject(attempt, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
+                } else {
+                    assertThat(BatchValidator.validate(attempt.command().entry(), LIMIT))
+                            .isInstanceOf(BatchValidator.Valid.class);
+                    story.acknowledge(attempt, append(attempt.batch()));
+                }
+            }
+        }
+    }
+
+    private long append(BatchView batch) {
+        nextSequences.put(batch.producerId(), batch.baseSequence() + batch.recordCount());
+        for (RecordReader record = RecordReader.of(batch); record.next(); ) {
+            PendingRecord.Content content = contents.get((int) record.timestampMs());
+            assertThat(record.keyBytes()).isEqualTo(content.key());
+            assertThat(record.valueBytes()).isEqualTo(content.value());
+            assertThat(record.headers()).isEqualTo(content.headers());
+            log.add(record.timestampMs());
+        }
+        return log.size() - (long) batch.recordCount();
+    }
+}
