@@ -52,7 +52,7 @@ final class LeaderStreams {
     void send(
             Endpoint leader,
             ProduceTransport.Destination destination,
-            ByteBuffer batches,
+            List<ByteBuffer> batches,
             long previous,
             String transactionalId,
             int timeoutMs,
@@ -93,9 +93,7 @@ final class LeaderStreams {
         void send(ProduceTransport.ProduceCommand command, ResponseHandler handler) {
             lastSendNanos = clock.nanos();
             long deadlineNanos = lastSendNanos + TimeUnit.MILLISECONDS.toNanos(command.timeoutMs());
-            inFlight.put(
-                    command.correlationId(),
-                    new InFlight(handler, deadlineNanos, command.entry().remaining()));
+            inFlight.put(command.correlationId(), new InFlight(handler, deadlineNanos, command.sizeBytes()));
             stream.send(command);
             stream.flush();
         }

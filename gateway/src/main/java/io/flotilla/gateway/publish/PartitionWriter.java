@@ -31,8 +31,11 @@ import org.jspecify.annotations.Nullable;
  * can be discarded. Confined to the loop.
  */
 final class PartitionWriter {
-    /** With this many requests in flight, small batches wait and are then coalesced into one request. */
+    /** With this many requests in flight, batches may wait and are then coalesced into one request. */
     private static final int IN_FLIGHT_COALESCING = 5;
+
+    /** Below 1 MiB, up to which a leader validates a request without a thread hand-off. */
+    private static final int REQUEST_BYTES_MAX = 1_000_000;
 
     private static final int IN_FLIGHT_MAX = 32;
     private static final int ATTEMPT_TIMEOUT_MS_MAX = 10_000;
@@ -181,9 +184,8 @@ final class PartitionWriter {
             }
             bytes += next.sizeBytes();
             boolean fits = taken.isEmpty()
-                    ? attempts.size()
-                            < (next.isSentAlone() || isNextRequestFull() ? IN_FLIGHT_MAX : IN_FLIGHT_COALESCING)
-                    : !taken.get(0).isSentAlone() && !next.isSentAlone() && bytes <= BatchEncoder.BATCH_BYTES_MAX;
+                    ? mayStartRequest(next)
+                    : !taken.get(0).isSentAlone() && !next.isSentAlone() && bytes <= REQUEST_BYTES_MAX;
             fits &= transactionalId.isEmpty() || (attempts.isEmpty() && taken.isEmpty());
             if (!fits || next.sequence() <= last) { // a resent sequence waits until nothing is in flight
                 break;
@@ -194,14 +196,28 @@ final class PartitionWriter {
         return taken;
     }
 
-    /** Whether waiting would coalesce nothing more. Estimated from the first two batches, to take constant time. */
-    private boolean isNextRequestFull() {
-        if (queue.size() < 2) {
+    /** A batch waits for a full request only while as much is in flight, which keeps the leader busy. */
+    private boolean mayStartRequest(PendingBatch first) {
+        if (attempts.size() >= IN_FLIGHT_MAX) {
             return false;
         }
+        if (attempts.size() < IN_FLIGHT_COALESCING || first.isSentAlone()) {
+            return true;
+        }
+        long bytesInFlight = 0;
+        for (Attempt attempt : attempts) {
+            bytesInFlight += attempt.sizeBytes;
+        }
+        return bytesInFlight >= REQUEST_BYTES_MAX
+                ? queuedBytes() > REQUEST_BYTES_MAX
+                : first.isLarge() || queuedBytes() > BatchEncoder.BATCH_BYTES_MAX;
+    }
+
+    /** Estimated from the first two batches, to take constant time. The queue must not be empty. */
+    private long queuedBytes() {
         Iterator<PendingBatch> batches = queue.iterator();
-        long bytes = ((long) batches.next().sizeBytes() + batches.next().sizeBytes()) * queue.size() / 2;
-        return bytes > BatchEncoder.BATCH_BYTES_MAX;
+        long first = batches.next().sizeBytes();
+        return batches.hasNext() ? (first + batches.next().sizeBytes()) * queue.size() / 2 : first;
     }
 
     private long lastSequenceInFlight() {
@@ -235,17 +251,7 @@ final class PartitionWriter {
         attempts.add(attempt);
         int timeoutMs = (int) Math.min(ATTEMPT_TIMEOUT_MS_MAX, TimeUnit.NANOSECONDS.toMillis(remainingNanos) + 1);
         var destination = new ProduceTransport.Destination(partition.topic(), partition.partition(), leaderEpoch);
-        streams.send(leader, destination, concatenate(entries), previous, transactionalId, timeoutMs, attempt);
-    }
-
-    private static ByteBuffer concatenate(List<ByteBuffer> entries) {
-        if (entries.size() == 1) {
-            return entries.get(0);
-        }
-        var bytes = ByteBuffer.allocate(
-                entries.stream().mapToInt(ByteBuffer::remaining).sum());
-        entries.forEach(bytes::put);
-        return bytes.flip();
+        streams.send(leader, destination, entries, previous, transactionalId, timeoutMs, attempt);
     }
 
     /** Returns unfinished batches to the queue in their order. Outstanding responses will be ignored. */
@@ -290,6 +296,7 @@ final class PartitionWriter {
         /** For each batch, the position of its first record in the request. */
         private final int[] offsetDeltas;
 
+        private final int sizeBytes;
         private final long lastSequence;
         private final @Nullable SharedBatch sharedInDoubt;
         private final boolean resendsSharedBatch;
@@ -299,6 +306,7 @@ final class PartitionWriter {
         Attempt(List<PendingBatch> batches, int[] offsetDeltas, boolean pipelined) {
             this.batches = batches;
             this.offsetDeltas = offsetDeltas;
+            this.sizeBytes = batches.stream().mapToInt(PendingBatch::sizeBytes).sum();
             this.lastSequence = batches.get(batches.size() - 1).sequence();
             this.sharedInDoubt = batches.get(0).sharedInDoubt();
             this.resendsSharedBatch = sharedInDoubt != null && batches.get(0).isShared();

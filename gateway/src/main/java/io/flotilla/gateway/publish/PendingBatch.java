@@ -17,8 +17,8 @@ final class PendingBatch {
     /** A retry this close to the deadline would likely turn a certain NOT_APPLIED into UNKNOWN. */
     private static final long RETRY_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(50);
 
-    /** Larger batches are not worth the copy that coalescing takes. */
-    private static final int COALESCE_BYTES_MAX = 32 << 10;
+    /** Larger batches are not worth the copy that merging takes. */
+    private static final int MERGE_BYTES_MAX = 32 << 10;
 
     private static final ByteBuffer RELEASED = ByteBuffer.allocate(0);
 
@@ -77,7 +77,6 @@ final class PendingBatch {
         this.sequence = sequence;
         this.predecessor = predecessor;
         this.sharedBytesMax = sharedBytesMax;
-        this.sentAlone = entry.remaining() > COALESCE_BYTES_MAX;
     }
 
     int partition() {
@@ -101,7 +100,7 @@ final class PendingBatch {
     }
 
     boolean mayShare(int sharedBytes) {
-        return sharedBytes <= sharedBytesMax && !inDoubt && view().isKafkaEncoded();
+        return sharedBytes <= sharedBytesMax && !isLarge() && !inDoubt && view().isKafkaEncoded();
     }
 
     void join(SharedBatch batch, int firstRecord) {
@@ -153,6 +152,10 @@ final class PendingBatch {
         return request.remainingNanos(nowNanos);
     }
 
+    boolean isLarge() {
+        return sizeBytes > MERGE_BYTES_MAX;
+    }
+
     boolean isSentAlone() {
         return sentAlone;
     }
@@ -193,7 +196,7 @@ final class PendingBatch {
             if (!inDoubt) {
                 leaveSharedBatch();
             }
-            sentAlone |= retryAlone || shared != null;
+            sentAlone |= retryAlone || shared != null || isLarge();
         }
     }
 

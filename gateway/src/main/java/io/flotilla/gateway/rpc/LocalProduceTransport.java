@@ -94,10 +94,9 @@ final class LocalProduceTransport implements ProduceTransport {
          * buffer to a file would copy it to direct memory anyway.
          */
         private void submit(ProduceCommand command) {
-            ByteBuffer entry = command.entry();
-            MessagePool.Lease copy = messages.allocate(entry.remaining());
-            ByteBuffer batches = copy.bytes().duplicate().put(0, entry, entry.position(), entry.remaining());
-            heldBytes.addAndGet(entry.remaining());
+            MessagePool.Lease copy = messages.allocate(command.sizeBytes());
+            ByteBuffer batches = command.copyTo(copy.bytes().duplicate());
+            heldBytes.addAndGet(batches.remaining());
             inFlight++;
             var append = new Append(command.correlationId(), copy);
             try {

@@ -91,7 +91,7 @@ class PublishApiTest {
                         .addHeaders(Header.newBuilder().setKey("h"))));
 
         BatchPatch.assign(sent.get(0).batches().get(0), 0, 0, 0);
-        assertThat(sent.get(0).command().entry())
+        assertThat(sent.get(0).command().entries().get(0))
                 .isEqualTo(new RecordBatchBuilder(Codec.NONE, 0)
                         .producer(1, 0, 0)
                         .add(gateway.wallMs(), null, null)
@@ -149,8 +149,8 @@ class PublishApiTest {
         sent.get(1).acknowledge(8);
 
         assertThat(sent.get(1).broker()).isEqualTo(2);
-        assertThat(sent.get(1).command().entry())
-                .isEqualTo(sent.get(0).command().entry());
+        assertThat(sent.get(1).command().entries())
+                .isEqualTo(sent.get(0).command().entries());
         assertThat(response(0).getResults(0).getOffset()).isEqualTo(8);
     }
 
@@ -235,7 +235,7 @@ class PublishApiTest {
 
     @Test
     void failedBatchStopsTheRestOfItsRequest() {
-        publish(request(2, 200_000));
+        publish(request(2, 600_000));
         sent.get(0).reject(ErrorCode.INVALID_RECORD);
         sent.get(1).reject(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
         assertFailed(0, ErrorCode.INVALID_RECORD, Outcome.NOT_APPLIED);

@@ -27,12 +27,12 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
-import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchValidator;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.SparseSequence;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -64,7 +64,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
     record Sent(int broker, ProduceTransport.ProduceCommand command, ProduceTransport.StreamListener stream) {
         List<BatchView> batches() {
             List<BatchView> batches = new ArrayList<>();
-            BatchRegion.of(command.entry()).forEach(batches::add);
+            command.entries().forEach(entry -> batches.add(BatchView.at(entry, 0)));
             return batches;
         }
 
@@ -157,7 +157,8 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
         return new ProduceTransport.ProduceStream() {
             @Override
             public void send(ProduceTransport.ProduceCommand command) {
-                assertThat(BatchValidator.validate(command.entry(), 1 << 20, true))
+                assertThat(BatchValidator.validate(
+                                command.copyTo(ByteBuffer.allocate(command.sizeBytes())), 1 << 20, true))
                         .isInstanceOf(BatchValidator.Valid.class);
                 sent.add(new Sent(broker.port(), command, listener));
             }

@@ -39,6 +39,7 @@ class SharedBatchTest {
     private final List<Long> log = new ArrayList<>();
     private final NavigableMap<Long, List<Long>> bySequence = new TreeMap<>();
     private long invalidRecord = -1;
+    private int batchBytesMax = 1 << 20;
     private ErrorCode rejection = ErrorCode.INVALID_TIMESTAMP;
 
     private record Call(PublishSession session, CompletableFuture<PublishResponse> response) {
@@ -83,10 +84,51 @@ class SharedBatchTest {
     @Test
     void fullRequestsDoNotWaitBehindFiveInFlight() {
         for (int i = 0; i < 40; i++) {
-            call(sized(i, 200_000));
+            call(sized(i, 1_000_000));
             gateway.pass(0);
         }
         assertThat(sent).hasSize(32);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10_000, 100_000})
+    void backlogFillsRequestsButNotStoredBatches(int valueBytes) {
+        List<Call> calls = backlog(valueBytes);
+
+        assertThat(sent.get(sent.size() - 1).command().sizeBytes()).isBetween(900_000, 1 << 20);
+        serveFrom(0);
+        assertThat(sent).flatMap(Sent::batches).allMatch(batch -> batch.sizeBytes() <= BatchEncoder.BATCH_BYTES_MAX);
+        assertThat(calls).flatMap(Call::offsets).isEqualTo(log).isSorted();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {10_000, 100_000})
+    void filledRequestsWithLostResponsesAreStoredOnce(int valueBytes) {
+        List<Call> calls = backlog(valueBytes);
+        List<Sent> lost = List.copyOf(sent);
+        loseResponses();
+        lost.subList(0, lost.size() - 1).forEach(this::serve);
+        serveFrom(lost.size());
+
+        assertThat(calls).flatMap(Call::offsets).isEqualTo(log).isSorted();
+    }
+
+    @Test
+    void loweredMaxMessageBytesFailsNoCallThatFits() {
+        List<Call> calls = backlog(10_000);
+        batchBytesMax = 11_000;
+        serveFrom(0);
+
+        assertThat(calls).flatMap(Call::offsets).isEqualTo(log).isSorted();
+    }
+
+    @Test
+    void largeBatchesDoNotWaitUntilAFullRequestIsInFlight() {
+        for (int i = 1; i <= 10; i++) {
+            call(sized(i, 100_000));
+            gateway.pass(0);
+            assertThat(sent).hasSize(i);
+        }
     }
 
     @Test
@@ -224,6 +266,15 @@ class SharedBatchTest {
         assertThat(Arrays.stream(rounds)).allMatch(count -> count > 200 && count < 300);
     }
 
+    private List<Call> backlog(int valueBytes) {
+        List<Call> calls = new ArrayList<>();
+        for (int i = 0; i < 4_000_000 / valueBytes; i++) {
+            calls.add(call(sized(i, valueBytes)));
+            gateway.pass(0);
+        }
+        return calls;
+    }
+
     private void loseResponses() {
         gateway.elect(2);
         gateway.pass(10);
@@ -243,7 +294,9 @@ class SharedBatchTest {
         List<Long> records = request.batches().stream()
                 .flatMap(batch -> records(batch).stream())
                 .toList();
-        if (request.batches().size() == 1 && records.equals(bySequence.get(request.sequence()))) {
+        if (request.batches().stream().anyMatch(batch -> batch.sizeBytes() > batchBytesMax)) {
+            request.reject(ErrorCode.MESSAGE_TOO_LARGE);
+        } else if (request.batches().size() == 1 && records.equals(bySequence.get(request.sequence()))) {
             request.acknowledge(log.indexOf(records.get(0)));
         } else if (request.batches().size() == 1 && bySequence.containsKey(request.sequence())) {
             request.reject(ErrorCode.INVALID_REQUEST);

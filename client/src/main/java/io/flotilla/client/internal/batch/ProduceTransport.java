@@ -4,6 +4,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.OptionalLong;
 
 /** Sends batches to brokers. Called by the producer's loop, which also runs the listeners. */
@@ -15,10 +16,10 @@ public interface ProduceTransport {
     void initProducer(Endpoint broker, long timeoutMs, IdentityListener listener);
 
     /**
-     * One batch to append.
+     * One request to append.
      *
      * @param timeoutMs the request timeout; a batch that times out before the append is rejected as NOT_APPLIED
-     * @param entry the encoded batch, from position to limit; must not change until the response arrives
+     * @param entries the encoded batches, each from position to limit; must not change until the response arrives
      * @param sparseAfter set if sequences may have gaps: the sequence of the batch that must precede this one, or -1
      *     for any
      * @param transactionalId empty unless the batch is transactional
@@ -28,7 +29,7 @@ public interface ProduceTransport {
             Destination destination,
             Acks acks,
             int timeoutMs,
-            ByteBuffer entry,
+            List<ByteBuffer> entries,
             OptionalLong sparseAfter,
             String transactionalId) {
         public ProduceCommand(
@@ -38,7 +39,21 @@ public interface ProduceTransport {
                 int timeoutMs,
                 ByteBuffer entry,
                 OptionalLong sparseAfter) {
-            this(correlationId, destination, acks, timeoutMs, entry, sparseAfter, "");
+            this(correlationId, destination, acks, timeoutMs, List.of(entry), sparseAfter, "");
+        }
+
+        public int sizeBytes() {
+            int bytes = 0;
+            for (ByteBuffer entry : entries) {
+                bytes += entry.remaining();
+            }
+            return bytes;
+        }
+
+        /** Copies the entries into an empty buffer, and returns it flipped. */
+        public ByteBuffer copyTo(ByteBuffer target) {
+            entries.forEach(entry -> target.put(entry.duplicate()));
+            return target.flip();
         }
     }
 

@@ -272,7 +272,7 @@ public final class Sender implements RecordRouter.Rejections {
                 new Destination(key.topicId(), key.partition(), queue.knownEpoch()),
                 settings.delivery().acks(),
                 timeoutMs,
-                entry.duplicate(),
+                List.of(entry.duplicate()),
                 OptionalLong.empty(),
                 transaction == null ? "" : transaction.id());
         counters.sent(batch.records().size(), entry.remaining(), batch.attempts() > 1);

@@ -98,7 +98,7 @@ public final class GrpcProduceTransport implements ProduceTransport {
     }
 
     static ProduceFrame frame(ProduceCommand command) {
-        return new ProduceFrame(command.entry(), fields(command));
+        return new ProduceFrame(command.entries(), fields(command));
     }
 
     /** The command's request, without its batches. */

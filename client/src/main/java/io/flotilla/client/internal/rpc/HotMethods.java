@@ -16,6 +16,7 @@ import io.grpc.Status;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /** Wire-compatible Produce and Fetch methods whose marshallers pass encoded batches through without parsing them. */
 final class HotMethods {
@@ -38,7 +39,7 @@ final class HotMethods {
      * @param batches encoded entries, from position to limit; must not change until the broker has responded
      * @param fields every other field
      */
-    record ProduceFrame(ByteBuffer batches, ProduceRequest fields) {}
+    record ProduceFrame(List<ByteBuffer> batches, ProduceRequest fields) {}
 
     /**
      * A FetchResponse in two parts.
@@ -51,7 +52,11 @@ final class HotMethods {
     private static final class ProduceFrames extends OutgoingMarshaller<ProduceFrame> {
         @Override
         public InputStream stream(ProduceFrame frame) {
-            return new SplicedMessage(frame.fields().toByteArray(), RegionBytes.of(frame.batches()));
+            List<ByteBuffer> batches = frame.batches();
+            RegionBytes region = batches.size() == 1
+                    ? RegionBytes.of(batches.get(0))
+                    : RegionBytes.concat(batches.stream().map(RegionBytes::of).toList());
+            return new SplicedMessage(frame.fields().toByteArray(), region);
         }
     }
 

@@ -40,7 +40,7 @@ class BacklogBatchesTest {
         produce(story, 50, FAST);
         story.send(1);
 
-        assertThat(story.after(10).attempts().get(0).command().entry().array().length)
+        assertThat(story.after(10).attempts().get(0).command().entries().get(0).array().length)
                 .isLessThan(17_000);
     }
 
@@ -125,7 +125,7 @@ class BacklogBatchesTest {
                 sizes.add(attempt.batch().uncompressedSize());
                 tokens -= attempt.batch().uncompressedSize();
                 if (done > records / 2) {
-                    lateArrays.add(attempt.command().entry().array());
+                    lateArrays.add(attempt.command().entries().get(0).array());
                 }
                 story.acknowledge(attempt, 0);
             }

@@ -51,7 +51,7 @@ class BackloggedBrokerTest {
     }
 
     private static int records(Attempt attempt) {
-        var entry = attempt.command().entry();
+        var entry = attempt.command().entries().get(0);
         return BatchView.at(entry, entry.position()).recordCount();
     }
 }

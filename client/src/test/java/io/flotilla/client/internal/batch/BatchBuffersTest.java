@@ -31,6 +31,6 @@ class BatchBuffersTest {
     }
 
     private static byte[] array(Attempt attempt) {
-        return attempt.command().entry().array();
+        return attempt.command().entries().get(0).array();
     }
 }

@@ -111,7 +111,8 @@ class BatchSplitTest {
                 } else if (attempt.sequence() != nextSequences.getOrDefault(attempt.producerId(), 0)) {
                     story.reject(attempt, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
                 } else {
-                    assertThat(BatchValidator.validate(attempt.command().entry(), LIMIT))
+                    assertThat(BatchValidator.validate(
+                                    attempt.command().entries().get(0), LIMIT))
                             .isInstanceOf(BatchValidator.Valid.class);
                     story.acknowledge(attempt, append(attempt.batch()));
                 }

@@ -83,12 +83,14 @@ final class SenderStory {
     /** One produce request, with the producer id and sequence that it had when sent. */
     record Attempt(ProduceCommand command, long producerId, int sequence) {
         static Attempt of(ProduceCommand command) {
-            BatchView batch = BatchView.at(command.entry(), command.entry().position());
+            BatchView batch = BatchView.at(
+                    command.entries().get(0), command.entries().get(0).position());
             return new Attempt(command, batch.producerId(), batch.baseSequence());
         }
 
         BatchView batch() {
-            return BatchView.at(command.entry(), command.entry().position());
+            return BatchView.at(
+                    command.entries().get(0), command.entries().get(0).position());
         }
 
         int epoch() {

@@ -200,7 +200,8 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
     }
 
     private static Batch decoded(ProduceCommand command) {
-        BatchView view = BatchView.at(command.entry(), command.entry().position());
+        BatchView view =
+                BatchView.at(command.entries().get(0), command.entries().get(0).position());
         List<Long> values = new ArrayList<>();
         RecordReader records = RecordReader.of(view);
         while (records.next()) {

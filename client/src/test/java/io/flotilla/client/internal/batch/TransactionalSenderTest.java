@@ -59,8 +59,8 @@ class TransactionalSenderTest {
         producer = new Identity(70, 1);
         story.send(1);
         Attempt next = story.attempts().get(0);
-        BatchView batch =
-                BatchView.at(next.command().entry(), next.command().entry().position());
+        BatchView batch = BatchView.at(
+                next.command().entries().get(0), next.command().entries().get(0).position());
 
         assertThat(first).extracting(Attempt::sequence).containsExactly(0, 1);
         assertThat(next.sequence()).isZero();
