@@ -24,7 +24,8 @@
 #   list              list the benchmarks; "groups" selects group-join and group-replace, "headline" the main
 #                     throughput and latency workloads
 #   table             measure and print the table of docs/benchmarks.md, or only some rows (default: 3 rounds of 3 s
-#                     after 12 s of warm-up). They replace their earlier rounds in FILE (default
+#                     after 12 s of warm-up; without --duration, kafka-keyed* and idle* have longer rounds).
+#                     They replace their earlier rounds in FILE (default
 #                     bench/target/table.jsonl); --update-docs rewrites the checked-in results and pages instead.
 #                     Results of another commit or host move to FILE.old. The sustained-* rows need 48 GB of disk.
 #                     A failed row does not stop the others. --flotilla-only runs one variant, to compare two builds
@@ -65,6 +66,11 @@
 #                     synced,kafka for *txn-*, sustained-*, stub-*, kafka-read-* and kafka-topic-*; otherwise
 #                     replicated,kafka). stub-publish-single and -stream also run noop, a service that stores nothing
 #   --jvm-option=OPT  JVM option for the nodes and clients of both systems; repeatable
+#   --flotilla-jvm-option=OPT
+#                     JVM option for Flotilla's nodes only, which overrides those of scripts/flotilla; repeatable.
+#                     A collector, such as -XX:+UseParallelGC, replaces the launcher's
+#   --flotilla-java-home DIR
+#                     JDK for Flotilla's nodes only
 #   --output FILE     append one JSON object per round
 #
 # For the workloads that produce or consume for a fixed time:
@@ -73,7 +79,7 @@
 #   --partitions N    override the partition count (at most 10000)
 #   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*,
 #                     stub-*, kafka-read-* and kafka-topic-*; multiplies the producers of *txn-*
-#   --rate N          override the records per second of ack-*, e2e-* and kafka-tail-* (at most 1000000)
+#   --rate N          override the records per second of ack-*, e2e-*, kafka-keyed* and kafka-tail-* (at most 1000000)
 #   --secure          mutual TLS on every port, and ACLs; needs openssl; not with stubs
 #   --acls N          with --secure, add this many ACLs of other principals (at most 99000)
 #   --flame-graph DIR write a CPU flame graph per process and round; Maven downloads async-profiler
@@ -112,9 +118,9 @@ measured_commit() {
   fi
 }
 
-launcher=() heap=(-Xmx256m)
+launcher=() heap=(-Xmx256m) kafka_version=''
 bench() {
-  "${launcher[@]}" "$(java_command)" "${heap[@]}" -Dflotilla.bench.commit="$(measured_commit)" \
+  "${launcher[@]}" "$(java_command)" "${heap[@]}" -Dflotilla.bench.commit="$(measured_commit)" -Dflotilla.bench.kafka="$kafka_version" \
     -cp "$target/flotilla/lib/*:$FLOTILLA_LIB/*" io.flotilla.bench.Main "$@"
 }
 
@@ -128,11 +134,18 @@ with_kafka=true
 case $1 in backlog | distance | gateway | machine | kv | queue-latency | silent-failover) with_kafka=false ;; esac
 if [ "$1" = failover ] && [[ " $* " != *[\ =]kafka\ * ]]; then with_kafka=false; fi
 if [ "$1" = scale ] && [[ " $* " == *" --flotilla-only "* ]]; then with_kafka=false; fi
-if $with_kafka && ! [ "$target/kafka/complete" -nt "$FLOTILLA_ROOT/bench/kafka/pom.xml" ]; then
-  say "fetching Kafka's jars into $target/kafka"
-  mvn -B -ntp -q -Dstyle.color=never -f "$FLOTILLA_ROOT/bench/kafka/pom.xml" dependency:copy-dependencies -DoutputDirectory="$target/kafka/lib"
-  cp "$FLOTILLA_ROOT/bench/kafka/log4j2.properties" "$target/kafka/"
-  touch "$target/kafka/complete"
+kafka=$target/kafka profile=()
+[ "$1" != mirror ] || kafka=$target/kafka-mirror profile=(-Pmirror)
+if $with_kafka; then
+  if ! cmp -s "$FLOTILLA_ROOT/bench/kafka/pom.xml" "$kafka/fetched.xml"; then
+    say "fetching Kafka's jars into $kafka"
+    rm -rf "${kafka:?}" # the jars of an earlier version would stay on the class path
+    mvn -B -ntp -q -Dstyle.color=never -f "$FLOTILLA_ROOT/bench/kafka/pom.xml" "${profile[@]}" dependency:copy-dependencies \
+      -DoutputDirectory="$kafka/lib"
+    cp "$FLOTILLA_ROOT/bench/kafka/log4j2.properties" "$kafka/"
+    cp "$FLOTILLA_ROOT/bench/kafka/pom.xml" "$kafka/fetched.xml"
+  fi
+  kafka_version=$(basename "$kafka"/lib/kafka_*.jar .jar | cut -d- -f2-)
 fi
 if [[ " $* " == *" --flame-graph"[\ =]* ]]; then
   library=linux-x64/libasyncProfiler.so
@@ -147,7 +160,8 @@ if [[ " $* " == *" --flame-graph"[\ =]* ]]; then
 fi
 work=$target/work
 [ "$1" != backlog ] || work=$target/slow-disk-$$
-paths=(--flotilla-lib "$FLOTILLA_LIB" --bench-lib "$target/flotilla/lib" --kafka "$target/kafka" --work "$work")
+paths=(--flotilla-lib "$FLOTILLA_LIB" --bench-lib "$target/flotilla/lib" --kafka "$kafka" --work "$work"
+  --launcher "$FLOTILLA_SCRIPTS/flotilla")
 certificates=(--certificate-script "$FLOTILLA_SCRIPTS/make-certificate.sh")
 
 # Installs RabbitMQ's server and load generator once; fails if either is unavailable.

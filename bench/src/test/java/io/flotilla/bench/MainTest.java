@@ -20,6 +20,7 @@ class MainTest {
         "--partitions=0, between 1 and 10000",
         "--connections=1001, between 1 and 1000",
         "--rate=0, between 1 and 1000000",
+        "--flotilla-java-home=missing, missing has no bin/java",
         "--variants=noop, ack-rf3 has no variant noop",
         "--variants=fast, kafka-fsync"
     })

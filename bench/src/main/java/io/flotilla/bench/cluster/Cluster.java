@@ -311,6 +311,19 @@ public final class Cluster implements AutoCloseable {
         return process.info().totalCpuDuration().orElse(Duration.ZERO).toMillis() / MILLIS;
     }
 
+    /** The bytes that the nodes have written directly, or dirtied in the page cache: write_bytes of /proc/PID/io. */
+    public long writtenBytes() throws IOException {
+        long bytes = 0;
+        for (long pid : pids()) {
+            for (String line : Files.readAllLines(Path.of("/proc/" + pid + "/io"))) {
+                if (line.startsWith("write_bytes: ")) {
+                    bytes += Long.parseLong(line.substring(line.indexOf(' ') + 1));
+                }
+            }
+        }
+        return bytes;
+    }
+
     public WireBytes wireBytes() throws IOException {
         return WireBytes.of(ports.base(), ports.last(size));
     }

@@ -1,12 +1,13 @@
 package io.flotilla.bench.cluster;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Flotilla nodes with both roles, started without the launcher script to get the same JVM flags as Kafka's. */
+/** Flotilla nodes with both roles. */
 public final class FlotillaNodes implements Nodes {
     private static final int CLIENT = 0;
     private static final int INTERNAL = 1;
@@ -47,15 +48,8 @@ public final class FlotillaNodes implements Nodes {
     public void format(Path folder) {}
 
     @Override
-    public List<String> command(Path folder) {
-        return home.jvm(
-                "-Dlogback.configurationFile=logback-server.xml",
-                "-Dio.netty.jfr.enabled=false",
-                "-cp",
-                Home.jars(home.flotillaLib()),
-                "io.flotilla.cli.Main",
-                "server",
-                folder.resolve("server.properties").toString());
+    public List<String> command(Path folder) throws IOException {
+        return home.launcher().command(home, folder);
     }
 
     @Override

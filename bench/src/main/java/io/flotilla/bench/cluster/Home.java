@@ -16,8 +16,11 @@ import java.util.List;
  * @param work the directory for node data; a cluster deletes its own after a successful run
  * @param jvmOptions additional options for every node and load generator
  */
-public record Home(Path flotillaLib, Path benchLib, Path kafka, Path work, List<String> jvmOptions) {
-    /** The command line of a node or load generator. Both systems get the JVM flags of Kafka's launcher. */
+public record Home(Path flotillaLib, Path benchLib, Path kafka, Path work, List<String> jvmOptions, Launcher launcher) {
+    /** The CPU time of a compiler thread that has exited could not be attributed to the compiler. */
+    static final String KEEP_COMPILER_THREADS = "-XX:-UseDynamicNumberOfCompilerThreads";
+
+    /** The command line of a peer's node or of a load generator, with the JVM flags of Kafka's start script. */
     List<String> jvm(String... arguments) {
         List<String> command = new ArrayList<>(List.of(
                 java(),
@@ -27,8 +30,7 @@ public record Home(Path flotillaLib, Path benchLib, Path kafka, Path work, List<
                 "-XX:MaxGCPauseMillis=20",
                 "-XX:InitiatingHeapOccupancyPercent=35",
                 "-XX:+ExplicitGCInvokesConcurrent"));
-        // The CPU time of a compiler thread that has exited could not be attributed to the compiler.
-        command.add("-XX:-UseDynamicNumberOfCompilerThreads");
+        command.add(KEEP_COMPILER_THREADS);
         command.addAll(jvmOptions);
         command.addAll(List.of(arguments));
         return command;

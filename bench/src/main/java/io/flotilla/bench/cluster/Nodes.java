@@ -15,7 +15,7 @@ public interface Nodes {
     void format(Path folder) throws IOException;
 
     /** The command that starts a node from the folder's server.properties. */
-    List<String> command(Path folder);
+    List<String> command(Path folder) throws IOException;
 
     /** A node's client endpoint. */
     String client(int node, Ports ports);

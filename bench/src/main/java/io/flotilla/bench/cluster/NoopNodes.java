@@ -2,6 +2,7 @@ package io.flotilla.bench.cluster;
 
 import io.flotilla.bench.load.LoadClients;
 import io.flotilla.bench.rpc.NoopServer;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -25,13 +26,15 @@ public record NoopNodes(Home home, String endpoint) implements Nodes {
     public void format(Path folder) {}
 
     @Override
-    public List<String> command(Path folder) {
-        return home.jvm(
-                "-Dio.netty.jfr.enabled=false",
-                "-cp",
-                home.driverClassPath(LoadClients.FLOTILLA),
-                NoopServer.class.getName(),
-                endpoint);
+    public List<String> command(Path folder) throws IOException {
+        return home.launcher()
+                .command(
+                        home,
+                        folder,
+                        "-cp",
+                        home.driverClassPath(LoadClients.FLOTILLA),
+                        NoopServer.class.getName(),
+                        endpoint);
     }
 
     @Override

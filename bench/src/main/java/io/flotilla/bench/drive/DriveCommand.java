@@ -10,6 +10,7 @@ import picocli.CommandLine.Command;
         subcommands = {
             ProduceCommand.class,
             PublishCommand.class,
+            KeyedCommand.class,
             FillBacklogCommand.class,
             ConsumeCommand.class,
             ScanCommand.class,

@@ -3,7 +3,12 @@ package io.flotilla.bench.drive;
 import io.flotilla.model.time.Clock;
 import java.io.IOException;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Option;
 
@@ -22,8 +27,12 @@ final class Phases {
     private int durationSeconds;
 
     void run(Load load) throws IOException, InterruptedException, ExecutionException {
+        run(load, load);
+    }
+
+    void run(Load warmUp, Load load) throws IOException, InterruptedException, ExecutionException {
         if (warmUpSeconds > 0) {
-            load.run(warmUpSeconds);
+            warmUp.run(warmUpSeconds);
         }
         report("warm");
         report("measured "
@@ -43,6 +52,22 @@ final class Phases {
         work.run();
         double seconds = (clock.nanos() - start) / 1e9;
         System.out.println("seconds " + seconds);
+    }
+
+    /** Waits until the record with this index is due at a fixed rate per second, and returns that time. */
+    static long awaitTurn(Clock clock, long startNanos, long index, int rate) {
+        long intended = startNanos + TimeUnit.SECONDS.toNanos(index) / rate;
+        while (clock.nanos() < intended) {
+            LockSupport.parkNanos(intended - clock.nanos());
+        }
+        return intended;
+    }
+
+    /** Runs a task on a new thread. */
+    static <T> Future<T> fork(String thread, Callable<T> task) {
+        FutureTask<T> result = new FutureTask<>(task);
+        new Thread(result, "bench-" + thread).start();
+        return result;
     }
 
     void skipWarmUp() {

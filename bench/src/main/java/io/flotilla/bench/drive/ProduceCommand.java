@@ -16,7 +16,6 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -136,12 +135,9 @@ final class ProduceCommand implements Callable<Integer> {
         long records = (long) rate * seconds;
         long start = clock.nanos();
         for (long i = 0; i < records; i++) {
-            long intended = start + TimeUnit.SECONDS.toNanos(i) / rate;
             byte[] value = payload.value(i).clone();
+            long intended = Phases.awaitTurn(clock, start, i, rate);
             ByteBuffer.wrap(value).putLong(intended);
-            while (clock.nanos() < intended) {
-                LockSupport.parkNanos(intended - clock.nanos());
-            }
             send(i, value, failure -> {
                 acks.record(clock.nanos() - intended);
                 failures.ended(failure);

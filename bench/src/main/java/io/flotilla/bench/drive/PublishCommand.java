@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import picocli.CommandLine.Command;
@@ -77,13 +77,12 @@ final class PublishCommand implements Callable<Integer> {
         long start = clock.nanos();
         long deadline = start + TimeUnit.SECONDS.toNanos(seconds);
         AtomicLong next = new AtomicLong();
-        List<FutureTask<Long>> threads = new ArrayList<>();
+        List<Future<Long>> threads = new ArrayList<>();
         for (int i = 0; i < Math.max(1, callers); i++) {
-            threads.add(new FutureTask<>(() -> callUntil(deadline, publisher, payload, next)));
-            new Thread(threads.get(i), "bench-caller-" + i).start();
+            threads.add(Phases.fork("caller-" + i, () -> callUntil(deadline, publisher, payload, next)));
         }
         long sent = 0;
-        for (FutureTask<Long> thread : threads) {
+        for (Future<Long> thread : threads) {
             sent += thread.get();
         }
         publisher.flush();

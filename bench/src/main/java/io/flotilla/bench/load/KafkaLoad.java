@@ -36,6 +36,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 public final class KafkaLoad implements LoadClient {
     private static final long TIMEOUT_SECONDS = 5;
     private static final Duration GROUP_POLL = Duration.ofMillis(100);
+    private static final Duration JOIN_TIMEOUT = Duration.ofMinutes(2);
 
     @Override
     public LoadProducer producer(String bootstrap, String topic, Map<String, String> settings) {
@@ -99,6 +100,27 @@ public final class KafkaLoad implements LoadClient {
                 .toList();
         consumer.assign(all);
         consumer.seekToBeginning(all);
+        return adapt(consumer, listener);
+    }
+
+    /** Returns the only member of a new group, once it is at the end of every partition. */
+    public static LoadConsumer joinAtEnd(
+            String bootstrap, String topic, int partitions, String group, LoadConsumer.Listener listener) {
+        KafkaConsumer<byte[], byte[]> consumer = newConsumer(bootstrap, Map.of("group.id", group));
+        consumer.subscribe(List.of(topic));
+        for (int polls = 0; consumer.assignment().size() < partitions; polls++) {
+            if (polls == JOIN_TIMEOUT.dividedBy(GROUP_POLL)) {
+                consumer.close();
+                throw new IllegalStateException(
+                        "group " + group + " got no assignment within " + JOIN_TIMEOUT.toSeconds() + " s");
+            }
+            consumer.poll(GROUP_POLL);
+        }
+        consumer.assignment().forEach(consumer::position);
+        return adapt(consumer, listener);
+    }
+
+    private static LoadConsumer adapt(KafkaConsumer<byte[], byte[]> consumer, LoadConsumer.Listener listener) {
         return new LoadConsumer() {
             @Override
             public Polled poll() {
@@ -113,7 +135,7 @@ public final class KafkaLoad implements LoadClient {
 
             @Override
             public void toBeginning() {
-                consumer.seekToBeginning(all);
+                consumer.seekToBeginning(consumer.assignment());
             }
 
             @Override

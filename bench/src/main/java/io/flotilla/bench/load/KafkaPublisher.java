@@ -1,5 +1,6 @@
 package io.flotilla.bench.load;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -25,11 +26,15 @@ public final class KafkaPublisher implements LoadPublisher {
 
     @Override
     public void publish(List<byte[]> values) throws InterruptedException, ExecutionException {
+        List<Future<?>> awaited = new ArrayList<>();
         for (byte[] value : values) {
             Future<?> acknowledgement = producer.send(new ProducerRecord<>(topic, value), callback);
             if (synchronous) {
-                acknowledgement.get();
+                awaited.add(acknowledgement);
             }
+        }
+        for (Future<?> acknowledgement : awaited) {
+            acknowledgement.get();
         }
     }
 

@@ -26,6 +26,9 @@ final class Pages {
     private static final Pattern HEADLINE =
             Pattern.compile("(?m)^(\\|.*)(?:\\|[^|\\n]*){4}(<!-- ([a-z0-9-]+) (\\w+)(?: (\\w+))? -->)");
 
+    /** The version in the heading of a README's column. */
+    private static final Pattern KAFKA_VERSION = Pattern.compile("(?<=\\| Kafka )\\d[\\d.]+");
+
     private enum Verdict {
         WIN("win", "领先"),
         LOSS("loss", "落后"),
@@ -66,7 +69,8 @@ final class Pages {
         boolean queues = ResultTable.areQueues(results);
         String updated = queues
                 ? QUEUES.matcher(page).replaceAll(Matcher.quoteReplacement("\n" + table + "\n\n"))
-                : TABLE.matcher(page).replaceAll(Matcher.quoteReplacement(table));
+                : TABLE.matcher(KAFKA_VERSION.matcher(page).replaceAll(Matcher.quoteReplacement(kafkaVersion(results))))
+                        .replaceAll(Matcher.quoteReplacement(table));
         return HEADLINE.matcher(updated)
                 .replaceAll(row -> Matcher.quoteReplacement(
                         Measurement.isQueue(row.group(3)) == queues ? headline(row, results) : row.group()));
@@ -114,7 +118,7 @@ final class Pages {
                 results.stream().flatMap(measured -> measured.rounds().stream()).toList();
         return String.format(
                 Locale.ROOT,
-                "Measured with %s at %s: %s cores and Java %s, at a median load average of %.1f.",
+                "Measured with %s at %s: %s cores, Java %s and Kafka %s, at a median load average of %.1f.",
                 distinct(
                         results.stream()
                                 .filter(measured -> !measured.values(Variant.KAFKA, Measurement.VALUE)
@@ -126,9 +130,15 @@ final class Pages {
                 Origin.of(rounds.get(0)),
                 distinct(rounds, round -> round.path("cores").asText()),
                 distinct(rounds, round -> round.path("java").asText().split("[+-]", 2)[0]),
+                kafkaVersion(results),
                 Series.median(rounds.stream()
                         .map(round -> round.path("load").asDouble())
                         .toList()));
+    }
+
+    /** Releases up to 0.4.0 recorded no version, and ran 4.3.1. */
+    private static String kafkaVersion(List<Measurement> results) {
+        return results.get(0).rounds().get(0).path("kafka").asText("4.3.1");
     }
 
     private static <T> String distinct(List<T> items, Function<T, String> text) {

@@ -56,6 +56,8 @@ public final class ResultTable {
         if (measured.isLatency()) {
             labels.put(measured.latencyMetric() + "_p99_ms", "p99, ms");
         }
+        labels.put("e2e_p999_ms", "p99.9, ms");
+        labels.put("catch_up_mb_per_s", "Catch-up MB/s");
         // Transactions and workloads that measure ack latency send too few bytes for a meaningful cost per byte.
         if (measured.has("txns")) {
             labels.put("txn_p99_ms", "p99, ms");
@@ -67,6 +69,7 @@ public final class ResultTable {
             labels.put("broker_cpu_s_per_gb", "CPU s/GB");
             labels.put("machine_cpu_s_per_gb", "Machine CPU s/GB");
         }
+        labels.put("disk_written_bytes_per_byte", "Written bytes/byte");
         labels.keySet().removeIf(metric -> !measured.has(metric));
         return labels;
     }

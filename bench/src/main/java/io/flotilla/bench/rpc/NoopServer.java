@@ -25,7 +25,7 @@ public final class NoopServer extends StreamServiceGrpc.StreamServiceImplBase {
 
     private NoopServer() {}
 
-    /** Serves the HOST:PORT of the only argument until the process is killed. */
+    /** Serves the HOST:PORT of the first argument until the process is killed. */
     public static void main(String[] args) throws IOException, InterruptedException {
         String[] endpoint = args[0].split(":", 2);
         NettyServerBuilder.forAddress(new InetSocketAddress(endpoint[0], Integer.parseInt(endpoint[1])))

@@ -6,6 +6,7 @@ import io.flotilla.bench.cluster.FlotillaNodes;
 import io.flotilla.bench.cluster.Home;
 import io.flotilla.bench.cluster.KafkaNodes;
 import io.flotilla.bench.cluster.KvPeerCluster;
+import io.flotilla.bench.cluster.Launcher;
 import io.flotilla.bench.cluster.Nodes;
 import io.flotilla.bench.cluster.NoopNodes;
 import io.flotilla.bench.cluster.Ports;
@@ -14,15 +15,18 @@ import io.flotilla.bench.cluster.Security;
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.load.LoadClients;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
 /** The options for where clusters run. scripts/bench.sh supplies the directories. */
 public final class ClusterOptions {
     private static final int PORTS_APART = 100;
+    private static final Path OWN_JAVA_HOME = Path.of(System.getProperty("java.home"));
 
     @Option(
             names = "--base-port",
@@ -32,6 +36,19 @@ public final class ClusterOptions {
 
     @Option(names = "--jvm-option", description = "JVM option for the nodes and clients of both systems; repeatable")
     private List<String> jvmOptions = new ArrayList<>();
+
+    @Option(names = "--flotilla-jvm-option", description = "JVM option for Flotilla's nodes only; repeatable")
+    private List<String> flotillaJvmOptions = new ArrayList<>();
+
+    @Option(
+            names = "--flotilla-java-home",
+            paramLabel = "DIR",
+            converter = JavaHome.class,
+            description = "JDK for Flotilla's nodes only")
+    private Path flotillaJavaHome = OWN_JAVA_HOME;
+
+    @Option(names = "--launcher", hidden = true)
+    private Path launcher = Path.of("scripts/flotilla");
 
     @Option(names = "--flotilla-lib", required = true, hidden = true)
     private Path flotillaLib = Path.of("");
@@ -49,6 +66,17 @@ public final class ClusterOptions {
 
     List<String> jvmOptions() {
         return jvmOptions;
+    }
+
+    /** The options that affect a result, as typed on the command line. */
+    List<String> asArguments() {
+        List<String> arguments = new ArrayList<>();
+        jvmOptions.forEach(option -> arguments.add("--jvm-option=" + option));
+        flotillaJvmOptions.forEach(option -> arguments.add("--flotilla-jvm-option=" + option));
+        if (!flotillaJavaHome.equals(OWN_JAVA_HOME)) {
+            arguments.add("--flotilla-java-home=" + flotillaJavaHome);
+        }
+        return arguments;
     }
 
     /** Sets the heap of later JVMs, unless --jvm-option does. */
@@ -79,7 +107,7 @@ public final class ClusterOptions {
         if (c2NeedsCores && size > 1 && Runtime.getRuntime().availableProcessors() < 2 * size) {
             options.add(0, "-XX:TieredStopAtLevel=1");
         }
-        Home home = new Home(flotillaLib, benchLib, kafka, work, options);
+        Home home = home(options);
         if (variant == Variant.NOOP) {
             Ports ports = new Ports(basePort + PORTS_APART / 2);
             return new Cluster(new NoopNodes(home, ports), home, ports, 1, Optional.empty());
@@ -97,16 +125,33 @@ public final class ClusterOptions {
     }
 
     RabbitCluster rabbitCluster(Path installation) {
-        return new RabbitCluster(home(), installation, new Ports(basePort + PORTS_APART / 2));
+        return new RabbitCluster(home(jvmOptions), installation, new Ports(basePort + PORTS_APART / 2));
     }
 
     /** @param index 0 or 1, so that two can run at once */
     KvPeerCluster kvPeerCluster(Path installation, String name, int index) {
         return new KvPeerCluster(
-                home(), installation, new Ports(basePort + PORTS_APART + index * PORTS_APART / 2), name);
+                home(jvmOptions), installation, new Ports(basePort + PORTS_APART + index * PORTS_APART / 2), name);
     }
 
-    private Home home() {
-        return new Home(flotillaLib, benchLib, kafka, work, jvmOptions);
+    private Home home(List<String> options) {
+        return new Home(
+                flotillaLib,
+                benchLib,
+                kafka,
+                work,
+                options,
+                new Launcher(launcher, flotillaJavaHome, flotillaJvmOptions));
+    }
+
+    /** Given a wrong directory, the launcher would silently use the java on the path. */
+    static final class JavaHome implements CommandLine.ITypeConverter<Path> {
+        @Override
+        public Path convert(String directory) {
+            if (!Files.isExecutable(Path.of(directory, "bin", "java"))) {
+                throw new CommandLine.TypeConversionException(directory + " has no bin/java; name the home of a JDK");
+            }
+            return Path.of(directory);
+        }
     }
 }

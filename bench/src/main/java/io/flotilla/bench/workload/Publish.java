@@ -6,9 +6,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
-import java.util.TreeMap;
 
 /**
  * Writes uncompressed JSON events with default client settings.
@@ -23,6 +20,7 @@ record Publish(String name, int nodes, Client client, Calls calls, boolean zstdT
      */
     enum Calls {
         BATCHES("100 at a time", 100, 8, 0),
+        SERIAL("100 at a time from one synchronous caller", 100, 1, 1),
         SINGLE("one at a time from 32 synchronous callers", 1, 32, 32),
         STREAM("one at a time without waiting", 1, 0, 0);
 
@@ -96,8 +94,6 @@ record Publish(String name, int nodes, Client client, Calls calls, boolean zstdT
         for (Path segment : cluster.segments(round.topic() + "-")) {
             bytes += Files.size(segment);
         }
-        Map<String, Double> metrics = new TreeMap<>(figure.metrics());
-        metrics.put("disk_bytes_per_record", bytes / Objects.requireNonNull(metrics.get("topic_records")));
-        return new Figure(figure.value(), figure.cpuSeconds(), metrics);
+        return figure.with("disk_bytes_per_record", bytes / figure.metric("topic_records"));
     }
 }

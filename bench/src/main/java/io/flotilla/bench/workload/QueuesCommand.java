@@ -204,7 +204,7 @@ public final class QueuesCommand implements Callable<Integer> {
                 Results.format(figure.metrics())));
         List<String> options = new ArrayList<>(List.of(
                 "--warm-up=" + warmUp, "--duration=" + duration, "--consumers=" + consumers, "--prefetch=" + prefetch));
-        clusterOptions.jvmOptions().forEach(option -> options.add("--jvm-option=" + option));
+        options.addAll(clusterOptions.asArguments());
         for (String row : rows) {
             file.add(row, Results.toJson(Results.round(row, unit, part.column, round, figure, options)));
         }

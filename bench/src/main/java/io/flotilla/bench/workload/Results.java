@@ -47,13 +47,14 @@ final class Results {
         return result;
     }
 
-    /** Adds the origin, the Java version, the core count and the load average. */
+    /** Adds the origin, the versions of Java and Kafka, the core count and the load average. */
     static String toJson(Map<String, Object> result) throws IOException {
         Map<String, Object> line = new TreeMap<>(result);
         Origin origin = Origin.current();
         line.put("commit", origin.commit());
         line.put("host", origin.host());
         line.put("java", Runtime.version().toString());
+        line.put("kafka", System.getProperty("flotilla.bench.kafka", ""));
         line.put("cores", Runtime.getRuntime().availableProcessors());
         line.put("load", ManagementFactory.getOperatingSystemMXBean().getSystemLoadAverage());
         return new ObjectMapper().writeValueAsString(line);

@@ -4,6 +4,7 @@ import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.CpuTime;
 import io.flotilla.bench.cluster.Driver;
 import io.flotilla.bench.cluster.Profiler;
+import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.cluster.WireBytes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** One round of one variant. Samples CPU time and profiles between the end of the warm-up and the end of the load. */
@@ -20,6 +22,7 @@ public record Round(String name, String topic, LoadOptions options) {
     static final String WIRE_BYTES = "wire_bytes_per_byte";
     static final String RECORDS_PER_SECOND = "records_per_s";
 
+    private static final Set<String> WRITERS = Set.of("produce", "publish", "keyed");
     private static final Duration QUIET_SAMPLE = Duration.ofMillis(200);
     private static final double QUIET_CORES = 0.25;
     private static final int QUIET_SAMPLES_MAX = 15;
@@ -78,7 +81,13 @@ public record Round(String name, String topic, LoadOptions options) {
             for (long pid : flameGraphs.keySet()) {
                 profiler.start(pid);
             }
+            long writtenBefore = cluster.writtenBytes();
             Workload.Figure figure = sampler.sample(driver);
+            if (WRITERS.contains(command) && cluster.variant() != Variant.NOOP) {
+                double replicatedBytes = figure.metric("gb") * 1e9 * cluster.size();
+                figure = figure.with(
+                        "disk_written_bytes_per_byte", (cluster.writtenBytes() - writtenBefore) / replicatedBytes);
+            }
             for (Map.Entry<Long, Path> graph : flameGraphs.entrySet()) {
                 profiler.stop(graph.getKey(), graph.getValue());
             }

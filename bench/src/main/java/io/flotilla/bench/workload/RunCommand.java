@@ -166,7 +166,7 @@ public final class RunCommand implements Callable<Integer> {
     /** The options that affect a result, as typed on the command line. */
     private List<String> options() {
         List<String> options = new ArrayList<>(load.asArguments());
-        clusterOptions.jvmOptions().forEach(option -> options.add("--jvm-option=" + option));
+        options.addAll(clusterOptions.asArguments());
         return options;
     }
 

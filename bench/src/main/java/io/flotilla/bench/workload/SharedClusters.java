@@ -51,7 +51,7 @@ final class SharedClusters implements AutoCloseable {
     Workload.Figure run(SharedWorkload workload, Variant variant, LoadOptions options, boolean measured)
             throws IOException {
         Cluster cluster = running(variant);
-        if (measured && workload instanceof Sustained) {
+        if (measured && workload.runsAlone()) {
             deleteKeptTopics();
         }
         cluster.useSyncedTopics(variant == Variant.SYNCED);

@@ -21,6 +21,16 @@ interface SharedWorkload extends Workload {
         return false;
     }
 
+    /** The length of a round of the table, unless --duration is given. */
+    default int roundSeconds() {
+        return 3;
+    }
+
+    /** Whether its rounds come after those of other rows, once their topics are deleted. */
+    default boolean runsAlone() {
+        return false;
+    }
+
     /** How long the topic must be unused before a measured {@link #run}. */
     default Duration idleBeforeRun() {
         return Duration.ZERO;

@@ -47,6 +47,12 @@ record Sustained(String name, Produce produce) implements SharedWorkload {
         return Variant.DEFAULTS;
     }
 
+    /** It would evict the other rows' topics from the page cache. */
+    @Override
+    public boolean runsAlone() {
+        return true;
+    }
+
     @Override
     public void requireDisk(Path work) throws IOException {
         requireFree(work, Files.getFileStore(Files.createDirectories(work)).getUsableSpace());

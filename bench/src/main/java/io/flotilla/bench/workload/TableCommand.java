@@ -15,11 +15,13 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -55,8 +57,8 @@ public final class TableCommand implements Callable<Integer> {
             description = "seconds per row and system, up to half more while compiling (default 12)")
     private int warmUp = 12;
 
-    @Option(names = "--duration", description = "seconds per round (default 3)")
-    private int duration = 3;
+    @Option(names = "--duration", description = "seconds per round (default 3; more for keyed and idle rows)")
+    private @Nullable Integer duration;
 
     @Option(names = "--flotilla-only", description = "run only each row's first variant, to compare two builds")
     private boolean flotillaOnly;
@@ -158,11 +160,18 @@ public final class TableCommand implements Callable<Integer> {
         public String measure(TableRow row, Variant variant, int round) throws IOException {
             // The first second of a round opens connections and fills buffers.
             Workload.Figure figure = row.workload() instanceof SharedWorkload workload
-                    ? clusters.run(workload, variant, LoadOptions.of(1, duration, 1), true)
+                    ? clusters.run(
+                            workload,
+                            variant,
+                            LoadOptions.of(1, Objects.requireNonNullElse(duration, workload.roundSeconds()), 1),
+                            true)
                     : runOnFreshCluster(row, variant);
             print("round " + round, row, variant, figure);
-            List<String> options = new ArrayList<>(List.of("--warm-up=" + warmUp, "--duration=" + duration));
-            clusterOptions.jvmOptions().forEach(option -> options.add("--jvm-option=" + option));
+            List<String> options = new ArrayList<>(List.of("--warm-up=" + warmUp));
+            if (duration != null) {
+                options.add("--duration=" + duration);
+            }
+            options.addAll(clusterOptions.asArguments());
             return Results.toJson(
                     Results.round(row.name(), row.workload().unit(), variant.toString(), round, figure, options));
         }
@@ -202,7 +211,9 @@ public final class TableCommand implements Callable<Integer> {
                 figure.value(),
                 row.workload().unit());
         Map<String, Double> metrics = new LinkedHashMap<>(figure.metrics());
-        metrics.keySet().removeIf(name -> !name.matches("(broker|machine|disk)_.*") && !name.equals(Round.WIRE_BYTES));
+        metrics.keySet()
+                .removeIf(name ->
+                        !name.matches("(broker|machine|disk|e2e|catch_up)_.*") && !name.equals(Round.WIRE_BYTES));
         spec.commandLine().getOut().println(line + " " + Results.format(metrics));
     }
 }

@@ -32,6 +32,12 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
             plain("kafka-produce-rf3-json", DEFAULTS),
             plain("ack-rf3", DEFAULTS),
             plain("stub-read-rf3", DEFAULTS),
+            plain("kafka-keyed", DEFAULTS),
+            plain("kafka-keyed-catch-up", DEFAULTS),
+            plain("kafka-keyed-max-rate", DEFAULTS),
+            plain("idle", DEFAULTS),
+            plain("idle-rf3", DEFAULTS),
+            plain("stub-commit-40k", DEFAULTS),
             plain("leader-kill", DEFAULTS));
 
     /** Rows that run only when they are named. */

@@ -48,11 +48,10 @@ final class TableSchedule {
         }
     }
 
-    /** Sustained rows run last, because they would evict the others' topics from the page cache. */
     void run(int rounds) throws IOException {
-        for (boolean sustained : List.of(false, true)) {
+        for (boolean alone : List.of(false, true)) {
             List<TableRow> rows = unfinished.keySet().stream()
-                    .filter(row -> (row.workload() instanceof Sustained) == sustained)
+                    .filter(row -> (row.workload() instanceof SharedWorkload shared && shared.runsAlone()) == alone)
                     .toList();
             for (int round = 1; round <= rounds; round++) {
                 for (TableRow row : rows) {

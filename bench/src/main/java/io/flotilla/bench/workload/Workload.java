@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
 
 /** A benchmark that yields one figure per round, given a configured cluster that is not yet started. */
 interface Workload {
@@ -19,6 +21,16 @@ interface Workload {
     record Figure(double value, double cpuSeconds, Map<String, Double> metrics) {
         Figure(double value, double cpuSeconds) {
             this(value, cpuSeconds, Map.of());
+        }
+
+        double metric(String name) {
+            return Objects.requireNonNull(metrics.get(name), name);
+        }
+
+        Figure with(String metric, double measured) {
+            Map<String, Double> more = new TreeMap<>(metrics);
+            more.put(metric, measured);
+            return new Figure(value, cpuSeconds, more);
         }
     }
 

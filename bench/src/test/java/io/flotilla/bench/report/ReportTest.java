@@ -189,6 +189,13 @@ class ReportTest {
     }
 
     @Test
+    void aReadmeNamesTheKafkaVersionOfItsResults() throws IOException {
+        var results = read(produce("kafka", 1, "").replace("{", "{\"kafka\":\"9.8.7\","));
+
+        assertThat(Pages.update("| Kafka 4.3.1, no fsync |", results)).isEqualTo("| Kafka 9.8.7, no fsync |");
+    }
+
+    @Test
     void roundsWithDifferentOptionsAreNeverMerged() throws IOException {
         var measured = read(produce("synced", 10, "--warm-up=0"), produce("synced", 20, "--warm-up=60"));
 

@@ -33,6 +33,7 @@ class ScaleBenchmarkTest {
                         "--base-port=" + FreePorts.takeConsecutive(3),
                         "--flotilla-lib=" + NodeProcess.distribution(),
                         "--bench-lib=" + Repository.ROOT.resolve("bench/target/flotilla/lib"),
+                        "--launcher=" + Repository.ROOT.resolve("scripts/flotilla"),
                         "--kafka=" + work,
                         "--work=" + work);
 
