@@ -3,7 +3,7 @@
 #
 # Usage: bench.sh list
 #        bench.sh table [ROW...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
-#                 [--flotilla-only]
+#                 [--flotilla-only] [--batch-size BYTES]
 #        bench.sh NAME... [OPTION]...
 #        bench.sh machine [--duration S] [--output FILE]
 #        bench.sh report FILE [--plots DIR] [--update PAGE]...
@@ -80,6 +80,7 @@
 #   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*,
 #                     stub-*, kafka-read-* and kafka-topic-*; multiplies the producers of *txn-*
 #   --rate N          override the records per second of ack-*, e2e-*, kafka-keyed* and kafka-tail-* (at most 1000000)
+#   --batch-size N    batch.size of Kafka's unthrottled producer (at most 1000000); "table" otherwise picks the fastest
 #   --secure          mutual TLS on every port, and ACLs; needs openssl; not with stubs
 #   --acls N          with --secure, add this many ACLs of other principals (at most 99000)
 #   --flame-graph DIR write a CPU flame graph per process and round; Maven downloads async-profiler

@@ -41,7 +41,7 @@ public final class Cluster implements AutoCloseable {
     private final Map<Integer, Process> processes = new TreeMap<>();
     private final Map<LoadClients, Driver> shells = new EnumMap<>(LoadClients.class);
     private LoadClients client;
-    private boolean syncedTopics;
+    private Variant variant;
     private boolean reuseDrivers;
     private double killedCpuSeconds;
     private boolean failed = true;
@@ -55,7 +55,7 @@ public final class Cluster implements AutoCloseable {
         this.home = home;
         this.security = security;
         this.client = nodes.variant().system();
-        this.syncedTopics = nodes.variant() == Variant.SYNCED;
+        this.variant = nodes.variant();
         delete(folder);
         if (security.isPresent()) {
             security.get().issueCertificates(secrets(), size);
@@ -291,7 +291,7 @@ public final class Cluster implements AutoCloseable {
     }
 
     public Variant variant() {
-        return nodes.variant();
+        return variant;
     }
 
     public int size() {
@@ -337,9 +337,9 @@ public final class Cluster implements AutoCloseable {
         return client == LoadClients.KAFKA;
     }
 
-    /** Whether later topics on Flotilla have {@code durability=synced}. */
-    public void useSyncedTopics(boolean synced) {
-        syncedTopics = synced;
+    /** Gives later topics the durability of another variant of the same system. */
+    public void useVariant(Variant other) {
+        variant = other;
     }
 
     /** Makes later load generators share one JVM per client library, in which they run one at a time. */
@@ -374,7 +374,7 @@ public final class Cluster implements AutoCloseable {
                 library.name(),
                 "--bootstrap-server",
                 bootstrap(),
-                "--synced=" + syncedTopics,
+                "--synced=" + (variant == Variant.SYNCED || variant == Variant.KAFKA_FSYNC),
                 "--topic",
                 topic));
         arguments.addAll(List.of(more));

@@ -19,6 +19,9 @@ public enum Variant {
     /** Both systems with their default settings. */
     public static final List<Variant> DEFAULTS = List.of(SYNCED, KAFKA);
 
+    /** The variants of a row that writes. */
+    public static final List<Variant> WRITERS = List.of(SYNCED, KAFKA, KAFKA_FSYNC);
+
     private final LoadClients system;
 
     Variant(LoadClients system) {

@@ -21,7 +21,7 @@ class DriveOptions {
     @Option(names = "--stub", description = "produce or consume through StreamService on the first broker")
     boolean stub;
 
-    @Option(names = "--synced", description = "create Flotilla topics with durability=synced")
+    @Option(names = "--synced", description = "create topics with durability=synced, or on Kafka flush.messages=1")
     boolean synced;
 
     LoadAdmin admin() {

@@ -40,7 +40,7 @@ final class ProduceCommand implements Callable<Integer> {
     @Mixin
     private Phases phases = new Phases();
 
-    @Option(names = "--batch-bytes", defaultValue = "131072")
+    @Option(names = "--batch-bytes", defaultValue = "131072", description = "0 for the client's default batching")
     private int batchBytes;
 
     @Option(names = "--linger-ms", defaultValue = "5")
@@ -70,7 +70,9 @@ final class ProduceCommand implements Callable<Integer> {
         Payload payload = options.payload();
         Map<String, String> settings = new HashMap<>();
         settings.put("linger.ms", Integer.toString(lingerMs));
-        settings.put("batch.size", Integer.toString(batchBytes));
+        if (batchBytes > 0) {
+            settings.put("batch.size", Integer.toString(batchBytes));
+        }
         settings.put("buffer.memory", Integer.toString(Math.max(BUFFER_BYTES / connections, 2 * batchBytes)));
         settings.put("compression.type", options.compression);
         // Kafka's producer stalls until delivery.timeout.ms if a partition appears between its first two batches.

@@ -41,6 +41,9 @@ final class PublishCommand implements Callable<Integer> {
     @Option(names = "--call-records", defaultValue = "1")
     private int callRecords;
 
+    @Option(names = "--batch-bytes", defaultValue = "16384", description = "of Kafka's producer")
+    private int batchBytes;
+
     @Option(names = "--noop", description = "the server stores nothing")
     private boolean noop;
 
@@ -65,11 +68,11 @@ final class PublishCommand implements Callable<Integer> {
 
     private LoadPublisher publisher() {
         if (options.system == LoadClients.KAFKA) {
-            return new KafkaPublisher(options.bootstrap, options.topic, callers > 0, failures::ended);
+            return new KafkaPublisher(options.bootstrap, options.topic, callers > 0, batchBytes, failures::ended);
         }
         return callers > 0
                 ? new UnaryPublisher(options.firstBroker(), options.topic)
-                : new StreamPublisher(options.firstBroker(), options.topic);
+                : new StreamPublisher(options.firstBroker(), options.topic, callRecords * options.recordBytes);
     }
 
     private Map<String, Double> publish(LoadPublisher publisher, Payload payload, int seconds)

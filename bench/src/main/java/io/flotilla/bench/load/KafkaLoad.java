@@ -204,8 +204,11 @@ public final class KafkaLoad implements LoadClient {
     }
 
     private static NewTopic newTopic(LoadAdmin.Topic topic) {
-        return new NewTopic(topic.name(), topic.partitions(), (short) topic.replicationFactor())
-                .configs(topic.configs());
+        Map<String, String> configs = topic.configs();
+        if (topic.synced()) {
+            configs.put("flush.messages", "1");
+        }
+        return new NewTopic(topic.name(), topic.partitions(), (short) topic.replicationFactor()).configs(configs);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.flotilla.bench.load;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -9,7 +10,7 @@ import org.apache.kafka.clients.producer.Callback;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 
-/** Kafka's producer with its default settings, as the counterpart of a stub. Thread-safe. */
+/** Kafka's producer, as the counterpart of a stub. Thread-safe. */
 public final class KafkaPublisher implements LoadPublisher {
     private final KafkaProducer<byte[], byte[]> producer;
     private final String topic;
@@ -17,8 +18,11 @@ public final class KafkaPublisher implements LoadPublisher {
     private final Callback callback;
 
     /** A synchronous publisher does not linger: the default of 5 ms would limit each caller to 200 calls a second. */
-    public KafkaPublisher(String bootstrap, String topic, boolean synchronous, LoadProducer.Done done) {
-        this.producer = KafkaLoad.newProducer(bootstrap, synchronous ? LoadClient.NO_LINGER : Map.of());
+    public KafkaPublisher(String bootstrap, String topic, boolean synchronous, int batchBytes, LoadProducer.Done done) {
+        Map<String, String> settings = new HashMap<>(synchronous ? LoadClient.NO_LINGER : Map.of());
+        settings.put("batch.size", Integer.toString(batchBytes));
+        settings.put("buffer.memory", Integer.toString(IN_FLIGHT_BYTES));
+        this.producer = KafkaLoad.newProducer(bootstrap, settings);
         this.topic = topic;
         this.synchronous = synchronous;
         this.callback = (metadata, failure) -> done.ended(failure);

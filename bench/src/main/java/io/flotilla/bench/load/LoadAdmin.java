@@ -9,7 +9,7 @@ public interface LoadAdmin extends AutoCloseable {
     /**
      * A topic to create.
      *
-     * @param synced whether Flotilla fsyncs before it acknowledges, as it does by default; ignored by Kafka
+     * @param synced whether brokers fsync before they acknowledge
      */
     record Topic(String name, int partitions, int replicationFactor, boolean synced, Map<String, String> overrides) {
         public Topic(String name, int partitions, int replicationFactor, boolean synced) {

@@ -127,7 +127,7 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
     }
 
     boolean has(String metric) {
-        return rounds.get(0).has(metric);
+        return rounds.stream().anyMatch(round -> round.has(metric));
     }
 
     /** Whether {@code bench.sh queues} measured it. */

@@ -14,6 +14,7 @@ import java.util.stream.Stream;
 /** Formats measurements as a Markdown table: medians, ranges, and Flotilla's medians divided by its peers'. */
 public final class ResultTable {
     private static final String RABBITMQ = "rabbitmq";
+    private static final String BATCH_SIZE = "batch_size";
     private static final String NOT_MEASURED = "–";
 
     private ResultTable() {}
@@ -70,6 +71,7 @@ public final class ResultTable {
             labels.put("machine_cpu_s_per_gb", "Machine CPU s/GB");
         }
         labels.put("disk_written_bytes_per_byte", "Written bytes/byte");
+        labels.put(BATCH_SIZE, "`batch.size`");
         labels.keySet().removeIf(metric -> !measured.has(metric));
         return labels;
     }
@@ -84,12 +86,15 @@ public final class ResultTable {
             return NOT_MEASURED;
         }
         double median = Series.median(values);
+        if (metric.equals(BATCH_SIZE)) {
+            return Long.toString(Math.round(median));
+        }
         String cell = "%s (%s–%s)".formatted(round(median), round(values.get(0)), round(values.get(values.size() - 1)));
         if (!variant.equals(Variant.SYNCED.toString()) && !variant.equals(Variant.REPLICATED.toString())) {
             return cell;
         }
         return cell
-                + Stream.of(Variant.KAFKA.toString(), Variant.NOOP.toString(), RABBITMQ)
+                + Stream.of(Variant.KAFKA.toString(), Variant.KAFKA_FSYNC.toString(), Variant.NOOP.toString(), RABBITMQ)
                         .filter(peer -> Double.isFinite(measured.ratio(variant, peer, metric)))
                         .map(peer -> " " + ratio(measured, variant, peer, metric, "tie"))
                         .collect(Collectors.joining(","));

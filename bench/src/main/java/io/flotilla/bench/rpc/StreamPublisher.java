@@ -17,15 +17,17 @@ import org.jspecify.annotations.Nullable;
  * the callbacks of Kafka's producer; gRPC's default executor takes two thread hand-offs for each. Used by one thread.
  */
 public final class StreamPublisher implements LoadPublisher {
-    private static final int IN_FLIGHT_MAX = 10_000;
-
-    private final Semaphore window = new Semaphore(IN_FLIGHT_MAX);
+    private final int messagesMax;
+    private final Semaphore window;
     private final ManagedChannel channel;
     private final StreamObserver<PublishRequest> requests;
     private final String topic;
     private volatile @Nullable Throwable failure;
 
-    public StreamPublisher(String broker, String topic) {
+    /** @param messageBytes of the values of each message */
+    public StreamPublisher(String broker, String topic, int messageBytes) {
+        this.messagesMax = IN_FLIGHT_BYTES / messageBytes;
+        this.window = new Semaphore(messagesMax);
         this.channel = ManagedChannelBuilder.forTarget(broker)
                 .usePlaintext()
                 .directExecutor()
@@ -42,8 +44,8 @@ public final class StreamPublisher implements LoadPublisher {
 
     @Override
     public void flush() throws InterruptedException {
-        acquire(IN_FLIGHT_MAX);
-        window.release(IN_FLIGHT_MAX);
+        acquire(messagesMax);
+        window.release(messagesMax);
     }
 
     private void acquire(int permits) throws InterruptedException {
@@ -72,7 +74,7 @@ public final class StreamPublisher implements LoadPublisher {
         @Override
         public void onError(Throwable cause) {
             failure = cause;
-            window.release(IN_FLIGHT_MAX);
+            window.release(messagesMax);
         }
 
         @Override

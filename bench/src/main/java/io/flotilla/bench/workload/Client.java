@@ -1,5 +1,8 @@
 package io.flotilla.bench.workload;
 
+import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.load.LoadClients;
+
 /** The client that a workload uses. */
 enum Client {
     /** Flotilla's against Flotilla, and Kafka's against Kafka. */
@@ -12,5 +15,9 @@ enum Client {
 
     Client(String note) {
         this.note = note;
+    }
+
+    boolean isKafkasOn(Variant variant) {
+        return this == KAFKA || variant.system() == LoadClients.KAFKA;
     }
 }

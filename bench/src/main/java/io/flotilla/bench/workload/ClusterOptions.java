@@ -92,6 +92,10 @@ public final class ClusterOptions {
         c2NeedsCores = true;
     }
 
+    static boolean isShortOfCores(int nodes) {
+        return nodes > 1 && Runtime.getRuntime().availableProcessors() < 2 * nodes;
+    }
+
     public Path work() {
         return work;
     }
@@ -104,7 +108,7 @@ public final class ClusterOptions {
     public Cluster cluster(Variant variant, int size, Optional<Security> security) throws IOException {
         LoadClients system = variant.system();
         List<String> options = new ArrayList<>(jvmOptions);
-        if (c2NeedsCores && size > 1 && Runtime.getRuntime().availableProcessors() < 2 * size) {
+        if (c2NeedsCores && isShortOfCores(size)) {
             options.add(0, "-XX:TieredStopAtLevel=1");
         }
         Home home = home(options);

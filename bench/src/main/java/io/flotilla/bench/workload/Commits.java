@@ -10,6 +10,9 @@ import java.util.List;
 record Commits(String name) implements Workload {
     private static final int RECORDS = 100_000;
 
+    /** Lets Kafka's producer put a call's records into one batch. */
+    private static final int BATCH_SIZE = 131_072;
+
     @Override
     public String description() {
         return "bytes written to the device per byte, for 1,000 commits of 40 KB on a new node" + Client.STUB.note;
@@ -43,7 +46,7 @@ record Commits(String name) implements Workload {
         long writtenBefore = cluster.writtenBytes();
         double cpuBefore = cluster.cpuSeconds();
         try (Driver driver = cluster.drive(
-                "publish", round.topic(), Publish.Calls.SERIAL.arguments(cluster, 1, "--records=" + RECORDS))) {
+                "publish", round.topic(), Publish.Calls.SERIAL.arguments(1, BATCH_SIZE, "--records=" + RECORDS))) {
             driver.await("verified");
         }
         double bytes = (double) RECORDS * Records.PLAIN_JSON.bytes();

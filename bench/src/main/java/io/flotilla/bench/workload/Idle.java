@@ -28,7 +28,7 @@ record Idle(String name, int nodes) implements SharedWorkload {
 
     @Override
     public int roundSeconds() {
-        return 8;
+        return 5;
     }
 
     @Override
@@ -39,6 +39,12 @@ record Idle(String name, int nodes) implements SharedWorkload {
     @Override
     public void prepare(Cluster cluster, Round round) throws IOException {
         Topics.create(cluster, round.topic(), round.partitions(PARTITIONS));
+    }
+
+    /** Idling triggers no compilation. */
+    @Override
+    public Figure warmUp(Cluster cluster, Round round) {
+        return new Figure(0, 0);
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
+import io.flotilla.bench.cluster.Variant;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
@@ -40,7 +41,7 @@ final class IncidentRunner implements AutoCloseable {
     IncidentRunner(Cluster cluster) throws IOException {
         this.cluster = cluster;
         cluster.start();
-        cluster.useSyncedTopics(true);
+        cluster.useVariant(cluster.usesKafkaClient() ? Variant.KAFKA : Variant.SYNCED);
         this.admin = cluster.drive("admin", Topics.NAME, "--partitions=" + PARTITIONS, "--replication-factor=" + NODES);
         admin.request("create");
         this.load = new SteadyLoad(cluster.drive("steady-load", Topics.NAME));

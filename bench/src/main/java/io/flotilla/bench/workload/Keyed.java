@@ -20,8 +20,8 @@ record Keyed(String name, Kind kind) implements SharedWorkload {
 
     enum Kind {
         ALONE("median end-to-end latency at " + RATE + " records/s", 60),
-        CATCH_UP(ALONE.description + " beside a catch-up reader", 15),
-        MAX_RATE("highest rate with an end-to-end p99 under " + P99_LIMIT_MS + " ms", 4);
+        CATCH_UP(ALONE.description + " beside a catch-up reader", 10),
+        MAX_RATE("highest rate with an end-to-end p99 under " + P99_LIMIT_MS + " ms", 3);
 
         private final String description;
         private final int seconds;

@@ -25,7 +25,7 @@ record Latency(
     static Latency unbatched(String name, int nodes, int partitions, int rate, boolean endToEnd) {
         String description = "median %s latency at %d records/s, RF %d, %d partitions"
                 .formatted(endToEnd ? "end-to-end" : "acknowledgement", rate, nodes, partitions);
-        List<String> arguments = List.of(Records.KIB.arguments("--batch-bytes=16384", "--linger-ms=0"));
+        List<String> arguments = List.of(Records.KIB.arguments("--batch-bytes=0", "--linger-ms=0"));
         return new Latency(name, description, nodes, Client.OWN, partitions, rate, endToEnd ? 1 : 0, arguments);
     }
 

@@ -29,6 +29,10 @@ public final class LoadOptions {
     @Nullable
     Integer rate;
 
+    @Option(names = "--batch-size", description = "overrides the batch.size of Kafka's unthrottled producer")
+    @Nullable
+    Integer batchSize;
+
     @Option(names = "--secure", description = "use mutual TLS and ACLs")
     boolean secure;
 
@@ -62,6 +66,7 @@ public final class LoadOptions {
         options.partitions = partitions;
         options.connections = connections;
         options.rate = rate;
+        options.batchSize = batchSize;
         options.flameGraphs = flameGraphs;
         options.profiler = profiler;
         return options;
@@ -73,6 +78,7 @@ public final class LoadOptions {
         requireRange(command, "--partitions", partitions, 1, 10_000);
         requireRange(command, "--connections", connections, 1, 1_000);
         requireRange(command, "--rate", rate, 1, 1_000_000);
+        requireRange(command, "--batch-size", batchSize, 1, 1_000_000);
         requireRange(command, "--acls", acls, 0, 99_000);
         if (acls > 0 && !secure) {
             throw new ParameterException(command, "--acls " + acls + " needs --secure");
@@ -93,6 +99,9 @@ public final class LoadOptions {
         }
         if (rate != null) {
             arguments.add("--rate=" + rate);
+        }
+        if (batchSize != null) {
+            arguments.add("--batch-size=" + batchSize);
         }
         if (secure) {
             arguments.add("--secure");

@@ -8,39 +8,37 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Writes uncompressed JSON events with default client settings.
+ * Writes uncompressed JSON events.
  *
  * @param zstdTopic whether the topic has {@code compression.type=zstd}; its size on disk is then measured too
  */
 record Publish(String name, int nodes, Client client, Calls calls, boolean zstdTopic) implements SharedWorkload {
     private static final int PARTITIONS = 6;
 
-    /**
-     * How a stub sends, and how Kafka's producer does in its place. With 0 callers, one thread sends without waiting.
-     */
+    /** How both a stub and Kafka's producer send. With 0 callers, one thread sends without waiting. */
     enum Calls {
-        BATCHES("100 at a time", 100, 8, 0),
-        SERIAL("100 at a time from one synchronous caller", 100, 1, 1),
-        SINGLE("one at a time from 32 synchronous callers", 1, 32, 32),
-        STREAM("one at a time without waiting", 1, 0, 0);
+        BATCHES("100 at a time from 8 synchronous callers", 100, 8),
+        SERIAL("100 at a time from one synchronous caller", 100, 1),
+        SINGLE("one at a time from 32 synchronous callers", 1, 32),
+        STREAM("one at a time without waiting", 1, 0),
+        STREAM_BATCHES("100 at a time without waiting", 100, 0);
 
         private final String description;
         private final int records;
-        private final int stubCallers;
-        private final int kafkaCallers;
+        private final int callers;
 
-        Calls(String description, int records, int stubCallers, int kafkaCallers) {
+        Calls(String description, int records, int callers) {
             this.description = description;
             this.records = records;
-            this.stubCallers = stubCallers;
-            this.kafkaCallers = kafkaCallers;
+            this.callers = callers;
         }
 
-        String[] arguments(Cluster cluster, int partitions, String last) {
+        String[] arguments(int partitions, int batchSize, String last) {
             return Records.PLAIN_JSON.arguments(
                     "--partitions=" + partitions,
                     "--call-records=" + records,
-                    "--callers=" + (cluster.usesKafkaClient() ? kafkaCallers : stubCallers),
+                    "--callers=" + callers,
+                    "--batch-bytes=" + batchSize,
                     last);
         }
     }
@@ -73,6 +71,11 @@ record Publish(String name, int nodes, Client client, Calls calls, boolean zstdT
     }
 
     @Override
+    public List<Integer> batchSizes(Variant variant) {
+        return client.isKafkasOn(variant) && calls != Calls.SINGLE ? BatchSizes.ALL : List.of();
+    }
+
+    @Override
     public void prepare(Cluster cluster, Round round) throws IOException {
         cluster.reuseDrivers();
         if (cluster.variant() != Variant.NOOP) {
@@ -84,8 +87,10 @@ record Publish(String name, int nodes, Client client, Calls calls, boolean zstdT
     @Override
     public Figure run(Cluster cluster, Round round) throws IOException {
         cluster.useKafkaClient(client == Client.KAFKA);
-        String[] arguments =
-                calls.arguments(cluster, round.partitions(PARTITIONS), "--noop=" + (cluster.variant() == Variant.NOOP));
+        String[] arguments = calls.arguments(
+                round.partitions(PARTITIONS),
+                round.batchSize(BatchSizes.DEFAULT),
+                "--noop=" + (cluster.variant() == Variant.NOOP));
         Figure figure = round.measureAndVerify(cluster, Round.RECORDS_PER_SECOND, "publish", arguments);
         if (!zstdTopic) {
             return figure;

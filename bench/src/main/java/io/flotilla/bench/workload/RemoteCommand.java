@@ -5,6 +5,7 @@ import io.flotilla.bench.cluster.Bucket;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.CpuTime;
 import io.flotilla.bench.cluster.Driver;
+import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.load.LoadClients;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Producer;
@@ -137,7 +138,7 @@ public final class RemoteCommand implements Callable<Integer> {
             cluster.configure(REMOTE_CONFIG);
         }
         cluster.reuseDrivers();
-        cluster.useSyncedTopics(true);
+        cluster.useVariant(Variant.SYNCED);
         cluster.start();
         List<String> configs = new ArrayList<>(topicConfigs);
         configs.add("segment.bytes=" + SEGMENT_BYTES);

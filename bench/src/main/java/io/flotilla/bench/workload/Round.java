@@ -54,6 +54,10 @@ public record Round(String name, String topic, LoadOptions options) {
         return Objects.requireNonNullElse(options.partitions, byDefault);
     }
 
+    int batchSize(int byDefault) {
+        return Objects.requireNonNullElse(options.batchSize, byDefault);
+    }
+
     int rate(int byDefault) {
         return options.rateFactor * Objects.requireNonNullElse(options.rate, byDefault);
     }

@@ -65,7 +65,9 @@ record Scan(String name, int nodes, Client client, Content content) implements S
 
     private void publish(Cluster cluster, String topic, int partitions) throws IOException {
         Topics.createEmpty(cluster, topic, partitions, List.of());
-        String[] arguments = Publish.Calls.BATCHES.arguments(cluster, partitions, "--records=" + content.records);
+        // Synchronous callers would leave Kafka's batches partly empty, and slower to read.
+        Publish.Calls calls = cluster.usesKafkaClient() ? Publish.Calls.STREAM_BATCHES : Publish.Calls.BATCHES;
+        String[] arguments = calls.arguments(partitions, BatchSizes.DEFAULT, "--records=" + content.records);
         try (Driver driver = cluster.drive("publish", topic, arguments)) {
             driver.await("verified");
         }

@@ -39,7 +39,8 @@ final class SharedClusters implements AutoCloseable {
     private Cluster running(Variant variant) throws IOException {
         Cluster cluster = byServer.get(variant.server());
         if (cluster == null) {
-            cluster = clusterOptions.cluster(variant, nodes, security);
+            // Only the topics of kafka-fsync may fsync, not the nodes that it shares with kafka.
+            cluster = clusterOptions.cluster(variant == Variant.KAFKA_FSYNC ? Variant.KAFKA : variant, nodes, security);
             byServer.put(variant.server(), cluster);
             cluster.start();
             cluster.reuseDrivers();
@@ -54,7 +55,7 @@ final class SharedClusters implements AutoCloseable {
         if (measured && workload.runsAlone()) {
             deleteKeptTopics();
         }
-        cluster.useSyncedTopics(variant == Variant.SYNCED);
+        cluster.useVariant(variant);
         Topic existing = kept.get(List.of(workload, variant));
         String topic = existing == null ? Topics.NAME + ++topicCount : existing.name();
         Round round = new Round(workload.name(), topic, options);

@@ -1,11 +1,16 @@
 package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
+import io.flotilla.bench.cluster.Variant;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 
 /** A workload that can run on a running cluster that it shares with other workloads. */
 interface SharedWorkload extends Workload {
+    /** Long rounds are this short for kafka-fsync, which defers no writeback. */
+    int KAFKA_FSYNC_SECONDS = 10;
+
     /** Creates the round's topic, and fills it if the workload reads. */
     void prepare(Cluster cluster, Round round) throws IOException;
 
@@ -19,6 +24,11 @@ interface SharedWorkload extends Workload {
     /** Whether {@link #run} leaves the topic unchanged, so that the next round can use it again. */
     default boolean readsOnly() {
         return false;
+    }
+
+    /** The sizes to try, descending; none if the variant does not use Kafka's producer, or never fills a batch. */
+    default List<Integer> batchSizes(Variant variant) {
+        return List.of();
     }
 
     /** The length of a round of the table, unless --duration is given. */

@@ -66,24 +66,35 @@ record Sustained(String name, Produce produce) implements SharedWorkload {
     }
 
     @Override
+    public List<Integer> batchSizes(Variant variant) {
+        return produce.batchSizes(variant);
+    }
+
+    @Override
     public void prepare(Cluster cluster, Round round) throws IOException {
         produce.prepare(cluster, round);
     }
 
     @Override
     public Figure warmUp(Cluster cluster, Round round) throws IOException {
-        return round.measureAndVerify(cluster, "mb_per_s", "produce", arguments(round));
+        return round.measureAndVerify(cluster, "mb_per_s", "produce", arguments(cluster, round));
     }
 
     @Override
     public Figure run(Cluster cluster, Round round) throws IOException {
-        LoadOptions options = round.options().withTimes(1, Math.max(SECONDS_MIN, round.options().duration));
+        int secondsMin = cluster.variant() == Variant.KAFKA_FSYNC ? KAFKA_FSYNC_SECONDS : SECONDS_MIN;
+        LoadOptions options = round.options().withTimes(1, Math.max(secondsMin, round.options().duration));
         return new Round(round.name(), round.topic(), options)
-                .measure(cluster, "produce", arguments(round), true, driver -> sampleUntilOnDisk(cluster, driver));
+                .measure(
+                        cluster,
+                        "produce",
+                        arguments(cluster, round),
+                        true,
+                        driver -> sampleUntilOnDisk(cluster, driver));
     }
 
-    private String[] arguments(Round round) {
-        return produce.arguments(round, WRITTEN_BYTES_MAX / nodes());
+    private String[] arguments(Cluster cluster, Round round) {
+        return produce.arguments(cluster, round, WRITTEN_BYTES_MAX / nodes());
     }
 
     private static Figure sampleUntilOnDisk(Cluster cluster, Driver driver) throws IOException {

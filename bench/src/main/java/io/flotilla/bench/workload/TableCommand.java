@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -42,6 +43,8 @@ public final class TableCommand implements Callable<Integer> {
     /** The share of a warm-up pass below which the JIT compilers of the nodes, or the client, count as idle. */
     private static final double COMPILER_IDLE_SHARE = 0.2;
 
+    private static final int TRIAL_SECONDS = 2;
+
     private final List<String> failed = new ArrayList<>();
     private final Clock clock = new SystemClock();
     private final long startNanos = clock.nanos();
@@ -59,6 +62,9 @@ public final class TableCommand implements Callable<Integer> {
 
     @Option(names = "--duration", description = "seconds per round (default 3; more for keyed and idle rows)")
     private @Nullable Integer duration;
+
+    @Option(names = "--batch-size", description = "batch.size of Kafka's unthrottled producer (default: the fastest)")
+    private @Nullable Integer batchSize;
 
     @Option(names = "--flotilla-only", description = "run only each row's first variant, to compare two builds")
     private boolean flotillaOnly;
@@ -80,6 +86,7 @@ public final class TableCommand implements Callable<Integer> {
         LoadOptions.requireRange(spec.commandLine(), "--rounds", rounds, 1, 1_000);
         LoadOptions.requireRange(spec.commandLine(), "--warm-up", warmUp, 0, 3_600);
         LoadOptions.requireRange(spec.commandLine(), "--duration", duration, 1, 3_600);
+        LoadOptions.requireRange(spec.commandLine(), "--batch-size", batchSize, 1, 1_000_000);
         Collection<List<TableRow>> groups = groups();
         for (TableRow row : groups.stream().flatMap(List::stream).toList()) {
             row.workload().requireDisk(clusterOptions.work());
@@ -136,6 +143,7 @@ public final class TableCommand implements Callable<Integer> {
 
     private final class ClusterRunner implements TableSchedule.Runner {
         private final SharedClusters clusters;
+        private final Map<List<Object>, Integer> batchSizes = new HashMap<>();
 
         ClusterRunner(SharedClusters clusters) {
             this.clusters = clusters;
@@ -148,7 +156,7 @@ public final class TableCommand implements Callable<Integer> {
                 return true;
             }
             int seconds =
-                    Math.max(1, warmUp / 2 / row.variantsOn(variant.server()).size());
+                    Math.max(1, warmUp / 2 / row.warmedUpOn(variant.server()).size());
             Workload.Figure figure =
                     clusters.run(workload, variant, LoadOptions.of(0, seconds, WARM_UP_RATE_FACTOR), false);
             print("warm-up", row, variant, figure);
@@ -158,22 +166,52 @@ public final class TableCommand implements Callable<Integer> {
 
         @Override
         public String measure(TableRow row, Variant variant, int round) throws IOException {
-            // The first second of a round opens connections and fills buffers.
+
             Workload.Figure figure = row.workload() instanceof SharedWorkload workload
-                    ? clusters.run(
-                            workload,
-                            variant,
-                            LoadOptions.of(1, Objects.requireNonNullElse(duration, workload.roundSeconds()), 1),
-                            true)
+                    ? runOnSharedCluster(row, workload, variant)
                     : runOnFreshCluster(row, variant);
             print("round " + round, row, variant, figure);
             List<String> options = new ArrayList<>(List.of("--warm-up=" + warmUp));
             if (duration != null) {
                 options.add("--duration=" + duration);
             }
+            if (batchSize != null) {
+                options.add("--batch-size=" + batchSize);
+            }
             options.addAll(clusterOptions.asArguments());
             return Results.toJson(
                     Results.round(row.name(), row.workload().unit(), variant.toString(), round, figure, options));
+        }
+
+        private Workload.Figure runOnSharedCluster(TableRow row, SharedWorkload workload, Variant variant)
+                throws IOException {
+            int seconds = variant == Variant.KAFKA_FSYNC
+                    ? Math.min(workload.roundSeconds(), SharedWorkload.KAFKA_FSYNC_SECONDS)
+                    : workload.roundSeconds();
+            // The first second of a round opens connections and fills buffers.
+            LoadOptions options = LoadOptions.of(1, Objects.requireNonNullElse(duration, seconds), 1);
+            if (workload.batchSizes(variant).isEmpty()) {
+                return clusters.run(workload, variant, options, true);
+            }
+            int size = batchSize == null ? fastestBatchSize(row, workload, variant) : batchSize;
+            options.batchSize = size;
+            return clusters.run(workload, variant, options, true).with("batch_size", size);
+        }
+
+        /** Chosen once, by trials that are not rounds: the best of several noisy rounds would overstate a rate. */
+        private int fastestBatchSize(TableRow row, SharedWorkload workload, Variant variant) throws IOException {
+            Integer fastest = batchSizes.get(List.of(row, variant));
+            if (fastest == null) {
+                fastest = BatchSizes.fastest(workload.batchSizes(variant), size -> {
+                    LoadOptions options = LoadOptions.of(0, TRIAL_SECONDS, 1);
+                    options.batchSize = size;
+                    Workload.Figure figure = clusters.run(workload, variant, options, false);
+                    print("batch.size=" + size, row, variant, figure);
+                    return figure.value();
+                });
+                batchSizes.put(List.of(row, variant), fastest);
+            }
+            return fastest;
         }
 
         @Override

@@ -15,7 +15,7 @@ import java.util.Queue;
  * dropped, and the others continue once the cluster that replaces the failed one is warm. Used by one thread.
  */
 final class TableSchedule {
-    /** Other rows, new topics and closed connections invalidate code that the first pass compiled. */
+    /** Other rows, new topics and closed connections invalidate code that C2 compiled in the first pass. */
     private static final int PASSES_MIN = 2;
 
     private static final int PASSES_MAX = 3;
@@ -44,7 +44,7 @@ final class TableSchedule {
         this.file = file;
         for (TableRow row : rows) {
             unfinished.put(row, new ArrayList<>());
-            row.variants().forEach(variant -> passes.add(new Pass(row, variant, 1)));
+            row.warmedUp().forEach(variant -> passes.add(new Pass(row, variant, 1)));
         }
     }
 
@@ -66,7 +66,9 @@ final class TableSchedule {
         for (Pass pass = passes.poll(); pass != null; pass = passes.poll()) {
             try {
                 boolean compiled = runner.warmUp(pass.row(), pass.variant());
-                if (pass.number() < (compiled ? PASSES_MIN : PASSES_MAX)) {
+                int passesMin =
+                        ClusterOptions.isShortOfCores(pass.row().workload().nodes()) ? 1 : PASSES_MIN;
+                if (pass.number() < (compiled ? passesMin : PASSES_MAX)) {
                     passes.add(new Pass(pass.row(), pass.variant(), pass.number() + 1));
                 }
             } catch (IOException | RuntimeException e) {
@@ -104,7 +106,7 @@ final class TableSchedule {
         passes.removeIf(
                 pass -> pass.row().equals(failed) || pass.variant().server().equals(variant.server()));
         for (TableRow row : unfinished.keySet()) {
-            row.variantsOn(variant.server()).forEach(cold -> passes.add(new Pass(row, cold, 1)));
+            row.warmedUpOn(variant.server()).forEach(cold -> passes.add(new Pass(row, cold, 1)));
         }
     }
 }

@@ -26,6 +26,7 @@ final class Workloads {
             new Publish("stub-publish-rf3", 3, Client.STUB, Publish.Calls.BATCHES, false),
             new Publish("stub-publish-single", 1, Client.STUB, Publish.Calls.SINGLE, false),
             new Publish("stub-publish-stream", 1, Client.STUB, Publish.Calls.STREAM, false),
+            new Publish("stub-publish-stream-100", 1, Client.STUB, Publish.Calls.STREAM_BATCHES, false),
             new Publish("stub-topic-zstd", 1, Client.STUB, Publish.Calls.BATCHES, true),
             new Publish("kafka-topic-zstd", 1, Client.KAFKA, Publish.Calls.STREAM, true),
             new Scan("stub-read", 1, Client.STUB, Scan.Content.PUBLISHED),

@@ -196,6 +196,19 @@ class ReportTest {
     }
 
     @Test
+    void aWriteRowHasARatioAndABatchSizeForEachKafka() throws IOException {
+        var results = read(
+                produce("synced", 60, ""),
+                produce("kafka", 30, "").replace("{", "{\"batch_size\":131072,"),
+                produce("kafka-fsync", 20, "").replace("{", "{\"batch_size\":1000000,"));
+
+        assertThat(ResultTable.format(results))
+                .contains(
+                        "| `produce-300p` | MB/s | 60 (60–60) **2.00×**, **3.00×** | 30 (30–30) | 20 (20–20) |",
+                        "|  | `batch.size` | – | 131072 | 1000000 |");
+    }
+
+    @Test
     void roundsWithDifferentOptionsAreNeverMerged() throws IOException {
         var measured = read(produce("synced", 10, "--warm-up=0"), produce("synced", 20, "--warm-up=60"));
 

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,10 +53,12 @@ class TableFileTest {
     }
 
     @Test
-    void everyPublishedRowIsMeasuredByDefault() throws IOException {
-        assertThat(Files.readAllLines(Path.of("../docs/benchmarks/results.jsonl")).stream()
-                        .map(line -> line.replaceAll(".*\"workload\":\"([^\"]+)\".*", "$1"))
-                        .distinct())
+    void everyPublishedWinOrLossIsMeasuredByDefault() throws IOException {
+        String table = Files.readString(Path.of("../docs/benchmarks.md")).split("\nMeasured with ", 2)[0];
+
+        assertThat(Stream.of(table.split("\n\\| `", -1))
+                        .filter(row -> row.contains("×**"))
+                        .map(row -> row.substring(0, row.indexOf('`'))))
                 .isNotEmpty()
                 .isSubsetOf(TableRow.ALL.stream().map(TableRow::name).toList());
     }

@@ -29,7 +29,9 @@ class TableScheduleTest {
                         "2 stub-read synced",
                         "1 sustained-1k synced",
                         "1 sustained-1k kafka",
+                        "1 sustained-1k kafka-fsync",
                         "2 sustained-1k kafka",
+                        "2 sustained-1k kafka-fsync",
                         "2 sustained-1k synced");
     }
 
