@@ -67,7 +67,6 @@ final class BrokerRole implements AutoCloseable {
     private static final long STOP_MS_MAX = 10_000;
     private static final int REPLICAS_STOPPED_PER_MS_MIN = 2;
     private static final long FIRST_RETENTION_MS = 30_000;
-    private static final int MOVE_TICK_MS = 50;
     private static final int VOTERS_TICK_MS = 200;
 
     private final BrokerContext base;
@@ -188,10 +187,7 @@ final class BrokerRole implements AutoCloseable {
         var timer = threads.single("coordinator-timer");
         // An executor for each loop, or a worker would defer another loop's iteration until its own task returns.
         broker.coordinatorLoops().forEach(loop -> loop.startWithSharedTimer(new Workers(pool::execute), timer));
-        directories
-                .mover()
-                .scheduleWithFixedDelay(
-                        broker.engine.moves()::doWork, MOVE_TICK_MS, MOVE_TICK_MS, TimeUnit.MILLISECONDS);
+        broker.engine.moves().start(new ScheduledControlLoop(directories.mover()));
         scheduleRetention(config.storage().logs().checkIntervalMs());
         Executor resolver = threads.latestOnly("connection-limits");
         base.applied.addListeners(change -> applyDynamicConfigs(change.after().brokerConfigs(), resolver));

@@ -1,5 +1,6 @@
 package io.flotilla.broker.replication.replica;
 
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.replication.partition.LogPause;
 import io.flotilla.broker.storage.directory.LogDirectory;
 import io.flotilla.broker.storage.directory.LogMove;
@@ -43,6 +44,8 @@ public final class LogDirMover {
     /** How long other moves wait for a partition that has been asked to pause but is still busy. */
     private static final long PAUSE_WAIT_NANOS_MAX = SECOND_NANOS;
 
+    private static final long ROUND_INTERVAL_NANOS = SECOND_NANOS / 20;
+
     private static final int CHUNK_BYTES = 1 << 20;
     /** The most bytes copied per log and round, for fairness between moves. */
     private static final int ROUND_BYTES = 32 << 20;
@@ -61,13 +64,18 @@ public final class LogDirMover {
     /** Whether a partition is paused and its clients wait for the mover. Set by its loop, cleared by the mover. */
     private final AtomicBoolean paused = new AtomicBoolean();
 
+    /** Mover only: null before {@link #start}. */
+    private @Nullable ControlLoop timer;
+    /** Mover only. */
+    private boolean roundScheduled;
+
     private volatile boolean stopped;
 
     /**
      * The mover's dependencies.
      *
      * @param image the applied metadata
-     * @param mover runs one task at a time, and {@link #doWork} every few milliseconds
+     * @param mover runs one task at a time
      */
     public record Context(
             int brokerId,
@@ -154,10 +162,34 @@ public final class LogDirMover {
                     "cannot create a future log in " + to.name() + ": " + e.getMessage()));
         }
         moves.put(partition, move);
+        scheduleRound();
         return Optional.empty();
     }
 
     // ---- the mover -------------------------------------------------------------------------------------------------
+
+    /**
+     * Runs {@link #doWork} periodically whenever a log is moving. Any thread.
+     *
+     * @param mover the thread of {@link Context#mover}
+     */
+    public void start(ControlLoop mover) {
+        mover.execute(() -> {
+            timer = mover;
+            scheduleRound();
+        });
+    }
+
+    private void scheduleRound() {
+        if (timer != null && !roundScheduled && !moves.isEmpty()) {
+            roundScheduled = true;
+            timer.after(ROUND_INTERVAL_NANOS, () -> {
+                doWork();
+                roundScheduled = false;
+                scheduleRound();
+            });
+        }
+    }
 
     /** Cuts the current round short and disables later ones. The moves resume after a restart. Any thread. */
     public void stop() {

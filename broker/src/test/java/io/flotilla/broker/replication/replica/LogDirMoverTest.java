@@ -8,6 +8,7 @@ import static io.flotilla.broker.membership.metadata.Cluster.orders;
 import static io.flotilla.broker.membership.metadata.Cluster.threeBrokers;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.context.PartitionStatus.Role;
@@ -16,9 +17,13 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
+import java.util.Queue;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Moves of a log between the two log directories of broker 1. */
 class LogDirMoverTest {
@@ -47,6 +52,45 @@ class LogDirMoverTest {
         broker.rounds(5);
         assertThat(broker.directory()).isEqualTo("/data/1");
         assertThat(broker.produce(10)).containsExactly("appended at 2");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void roundsAreScheduledOnlyWhileALogMoves(boolean restart) {
+        Queue<Runnable> rounds = new ArrayDeque<>();
+        ControlLoop timer = new ControlLoop() {
+            @Override
+            public void execute(Runnable task) {
+                task.run();
+            }
+
+            @Override
+            public Timer after(long delayNanos, Runnable task) {
+                rounds.add(task);
+                return Timer.NONE;
+            }
+        };
+        broker.produce(10);
+        broker.node.moves.start(timer);
+        assertThat(rounds).isEmpty();
+
+        List.of("/data/2", "/data/1", "/data/2").forEach(broker::move);
+        if (restart) {
+            rounds.clear();
+            broker.restart();
+            broker.node.moves.start(timer);
+        }
+        assertThat(rounds).hasSize(1);
+        for (int i = 0; i < 10 && !rounds.isEmpty(); i++) {
+            broker.loop.pass(100);
+            rounds.remove().run();
+            broker.node.settle();
+        }
+
+        assertThat(broker.directory()).isEqualTo("/data/2");
+        assertThat(rounds).isEmpty();
+        broker.move("/data/1");
+        assertThat(rounds).hasSize(1);
     }
 
     @Test
