@@ -7,4 +7,9 @@ public interface LoopMember {
 
     /** Handles timeouts; returns whether another tick is needed. */
     boolean onTick(long nowNanos);
+
+    /** Whether ticks may be skipped until that time, provided that the loop runs no task meanwhile. */
+    default boolean isIdleUntil(long nanos) {
+        return false;
+    }
 }

@@ -33,6 +33,9 @@ public final class PartitionLoop implements Loop, AutoCloseable {
     /** An iteration runs one low-priority task, and another for each this many other tasks, so that none starves. */
     private static final int LATER_ONE_IN = 64;
 
+    /** How long the loop sleeps if no member has a deadline within that time. */
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final LoopSettings settings;
     private final Clock clock;
     private final BusyTime busy;
@@ -54,6 +57,10 @@ public final class PartitionLoop implements Loop, AutoCloseable {
 
     /** Whether a tick is scheduled on the timer. Loop thread only. */
     private boolean timerSet;
+    /** The same for the end of a sleep. Separate, so that a task need not cancel it. Loop thread only. */
+    private boolean idleTimerSet;
+    /** Whether the last tick found every member idle, and no task has run since. Loop thread only. */
+    private boolean membersIdle;
 
     /** The thread that sets this runs the loop. It stays set before the start and after the end. */
     private final AtomicBoolean running = new AtomicBoolean(true);
@@ -96,6 +103,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
         }
         try {
             if (tasks.isEmpty() && !closed) {
+                membersIdle = false;
                 task.run();
             } else {
                 enqueue(task);
@@ -179,20 +187,29 @@ public final class PartitionLoop implements Loop, AutoCloseable {
     }
 
     private void setTimer() {
-        if (!timerSet && !ticking.isEmpty()) {
+        if (timerSet || ticking.isEmpty()) {
+            return;
+        }
+        if (!membersIdle) {
             timerSet = true;
-            var unused = Objects.requireNonNull(threads)
-                    .timer()
-                    .schedule(this::onTimer, nextTickNanos - clock.nanos(), TimeUnit.NANOSECONDS);
+            schedule(nextTickNanos - clock.nanos(), () -> timerSet = false);
+        } else if (!idleTimerSet) {
+            idleTimerSet = true;
+            schedule(IDLE_NANOS, () -> idleTimerSet = false);
         }
     }
 
-    private void onTimer() {
+    private void schedule(long delayNanos, Runnable task) {
+        var unused =
+                Objects.requireNonNull(threads).timer().schedule(() -> onTimer(task), delayNanos, TimeUnit.NANOSECONDS);
+    }
+
+    private void onTimer(Runnable task) {
         if (Objects.requireNonNull(threads).timerShared()) {
-            execute(() -> timerSet = false);
+            execute(task);
             return;
         }
-        enqueue(() -> timerSet = false);
+        enqueue(task);
         if (tryAcquire()) {
             runUntilIdle();
         }
@@ -203,6 +220,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
      * Returns the number of tasks and ticks that ran.
      */
     public int runOne() {
+        membersIdle = false;
         int ran = 0;
         for (Runnable task = next(); task != null; task = ran < settings.iterationTasksMax() ? next() : null) {
             ran++;
@@ -299,6 +317,7 @@ public final class PartitionLoop implements Loop, AutoCloseable {
             }
         }
         endIteration();
+        membersIdle = ticking.stream().allMatch(member -> member.isIdleUntil(nowNanos + IDLE_NANOS));
         long tookNanos = Math.min(clock.nanos() - nowNanos, settings.tickNanos());
         nextTickNanos = nowNanos + Math.max(settings.tickNanos(), tookNanos * TICKS_ONE_IN);
         return members.size();

@@ -373,6 +373,12 @@ public final class CoordinatorShard<S extends CoordinatorStateMachine> implement
         return needsTicks(state);
     }
 
+    @Override
+    public boolean isIdleUntil(long nanos) {
+        S state = stateMachine;
+        return state != null && !awaitsMinIsr && !queue.needsRetry() && !isDue(state, nanos);
+    }
+
     private void pollMinIsr(S state) {
         awaitsMinIsr = log.checkMinIsr().isPresent();
         state.setBelowMinIsr(awaitsMinIsr);

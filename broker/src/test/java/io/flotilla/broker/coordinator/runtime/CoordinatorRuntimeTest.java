@@ -18,6 +18,8 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs a toy state machine, so that nothing here depends on a real coordinator. */
 class CoordinatorRuntimeTest {
@@ -110,6 +112,34 @@ class CoordinatorRuntimeTest {
         assertThat(instances.get(0).events).containsExactly("loaded", "unloaded NOT_COORDINATOR");
         assertThat(instances.get(1).events).containsExactly("replay 0", "replay 1", "loaded");
         assertThat(increment().result()).isEqualTo(3);
+    }
+
+    @Test
+    void distantDeadlineWakesTheLoopOnceASecondAndIsStillMet() {
+        increment();
+        instances.get(0).resetAtNanos = broker.clock.nanos() + 10_200_000_000L;
+        get();
+        broker.startTimer();
+
+        assertThat(broker.wakeUpsInMs(10_000)).isEqualTo(10);
+        broker.wakeUpsInMs(150);
+        assertThat(instances.get(0).values).containsEntry("a", 1);
+        broker.wakeUpsInMs(50);
+        assertThat(instances.get(0).values).containsEntry("a", 0);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {60, 300})
+    void deadlineThatIsSetWhileTheLoopSleepsIsMet(int afterMs) {
+        instances.get(0).resetAtNanos = broker.clock.nanos() + 60_000_000_000L;
+        increment();
+        broker.startTimer();
+        broker.wakeUpsInMs(afterMs);
+
+        broker.ports().loopOf(0).execute(() -> instances.get(0).resetAtNanos = broker.clock.nanos() + 100_000_000L);
+        broker.wakeUpsInMs(150);
+
+        assertThat(instances.get(0).values).containsEntry("a", 0);
     }
 
     @Test

@@ -2,6 +2,7 @@ package io.flotilla.broker.coordinator.runtime;
 
 import io.flotilla.broker.loop.LoopSettings;
 import io.flotilla.broker.loop.PartitionLoop;
+import io.flotilla.broker.loop.Workers;
 import io.flotilla.broker.membership.metadata.Cluster;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
@@ -11,8 +12,14 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import java.util.Comparator;
 import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Queue;
 import java.util.UUID;
+import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** Broker 1 in a cluster with a one-partition internal topic and a two-partition topic named orders. */
@@ -29,6 +36,9 @@ public final class RuntimeFixture {
                     Cluster.threeBrokers(), Cluster.orders(Cluster.led(1, 0, 0), Cluster.led(2, 0, 0)))
             .after();
     private int leaderEpoch;
+    private final Queue<WakeUp> wakeUps = new PriorityQueue<>(Comparator.comparingLong(WakeUp::atNanos));
+
+    private record WakeUp(long atNanos, Runnable task) {}
 
     public RuntimeFixture(InternalTopic topic) {
         this.topic = topic;
@@ -91,6 +101,30 @@ public final class RuntimeFixture {
             runLoop();
         }
         return this;
+    }
+
+    /** From now on the loop runs itself, on the test's thread, and {@link #wakeUpsInMs} fires its timer. */
+    void startTimer() {
+        loop.startWithSharedTimer(new Workers(Runnable::run), new ScheduledThreadPoolExecutor(0) {
+            @Override
+            public ScheduledFuture<?> schedule(Runnable task, long delay, TimeUnit unit) {
+                wakeUps.add(new WakeUp(clock.nanos() + unit.toNanos(delay), task));
+                return null;
+            }
+        });
+    }
+
+    /** Advances the clock, and returns how often the timer fired. */
+    int wakeUpsInMs(long ms) {
+        int count = 0;
+        for (long left = ms; left > 0; left--) {
+            clock.advanceMs(1);
+            while (!wakeUps.isEmpty() && wakeUps.element().atNanos() <= clock.nanos()) {
+                wakeUps.remove().task().run();
+                count++;
+            }
+        }
+        return count;
     }
 
     /** Runs the loop until it is idle. */
