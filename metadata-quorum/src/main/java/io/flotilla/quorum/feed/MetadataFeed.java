@@ -29,6 +29,9 @@ public final class MetadataFeed implements DeltaListener {
     /** Brokers leave a silent voter after a few ticks, in time to learn of its fencing from another. */
     public static final int TICK_MS = 100;
 
+    /** Only one in this many ticks counts on a single node, whose broker has no other voter to turn to. */
+    private static final int SINGLE_NODE_TICKS = 5;
+
     private static final Logger LOG = LoggerFactory.getLogger(MetadataFeed.class);
 
     private final FeedConfig config;
@@ -38,6 +41,12 @@ public final class MetadataFeed implements DeltaListener {
     private final Set<Subscriber> subscribers = new LinkedHashSet<>();
     private DeltaRing ring;
     private MetadataImage image = MetadataImage.EMPTY;
+    private long singleNodeTicks;
+
+    /** An idle feed repeats one message, which is built once. */
+    private Progress lastProgress = new Progress(0, Optional.empty(), Map.of());
+
+    private FollowResponse lastProgressMessage = lastProgress.toMessage();
 
     /** @param voters as in {@link FeedProgress}; called only while there is an active controller */
     public MetadataFeed(
@@ -98,15 +107,26 @@ public final class MetadataFeed implements DeltaListener {
     /** Sends a progress message to subscribers that got nothing since the last tick, or know other voters. */
     public void tick() {
         onExecutor(() -> {
-            Optional<Map<Integer, String>> current = controllers.active().map(active -> voters.get());
+            if (isSingleNode() && ++singleNodeTicks % SINGLE_NODE_TICKS != 0) {
+                return;
+            }
             for (Subscriber subscriber : new ArrayList<>(subscribers)) {
                 if (!subscriber.sentSinceTick
-                        || !current.orElse(subscriber.voters).equals(subscriber.voters)) {
+                        || (controllers.active().isPresent() && !voters.get().equals(subscriber.voters))) {
                     progress(subscriber);
                 }
                 subscriber.sentSinceTick = false;
             }
         });
+    }
+
+    /** Whether the only subscriber has been told that its own node is the only voter. */
+    private boolean isSingleNode() {
+        if (subscribers.size() != 1) {
+            return false;
+        }
+        Subscriber only = subscribers.iterator().next();
+        return only.voters.size() == 1 && only.voters.containsKey(only.brokerId);
     }
 
     /** Notifies subscribers of a new active controller, or new voters, without waiting for the next tick. */
@@ -200,14 +220,25 @@ public final class MetadataFeed implements DeltaListener {
         if (!complete || !subscribers.contains(subscriber) || !subscriber.sink.ready()) {
             return;
         }
-        FeedProgress.Builder progress =
-                FeedProgress.newBuilder().setRevision(subscriber.revision).setActiveControllerId(-1);
-        controllers
-                .active()
-                .ifPresent(active -> progress.setActiveControllerId(active.nodeId())
-                        .setActiveControllerEndpoint(active.endpoint())
-                        .putAllVoters(voters.get()));
-        subscriber.voters = Map.copyOf(progress.getVotersMap());
-        send(subscriber, FollowResponse.newBuilder().setProgress(progress).build());
+        Optional<ControllerLocator.Location> active = controllers.active();
+        var current = new Progress(subscriber.revision, active, active.isPresent() ? voters.get() : Map.of());
+        if (!current.equals(lastProgress)) {
+            lastProgress = new Progress(current.revision(), active, Map.copyOf(current.voters()));
+            lastProgressMessage = current.toMessage();
+        }
+        subscriber.voters = lastProgress.voters();
+        send(subscriber, lastProgressMessage);
+    }
+
+    private record Progress(long revision, Optional<ControllerLocator.Location> active, Map<Integer, String> voters) {
+        FollowResponse toMessage() {
+            FeedProgress.Builder progress = FeedProgress.newBuilder()
+                    .setRevision(revision)
+                    .setActiveControllerId(-1)
+                    .putAllVoters(voters);
+            active.ifPresent(location ->
+                    progress.setActiveControllerId(location.nodeId()).setActiveControllerEndpoint(location.endpoint()));
+            return FollowResponse.newBuilder().setProgress(progress).build();
+        }
     }
 }

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -182,6 +183,31 @@ class MetadataFeedTest {
         assertThat(latest.get(1).getProgress().getRevision()).isEqualTo(3);
         assertThat(latest.get(1).getProgress().getActiveControllerId()).isEqualTo(2);
         assertThat(latest.get(1).getProgress().getActiveControllerEndpoint()).isEqualTo("127.0.0.1:9103");
+    }
+
+    @Test
+    void soleVoterSendsLessProgressWhileOnlyItsOwnBrokerSubscribes() {
+        controller = Optional.of(new ControllerLocator.Location(1, "one:9093"));
+        revisions(3);
+        RecordingSink sink = new RecordingSink();
+        feed.follow(request("h1", 3), sink);
+
+        assertThat(messagesInTenTicks(sink, Map.of(2, "two:9093"))).isEqualTo(10);
+        assertThat(messagesInTenTicks(sink, Map.of(1, "one:9093"))).isEqualTo(2);
+        assertThat(messagesInTenTicks(sink, Map.of(1, "one:9093", 2, "two:9093")))
+                .isEqualTo(10);
+
+        RecordingSink remote = new RecordingSink();
+        feed.follow(request("h1", 3).toBuilder().setBrokerId(2).build(), remote);
+        assertThat(messagesInTenTicks(remote, Map.of(1, "one:9093"))).isEqualTo(10);
+    }
+
+    private int messagesInTenTicks(RecordingSink sink, Map<Integer, String> quorum) {
+        voters = quorum;
+        IntStream.range(0, 5).forEach(i -> feed.tick());
+        int before = sink.messages.size();
+        IntStream.range(0, 10).forEach(i -> feed.tick());
+        return sink.messages.size() - before;
     }
 
     @Test

@@ -52,6 +52,10 @@ public final class KnownVoters {
         complete &= named.containsValue(Optional.of(source));
     }
 
+    boolean hasLocalController() {
+        return local != null;
+    }
+
     public synchronized Map<Integer, Optional<Endpoint>> voters() {
         return voters;
     }

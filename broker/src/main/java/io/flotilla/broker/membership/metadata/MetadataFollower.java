@@ -164,7 +164,10 @@ public final class MetadataFollower {
 
     private void progress(Progress progress) {
         if (applied.image().featureLevel() >= FeatureRange.FREQUENT_PROGRESS) {
-            idleChecksMax = IDLE_CHECKS_CAUGHT_UP;
+            // A sole voter sends less progress to its own broker.
+            boolean soleVoter =
+                    progress.voters().size() == 1 && settings.voters().hasLocalController();
+            idleChecksMax = soleVoter ? IDLE_CHECKS : IDLE_CHECKS_CAUGHT_UP;
         }
         applied.controllerIs(progress.controllerId());
         if (progress.controllerId() >= 0) {

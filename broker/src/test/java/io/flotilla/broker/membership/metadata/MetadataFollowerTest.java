@@ -29,8 +29,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class MetadataFollowerTest {
     private static final long SILENCE_MS = 2_000;
@@ -45,32 +48,36 @@ class MetadataFollowerTest {
     private final AppliedMetadata applied = new AppliedMetadata(loop, List.of(changes::add));
     private long controllerRevision;
     private final KnownVoters voters = new KnownVoters(List.of(node(1), node(2), node(3)), null);
-    private final MetadataFollower follower = new MetadataFollower(
-            loop,
-            feed,
-            new FollowerSettings(voters, Backoff.FAST, SILENCE_MS * 1_000_000),
-            applied,
-            new FollowerEvents() {
-                @Override
-                public long controllerRevision() {
-                    return controllerRevision;
-                }
+    private MetadataFollower follower = newFollower(voters);
 
-                @Override
-                public void onActiveController(Endpoint controller) {
-                    controllers.add(controller);
-                }
+    private MetadataFollower newFollower(KnownVoters known) {
+        return new MetadataFollower(
+                loop,
+                feed,
+                new FollowerSettings(known, Backoff.FAST, SILENCE_MS * 1_000_000),
+                applied,
+                new FollowerEvents() {
+                    @Override
+                    public long controllerRevision() {
+                        return controllerRevision;
+                    }
 
-                @Override
-                public void onOutage(FeedOutage outage) {
-                    outages.add(outage);
-                }
+                    @Override
+                    public void onActiveController(Endpoint controller) {
+                        controllers.add(controller);
+                    }
 
-                @Override
-                public void onRefused(FlotillaError reason) {
-                    refusals.add(reason);
-                }
-            });
+                    @Override
+                    public void onOutage(FeedOutage outage) {
+                        outages.add(outage);
+                    }
+
+                    @Override
+                    public void onRefused(FlotillaError reason) {
+                        refusals.add(reason);
+                    }
+                });
+    }
 
     @Test
     void snapshotIsAppliedOnlyWhenItsLastPartArrives() {
@@ -178,6 +185,22 @@ class MetadataFollowerTest {
 
         loop.pass(350);
         assertThat(feed.latest().node).isEqualTo(node(2));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 1, false", "true, 2, true", "false, 1, true"})
+    void onlyASoleVoterInThisProcessGetsTheWholeTimeout(boolean local, int voterCount, boolean left) {
+        follower = newFollower(new KnownVoters(List.of(node(1)), local ? node(1) : null));
+        followFrom(threeBrokers().withFeatureLevel(FeatureRange.FREQUENT_PROGRESS));
+        Map<Integer, Optional<Endpoint>> named = new TreeMap<>();
+        for (int id = 1; id <= voterCount; id++) {
+            named.put(id, Optional.of(node(id)));
+        }
+
+        feed.latest().sends(new Progress(3, 1, "node1:9093", named));
+        loop.pass(SILENCE_MS);
+
+        assertThat(feed.opened.get(0).closed).isEqualTo(left);
     }
 
     @Test
