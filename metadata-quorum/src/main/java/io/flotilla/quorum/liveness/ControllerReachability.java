@@ -135,6 +135,12 @@ public final class ControllerReachability {
     }
 
     private long count(Predicate<Contact> test) {
-        return contacts.values().stream().filter(test).count();
+        long count = 0;
+        for (Contact contact : contacts.values()) { // no stream: called several times per tick
+            if (test.test(contact)) {
+                count++;
+            }
+        }
+        return count;
     }
 }

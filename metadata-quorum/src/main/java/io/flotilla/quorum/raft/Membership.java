@@ -14,7 +14,6 @@ import java.util.concurrent.Executor;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftPeer;
-import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.exceptions.ReconfigurationInProgressException;
 import org.apache.ratis.protocol.exceptions.ReconfigurationTimeoutException;
@@ -22,6 +21,7 @@ import org.apache.ratis.protocol.exceptions.SetConfigurationException;
 import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.util.JavaUtils;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +37,11 @@ final class Membership {
     private final RaftServer.Division division;
     private final ClientId client;
     private final PeerAddresses addresses;
+
+    /** Cached because every tick reads it. Ratis replaces its configuration object on each change. */
+    private volatile @Nullable Voters voters;
+
+    private record Voters(RaftConfiguration configuration, List<Integer> ids, boolean includeSelf) {}
 
     Membership(RaftServer server, RaftServer.Division division, ClientId client) {
         this.server = server;
@@ -155,28 +160,33 @@ final class Membership {
 
     /** Whether this node is a voter in the latest configuration, committed or not. */
     boolean includesSelf() {
-        return includes(division.getId());
+        return voters().includeSelf();
     }
 
     List<Integer> voterIds() {
-        return ids(current());
+        return voters().ids();
+    }
+
+    private Voters voters() {
+        RaftConfiguration configuration = division.getRaftConf();
+        Voters known = voters;
+        if (known == null || known.configuration() != configuration) {
+            List<Integer> ids = ids(List.copyOf(configuration.getCurrentPeers()));
+            known = new Voters(
+                    configuration,
+                    ids,
+                    ids.contains(Peers.nodeId(division.getId()).orElseThrow()));
+            voters = known;
+        }
+        return known;
     }
 
     boolean hasOthers() {
-        return current().size() > 1;
+        return voterIds().size() > 1;
     }
 
     boolean includes(int nodeId) {
-        return includes(Peers.id(nodeId));
-    }
-
-    private boolean includes(RaftPeerId id) {
-        for (RaftPeer peer : division.getRaftConf().getCurrentPeers()) { // no stream: called every few milliseconds
-            if (peer.getId().equals(id)) {
-                return true;
-            }
-        }
-        return false;
+        return voterIds().contains(nodeId);
     }
 
     /** The INTERNAL listener of a voter that joined the running quorum; empty for an initial voter. */

@@ -136,6 +136,11 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
         return node.isReady() && !(disk.stalledMs() > 0 && node.isBehind());
     }
 
+    /** Like {@link #status}, but much cheaper. */
+    public QuorumStatus statusWithoutMembers() {
+        return node.statusWithoutMembers();
+    }
+
     /** How long the metadata disk has been stalled; 0 if it is not. */
     public long diskStalledMs() {
         return disk.stalledMs();

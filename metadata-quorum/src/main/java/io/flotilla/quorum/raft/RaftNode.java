@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
 import org.apache.ratis.protocol.ClientId;
@@ -239,16 +240,27 @@ final class RaftNode {
         }
     }
 
+    /** Whether this node leads a quorum of one, to which no voter is being added. */
+    boolean isAlone() {
+        if (membership.hasOthers() || !isVoter()) {
+            return false;
+        }
+        long[] followers = division.getInfo().getFollowerMatchIndices();
+        return followers != null && followers.length == 0;
+    }
+
     /** Replication progress, if this node has won the current term. */
     Optional<DiskFailover.Leader> asLeader() {
         DivisionInfo info = division.getInfo();
         if (!info.isLeader() || !info.isAlive()) {
             return Optional.empty();
         }
-        List<Long> matches = status().voters().stream()
-                .filter(member -> member.voter().id() != id())
-                .map(MemberProgress::matchIndex)
-                .toList();
+        List<Long> matches = isAlone()
+                ? List.of()
+                : status().voters().stream()
+                        .filter(member -> member.voter().id() != id())
+                        .map(MemberProgress::matchIndex)
+                        .toList();
         return Optional.of(new DiskFailover.Leader(
                 info.getCurrentTerm(),
                 info.isLeaderReady(),
@@ -473,10 +485,18 @@ final class RaftNode {
     }
 
     QuorumStatus status() {
+        return status(() -> Members.of(division));
+    }
+
+    QuorumStatus statusWithoutMembers() {
+        return status(List::of);
+    }
+
+    private QuorumStatus status(Supplier<List<MemberProgress>> members) {
         DivisionInfo info = division.getInfo();
         long applied = machine.getLastAppliedTermIndex().getIndex();
         long committed = Math.max(division.getRaftLog().getLastCommittedIndex(), applied);
-        return new QuorumStatus(leader(), info.getCurrentTerm(), committed, applied, Members.of(division));
+        return new QuorumStatus(leader(), info.getCurrentTerm(), committed, applied, members.get());
     }
 
     RaftStats stats() {

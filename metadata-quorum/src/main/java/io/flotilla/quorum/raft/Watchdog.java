@@ -95,8 +95,10 @@ final class Watchdog implements AutoCloseable {
             node.adjustElectionTimeout();
             node.updateAddresses();
             disk.tick(() -> commitNoOp.accept(NO_OP_TIMEOUT));
-            appendNoOpForReturnedFollowers();
-            checkConnections();
+            if (!node.isAlone()) {
+                appendNoOpForReturnedFollowers();
+                checkConnections();
+            }
             saveSpace();
             if (node.hasPreparedSnapshot()) { // Ratis drops a request that arrives while it handles the previous one
                 requestSnapshot(node::requestSnapshot);

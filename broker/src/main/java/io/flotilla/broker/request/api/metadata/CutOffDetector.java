@@ -90,7 +90,10 @@ public final class CutOffDetector {
         long now = isolation.clock().nanos();
         long silentNanos = now - contactAtNanos;
         delays.add(now - checkedAtNanos, now);
-        if (contacted.getAndSet(false) || heardSince(checkedAtNanos) || !isApplicable()) {
+        if (contacted.getAndSet(false)
+                || applied.image().brokers().byId().size() <= PEERS_MIN
+                || heardSince(checkedAtNanos)
+                || !isApplicable()) {
             if (cutOff) {
                 LOG.info("In contact with other nodes again after {} ms", silentNanos / 1_000_000);
             }
