@@ -74,7 +74,6 @@ final class ControllerRole implements AutoCloseable {
     private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(5);
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
     private static final int SUPERSEDED_CHECK_MS = 5_000;
-    private static final int TICK_MS = 20;
     private static final int FEED_TICK_MS = MetadataFeed.TICK_MS;
 
     /**
@@ -176,10 +175,9 @@ final class ControllerRole implements AutoCloseable {
         Runnable check = () -> stopIfSuperseded(discovery, member, metadata, faultHandler);
         every(SUPERSEDED_CHECK_MS, timer, () -> pool.execute(check));
         commands.attach(member);
-        every(TICK_MS, controllerLoop, () -> tick(active, member));
         var leaderDetector = new LeaderFailureDetector(
                 clock, hints, new LocalCandidate(member, active), prober, security::openChannel);
-        schedule(leaderDetector, threads);
+        new ControllerTicker(controllerLoop, threads.single("leader-watch"), active, member, leaderDetector).start();
         every(FEED_TICK_MS, feedLoop, feed::tick);
         QuorumDescription description = new QuorumDescription(config.nodeId(), metadata, member::status, hints);
         var origin = new ControllerService.Origin(clock, UUID::randomUUID);
@@ -205,30 +203,6 @@ final class ControllerRole implements AutoCloseable {
      */
     private static Optional<Location> activeIfReady(AtomicReference<MetadataRaft> raft, ControllerHints hints) {
         return ready(raft) ? hints.active() : Optional.empty();
-    }
-
-    private static void tick(ActiveController active, MetadataRaft member) {
-        active.tick();
-        member.extendElectionTimeout(active.electionExtension(member.voterIds()));
-    }
-
-    /** Uses a dedicated thread, because starting an election blocks on the disk. */
-    private static void schedule(LeaderFailureDetector leaderDetector, NodeThreads threads) {
-        threads.single("leader-watch")
-                .scheduleWithFixedDelay(() -> checkLeader(leaderDetector), TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
-    }
-
-    /** The detector only speeds up failover. If it fails, the election timeout still triggers an election. */
-    private static void checkLeader(LeaderFailureDetector leaderDetector) {
-        try {
-            leaderDetector.tick();
-        } catch (RuntimeException e) {
-            LOG.error(
-                    "the active controller watch failed, which is a bug; failover now relies on the"
-                            + " election timeout. Please report the stack trace below",
-                    e);
-            leaderDetector.close();
-        }
     }
 
     private static ControllerSettings settings(NodeConfig config) throws IOException {
@@ -430,7 +404,7 @@ final class ControllerRole implements AutoCloseable {
 
     /** Ready once this voter knows a leader and has nearly caught up, unless its disk is stalled. */
     Health.Role health() {
-        QuorumStatus status = raft.status();
+        QuorumStatus status = raft.statusWithoutMembers();
         String notReadyReason = raft.isReady()
                 ? ""
                 : status.leader().isEmpty()

@@ -38,12 +38,16 @@ import org.slf4j.LoggerFactory;
  * for one term, and its commands carry the term so that delayed ones are rejected. Only the periodic probes run on
  * every voter.
  *
- * <p>Thread-safe: the work runs on a serial loop. The process calls {@link #tick} about every 20 ms, and closes this
- * before the server that carries the heartbeat streams.
+ * <p>Thread-safe: the work runs on a serial loop. The process calls {@link #tick} every {@link #tickMs}, and closes
+ * this before the server that carries the heartbeat streams.
  */
 public final class ActiveController implements LeadershipListener, DeltaListener, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ActiveController.class);
     private static final int PARTITIONS_NAMED = 20;
+    private static final int TICK_MS = 20;
+
+    /** Well below the gap that {@link ControllerTerm} takes for a pause. */
+    private static final int SINGLE_NODE_TICK_MS = 100;
 
     private final Ports ports;
     private final ControllerSettings settings;
@@ -129,6 +133,13 @@ public final class ActiveController implements LeadershipListener, DeltaListener
     @Override
     public void differs(String difference) {
         LOG.error(difference);
+    }
+
+    /** The time until the next tick. A cluster of one running node has no failover to speed up. Thread-safe. */
+    public int tickMs(List<Integer> voters) {
+        var brokers = ports.metadata().image().brokers();
+        boolean singleNode = voters.size() == 1 && brokers.byId().size() == 1 && brokers.eligible(voters.get(0));
+        return singleNode ? SINGLE_NODE_TICK_MS : TICK_MS;
     }
 
     /** Runs the probes and fencings that are due. */

@@ -52,7 +52,7 @@ final class ControllerTerm {
     private static final String MOVES = "the automatic balancing";
     private static final String ELECTIONS = "the leader rebalance";
 
-    /** Ticks come about every 20 ms; a longer gap than this is a pause of the process. */
+    /** Ticks come every 20 to 100 ms; a longer gap than this is a pause of the process. */
     private static final long TICK_NANOS_MAX = 250 * NANOS_PER_MS;
 
     private final ActiveController.Ports ports;

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A leader whose broker has fallen silent may be alive for the other voters, so that election has a pre-vote.
  *
- * <p>A single thread calls {@link #tick}. Any thread may close it, before the quorum is closed.
+ * <p>One thread at a time calls {@link #tick}. Any thread may close it, before the quorum is closed.
  */
 public final class LeaderFailureDetector implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderFailureDetector.class);
@@ -64,10 +64,10 @@ public final class LeaderFailureDetector implements AutoCloseable {
     private final Candidate candidate;
     private final Network network;
 
-    /** This and the following fields are guarded by this. */
-    private @Nullable MonitoredLeader monitored;
+    /** This and the following fields are written under the lock of this. */
+    private volatile @Nullable MonitoredLeader monitored;
 
-    private boolean closed;
+    private volatile boolean closed;
 
     /**
      * @param locator where the active controller is, as this node knows it
@@ -99,6 +99,9 @@ public final class LeaderFailureDetector implements AutoCloseable {
         private final Endpoint endpoint;
         private final MonitoredConnection connection;
 
+        /** Whether the last tick found it connected and not silent, so that no probe or election is pending. */
+        private volatile boolean healthy;
+
         private boolean silent;
         private long preVoteAtNanos;
         private boolean wasUp;
@@ -115,7 +118,23 @@ public final class LeaderFailureDetector implements AutoCloseable {
         }
     }
 
-    /** Call every few milliseconds. Blocks only to start an election, which Ratis persists. */
+    /** Whether {@link #tick} has anything to do. Call every few milliseconds, on any thread; never blocks. */
+    public boolean needsTick() {
+        if (closed) {
+            return false;
+        }
+        MonitoredLeader target = monitored;
+        Optional<ControllerLocator.Location> leader = remoteLeader();
+        if (target == null) {
+            return leader.isPresent();
+        }
+        return !target.healthy
+                || !leader.equals(Optional.of(target.leader))
+                || !target.connection.isUp()
+                || candidate.isSilent(target.leader.nodeId());
+    }
+
+    /** Blocks only to start an election, which Ratis persists. */
     public synchronized void tick() {
         MonitoredLeader target = closed ? null : leaderToMonitor();
         if (target == null) {
@@ -132,6 +151,7 @@ public final class LeaderFailureDetector implements AutoCloseable {
             advance(target);
         }
         checkSilence(target);
+        target.healthy = target.wasUp && !target.silent;
     }
 
     private void checkSilence(MonitoredLeader target) {
@@ -151,8 +171,7 @@ public final class LeaderFailureDetector implements AutoCloseable {
 
     /** Returns the leader to monitor; null if this node is the leader, is not a voter, or knows no leader. */
     private @Nullable MonitoredLeader leaderToMonitor() {
-        Optional<ControllerLocator.Location> leader = candidate.isFollower() ? locator.active() : Optional.empty();
-        leader = leader.filter(location -> !location.endpoint().isEmpty());
+        Optional<ControllerLocator.Location> leader = remoteLeader();
         MonitoredLeader present = monitored;
         if (present != null && !leader.equals(Optional.of(present.leader))) {
             drop();
@@ -163,6 +182,12 @@ public final class LeaderFailureDetector implements AutoCloseable {
                     leader.get(), endpoint, network.connections().apply(endpoint));
         }
         return monitored;
+    }
+
+    private Optional<ControllerLocator.Location> remoteLeader() {
+        return candidate.isFollower()
+                ? locator.active().filter(location -> !location.endpoint().isEmpty())
+                : Optional.empty();
     }
 
     private void suspect(MonitoredLeader target) {

@@ -36,6 +36,20 @@ class ActiveControllerTest {
     }
 
     @Test
+    void onlyASingleRunningNodeTicksSlowly() {
+        TestBroker own = new TestBroker(controller, 1, 1).register().connect();
+        assertThat(controller.active.tickMs(List.of(1))).as("still fenced").isEqualTo(20);
+
+        own.beat();
+        assertThat(controller.active.tickMs(List.of(1))).isEqualTo(100);
+        assertThat(controller.active.tickMs(List.of(2))).isEqualTo(20);
+        assertThat(controller.active.tickMs(List.of(1, 2))).isEqualTo(20);
+
+        new TestBroker(controller, 2, 2).register();
+        assertThat(controller.active.tickMs(List.of(1))).isEqualTo(20);
+    }
+
+    @Test
     void onlyTheFirstControllerBootstrapsTheCluster() {
         assertThat(controller.image().clusterId()).isEqualTo("c1");
         assertThat(controller.image().historyId()).isNotEmpty();

@@ -53,8 +53,21 @@ class LeaderFailureDetectorTest implements Clock, LeaderFailureDetector.Candidat
     private void pass(long ms) {
         for (long left = ms; left > 0; left -= 10) {
             nowNanos += TimeUnit.MILLISECONDS.toNanos(10);
-            detector.tick();
+            if (detector.needsTick()) {
+                detector.tick();
+            }
         }
+    }
+
+    @Test
+    void needsNoTicksWhileTheLeaderIsHealthyOrIsThisNode() {
+        pass(10);
+        assertThat(detector.needsTick()).isFalse();
+
+        follower = false;
+        assertThat(detector.needsTick()).isTrue();
+        pass(10);
+        assertThat(detector.needsTick()).isFalse();
     }
 
     @Test
