@@ -3,7 +3,7 @@
 #
 # Usage: bench.sh list
 #        bench.sh table [ROW...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
-#                 [--flotilla-only] [--batch-size BYTES]
+#                 [--flotilla-only] [--batch-size BYTES] [--flame-graph DIR]
 #        bench.sh NAME... [OPTION]...
 #        bench.sh machine [--duration S] [--output FILE]
 #        bench.sh report FILE [--plots DIR] [--update PAGE]...
@@ -83,7 +83,7 @@
 #   --batch-size N    batch.size of Kafka's unthrottled producer (at most 1000000); "table" otherwise picks the fastest
 #   --secure          mutual TLS on every port, and ACLs; needs openssl; not with stubs
 #   --acls N          with --secure, add this many ACLs of other principals (at most 99000)
-#   --flame-graph DIR write a CPU flame graph per process and round; Maven downloads async-profiler
+#   --flame-graph DIR write a CPU flame graph per process and round ("table" keeps the last); Maven downloads async-profiler
 #
 # Prints one line per round, the medians of each variant and, for replicated against kafka,
 #   result NAME flotilla=MEDIAN kafka=MEDIAN ratio=R unit=U

@@ -44,9 +44,22 @@ class MainTest {
         "scale leaders --nodes=1, need --nodes 3",
         "scale delete, delete-records",
         "silent-failover --rounds=0, between 1 and 1000",
+        "silent-failover --warm-up=601, between 0 and 600",
+        "backlog --warm-up=601, between 0 and 600",
+        "distance far --delay-script=., unknown row",
+        "failover --system=kafka --kv-writers=1, between 0 and 0",
+        "gateway --nodes=6, between 1 and 5",
+        "kv redis --peers=., unknown service",
+        "machine --duration=0, between 1 and 3600",
+        "mirror --records=1, between 1000000 and",
+        "queue-latency --duration=0, between 1 and 600",
+        "queues --backlog=1 --output=., between 100000 and",
+        "remote --history-mib=1 --weed=., between 640 and",
+        "run groups nothing, unknown workload 'nothing'",
+        "run groups --acls=1, needs --secure",
         "silent-failover leader, controller"
     })
-    void anInvalidScaleOrFailoverArgumentIsAUsageError(String arguments, String message, @TempDir Path work) {
+    void anInvalidArgumentOfAnySubcommandIsAUsageError(String arguments, String message, @TempDir Path work) {
         StringWriter err = new StringWriter();
         List<String> all = new ArrayList<>(List.of(arguments.split(" ", -1)));
         all.addAll(List.of("--flotilla-lib=.", "--bench-lib=.", "--kafka=.", "--work=" + work));

@@ -9,7 +9,6 @@ final class Failures {
 
     void ended(@Nullable Throwable failure) {
         if (failure != null) {
-
             first.compareAndSet(null, failure);
         }
     }

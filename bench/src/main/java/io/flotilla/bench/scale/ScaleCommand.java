@@ -3,9 +3,8 @@ package io.flotilla.bench.scale;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Profiler;
 import io.flotilla.bench.cluster.Variant;
-import io.flotilla.bench.workload.ClusterOptions;
-import io.flotilla.bench.workload.LoadOptions;
 import io.flotilla.bench.workload.Origin;
+import io.flotilla.bench.workload.Runner;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -13,27 +12,20 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Runs each operation at one size and at ten times that, and prints how its cost grows. */
 @Command(
         name = "scale",
         description = "Measure operations at one size and at ten times that, beside a bystander.",
         mixinStandardHelpOptions = true)
-public final class ScaleCommand implements Callable<Integer> {
+public final class ScaleCommand extends Runner {
     private static final int SIZE_MAX = 100_000;
     private static final int SPARE_CONNECTIONS = 1_000;
 
@@ -70,12 +62,6 @@ public final class ScaleCommand implements Callable<Integer> {
     @Option(names = "--profiler", hidden = true)
     private Path profiler = Path.of("");
 
-    @Mixin
-    private ClusterOptions clusterOptions = new ClusterOptions();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     private final ScaleTable table = new ScaleTable();
 
     /** Returns 1 if an operation failed. A timeout is a result. */
@@ -97,30 +83,24 @@ public final class ScaleCommand implements Callable<Integer> {
             out.println();
             table.ratios(size).forEach(out::println);
         }
-        out.printf(
-                Locale.ROOT,
-                "%nMeasured with `--nodes=%d --heap-mib=%d` at %s: %d cores.%n",
-                nodes,
-                heapMib,
-                Origin.current(),
-                Runtime.getRuntime().availableProcessors());
+        print(
+                "%nMeasured with `--nodes=%d --heap-mib=%d` at %s: %d cores.",
+                nodes, heapMib, Origin.current(), Runtime.getRuntime().availableProcessors());
         return passed ? 0 : 1;
     }
 
     private void validate() {
-        CommandLine command = spec.commandLine();
-        LoadOptions.requireRange(command, "--size", size, 10, SIZE_MAX);
-        LoadOptions.requireRange(command, "--heap-mib", heapMib, 128, 1 << 20);
-        LoadOptions.requireRange(command, "--timeout", timeout, 1, 3_600);
+        requireRange("--size", 10, SIZE_MAX);
+        requireRange("--heap-mib", 128, 1 << 20);
+        requireRange("--timeout", 1, 3_600);
         if (!oneSize && ScaleTable.FACTOR * size > SIZE_MAX) {
-            throw new ParameterException(
-                    command, "--size " + size + ": ten times that exceeds " + SIZE_MAX + "; add --one-size");
+            throw usageError("--size " + size + ": ten times that exceeds " + SIZE_MAX + "; add --one-size");
         }
         if (nodes != 1 && nodes != 3) {
-            throw new ParameterException(command, "--nodes " + nodes + ": must be 1 or 3");
+            throw usageError("--nodes " + nodes + ": must be 1 or 3");
         }
         if (nodes == 1 && (operations.contains(Operation.FAILOVER) || operations.contains(Operation.LEADERS))) {
-            throw new ParameterException(command, "failover and leaders need --nodes 3");
+            throw usageError("failover and leaders need --nodes 3");
         }
     }
 

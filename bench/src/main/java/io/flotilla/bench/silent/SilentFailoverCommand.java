@@ -3,8 +3,8 @@ package io.flotilla.bench.silent;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.drive.AckGaps;
-import io.flotilla.bench.workload.ClusterOptions;
-import io.flotilla.bench.workload.LoadOptions;
+import io.flotilla.bench.workload.Figure;
+import io.flotilla.bench.workload.Runner;
 import io.flotilla.bench.workload.Series;
 import io.flotilla.bench.workload.Topics;
 import io.flotilla.client.Admin;
@@ -14,32 +14,23 @@ import io.flotilla.client.OperationResult;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
 import io.flotilla.model.id.InternalTopics;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Freezes a node that is a leader, a follower and every coordinator at once, so that one round measures all probes. */
 @Command(
         name = "silent-failover",
         description = "Freeze a node with SIGSTOP, and print each client's longest gap between confirmed writes.",
         mixinStandardHelpOptions = true)
-public final class SilentFailoverCommand implements Callable<Integer> {
+public final class SilentFailoverCommand extends Runner {
     private static final int NODES = 3;
 
     /** The victim leads all of them: as many as its share of the default 50. */
@@ -65,8 +56,6 @@ public final class SilentFailoverCommand implements Callable<Integer> {
         }
     }
 
-    private record Outage(Victim victim, Probe probe, double ms, long failedCalls) {}
-
     @Parameters(paramLabel = "VICTIM", arity = "0..*", description = "broker or controller (default: both)")
     private List<Victim> victims = List.of(Victim.values());
 
@@ -76,19 +65,12 @@ public final class SilentFailoverCommand implements Callable<Integer> {
     @Option(names = "--warm-up", description = "seconds from a node's return to the next freeze (default 12)")
     private int warmUp = 12;
 
-    @Mixin
-    private ClusterOptions clusterOptions = new ClusterOptions();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
-    private final Clock clock = new SystemClock();
-    private final List<Outage> outages = new ArrayList<>();
+    private final Map<List<Object>, Series> outages = new HashMap<>();
 
     @Override
     public Integer call() throws IOException {
-        LoadOptions.requireRange(spec.commandLine(), "--rounds", rounds, 1, 1_000);
-        LoadOptions.requireRange(spec.commandLine(), "--warm-up", warmUp, 0, 600);
+        requireRange("--rounds", 1, 1_000);
+        requireRange("--warm-up", 0, 600);
         clusterOptions.disableC2WhenShortOfCores();
         try (Cluster cluster = clusterOptions.cluster(Variant.SYNCED, NODES, Optional.empty())) {
             cluster.configure(List.of(
@@ -145,9 +127,9 @@ public final class SilentFailoverCommand implements Callable<Integer> {
                 probes.awaitProgress();
                 StringBuilder line = new StringBuilder("  " + victim + " " + round + ", node " + node + ":");
                 probes.gaps().forEach((probe, gaps) -> {
-                    var outage = new Outage(victim, probe, gaps.longestNanos() / 1e6, gaps.failed());
-                    outages.add(outage);
-                    line.append(" " + probe + "=" + Math.round(outage.ms()));
+                    double ms = gaps.longestNanos() / 1e6;
+                    outages(victim, probe).add(new Figure(ms, 0).with("failed", (double) gaps.failed()));
+                    line.append(" " + probe + "=" + Math.round(ms));
                 });
                 spec.commandLine().getErr().println(line);
             }
@@ -183,33 +165,23 @@ public final class SilentFailoverCommand implements Callable<Integer> {
                 .toList();
     }
 
+    private Series outages(Victim victim, Probe probe) {
+        return outages.computeIfAbsent(List.of(victim, probe), key -> new Series());
+    }
+
     private void printTable() {
-        PrintWriter out = spec.commandLine().getOut();
-        out.println("| Client and frozen role | Goal, ms |"
-                + victims.stream().map(victim -> " `" + victim + "` |").collect(Collectors.joining()));
-        out.println("|---".repeat(2 + victims.size()) + "|");
+        printRow("Client and frozen role | Goal, ms", victims.stream().map(victim -> "`" + victim + "`"));
+        print("%s|", "|---".repeat(2 + victims.size()));
         for (Probe probe : Probe.values()) {
-            out.println("| `" + probe + "` | " + probe.goalMs + " |"
-                    + victims.stream()
-                            .map(victim -> " " + cell(victim, probe) + " |")
-                            .collect(Collectors.joining()));
+            printRow("`" + probe + "` | " + probe.goalMs, victims.stream().map(victim -> cell(victim, probe)));
         }
     }
 
     /** The median, in bold if it misses the goal, and the range. */
     private String cell(Victim victim, Probe probe) {
-        List<Outage> own = outages.stream()
-                .filter(outage -> outage.victim() == victim && outage.probe() == probe)
-                .toList();
-        List<Double> ms = own.stream().map(Outage::ms).sorted().toList();
-        double median = Series.median(ms);
-        long failed = own.stream().mapToLong(Outage::failedCalls).sum();
-        return String.format(
-                        Locale.ROOT,
-                        median > probe.goalMs ? "**%.0f** (%.0f–%.0f)" : "%.0f (%.0f–%.0f)",
-                        median,
-                        ms.get(0),
-                        ms.get(ms.size() - 1))
+        Series ms = outages(victim, probe);
+        long failed = (long) ms.of("failed").statistics().getSum();
+        return ms.format(ms.median() > probe.goalMs ? "**%.0f** (%.0f–%.0f)" : "%.0f (%.0f–%.0f)")
                 + (failed == 0 ? "" : ", " + failed + " failed calls");
     }
 }

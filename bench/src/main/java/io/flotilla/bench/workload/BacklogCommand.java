@@ -10,15 +10,11 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
@@ -26,18 +22,14 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** The write latency of a quiet topic whose leader also serves a backlog. scripts/bench.sh supplies the slow disk. */
 @Command(
         name = "backlog",
         description = "Measure a bystander's write latency, alone and while 16 consumers read a backlog from disk.",
         mixinStandardHelpOptions = true)
-public final class BacklogCommand implements Callable<Integer> {
+public final class BacklogCommand extends Runner {
     private static final String BYSTANDER = "bystander";
     private static final String BACKLOG = "backlog";
     private static final int CONSUMERS = 16;
@@ -48,8 +40,6 @@ public final class BacklogCommand implements Callable<Integer> {
 
     /** After a single one, the JIT compilers still use more CPU than the consumers. */
     private static final int WARM_UP_READS = 10;
-
-    private final Clock clock = new SystemClock();
 
     @Option(names = "--backlog-mib", defaultValue = "2048", description = "16 to 4096 (default ${DEFAULT-VALUE})")
     private int backlogMib;
@@ -66,20 +56,10 @@ public final class BacklogCommand implements Callable<Integer> {
             description = "give the consumers the lowest CPU priority, as if on other hosts")
     private boolean niceConsumers;
 
-    @Mixin
-    private ClusterOptions clusterOptions = new ClusterOptions();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
-        if (backlogMib < CONSUMERS || backlogMib > 4096 || warmUpSeconds < 0 || warmUpSeconds > 600) {
-            throw new ParameterException(
-                    spec.commandLine(),
-                    "--backlog-mib " + backlogMib + " --warm-up " + warmUpSeconds
-                            + ": use 16 to 4096 MiB and 0 to 600 s");
-        }
+        requireRange("--backlog-mib", CONSUMERS, 4_096);
+        requireRange("--warm-up", 0, 600);
         int records = backlogMib * 1024 / CONSUMERS;
         try (Cluster cluster = clusterOptions.cluster(LoadClients.FLOTILLA, 3)) {
             cluster.start();
@@ -114,39 +94,26 @@ public final class BacklogCommand implements Callable<Integer> {
 
     private void measure(Admin admin, Producer producer, Driver readers)
             throws InterruptedException, ExecutionException {
-        double aloneMs = print("alone", writeUntil(after(ALONE_SECONDS), producer, WRITE_INTERVAL_NANOS));
+        double aloneMs = report("alone", writeUntil(after(ALONE_SECONDS), producer, WRITE_INTERVAL_NANOS));
         int epoch = leaderEpoch(admin);
         FutureTask<Double> seconds = new FutureTask<>(() -> {
             long beganNanos = clock.nanos();
             readers.request("read");
-            return (clock.nanos() - beganNanos) / 1e9;
+            return secondsSince(beganNanos);
         });
         new Thread(seconds, "bench-backlog").start();
-        double besideMs = print("beside", writeUntil(seconds, producer, WRITE_INTERVAL_NANOS));
-        spec.commandLine()
-                .getOut()
-                .printf(
-                        Locale.ROOT,
-                        "result backlog alone=%.2f beside=%.2f ratio=%.2f unit=ms read_mibps=%.0f leader_changes=%d%n",
-                        aloneMs,
-                        besideMs,
-                        besideMs / aloneMs,
-                        backlogMib / seconds.get(),
-                        leaderEpoch(admin) - epoch);
+        double besideMs = report("beside", writeUntil(seconds, producer, WRITE_INTERVAL_NANOS));
+        print(
+                "result backlog alone=%.2f beside=%.2f ratio=%.2f unit=ms read_mibps=%.0f leader_changes=%d",
+                aloneMs, besideMs, besideMs / aloneMs, backlogMib / seconds.get(), leaderEpoch(admin) - epoch);
     }
 
     /** Returns the median. */
-    private double print(String phase, Latencies latencies) {
+    private double report(String phase, Latencies latencies) {
         Map<String, Double> ms = latencies.percentiles("ack");
-        spec.commandLine()
-                .getOut()
-                .printf(
-                        Locale.ROOT,
-                        "  %s p50=%.2f p99=%.2f max=%.2f ms%n",
-                        phase,
-                        ms.get("ack_p50_ms"),
-                        ms.get("ack_p99_ms"),
-                        ms.get("ack_max_ms"));
+        print(
+                "  %s p50=%.2f p99=%.2f max=%.2f ms",
+                phase, ms.get("ack_p50_ms"), ms.get("ack_p99_ms"), ms.get("ack_max_ms"));
         return Objects.requireNonNull(ms.get("ack_p50_ms"));
     }
 

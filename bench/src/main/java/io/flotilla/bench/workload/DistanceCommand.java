@@ -10,23 +10,17 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Compares one partition's rates over a delayed link with those of plain TCP, and with its own without delay. */
 @Command(
         name = "distance",
         description = "Measure replication and fetches of one partition over a link with a long round trip.",
         mixinStandardHelpOptions = true)
-public final class DistanceCommand implements Callable<Integer> {
+public final class DistanceCommand extends Runner {
     @Parameters(paramLabel = "ROW", description = "what to measure (default: all)")
     private List<String> names = List.of();
 
@@ -36,20 +30,10 @@ public final class DistanceCommand implements Callable<Integer> {
     @Option(names = "--delay-script", required = true, hidden = true)
     private String delayScript = "";
 
-    @Mixin
-    private ClusterOptions clusterOptions = new ClusterOptions();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     @Override
     public Integer call() throws IOException {
-        if (roundTripMs < 1 || roundTripMs > 200) {
-            throw new ParameterException(spec.commandLine(), "--round-trip-ms " + roundTripMs + ": must be 1 to 200");
-        }
-        List<Row> rows = names.isEmpty()
-                ? List.of(Row.values())
-                : names.stream().map(this::row).toList();
+        requireRange("--round-trip-ms", 1, 200);
+        List<Row> rows = choose("row", names, List.of(Row.values()), Row::toString);
         requirePrivateNetwork();
         clusterOptions.disableC2WhenShortOfCores();
         clusterOptions.jvmOptions().add(0, "-XX:+AlwaysPreTouch"); // the rows are too short to warm up the heap
@@ -82,15 +66,6 @@ public final class DistanceCommand implements Callable<Integer> {
         return 0;
     }
 
-    private Row row(String name) {
-        List<Row> all = List.of(Row.values());
-        return all.stream()
-                .filter(row -> row.toString().equals(name))
-                .findFirst()
-                .orElseThrow(() -> new ParameterException(
-                        spec.commandLine(), "unknown row '" + name + "'; expected one of " + all));
-    }
-
     private static void requirePrivateNetwork() throws IOException {
         for (NetworkInterface device : Collections.list(NetworkInterface.getNetworkInterfaces())) {
             if (device.isUp() && !device.isLoopback()) {
@@ -112,9 +87,5 @@ public final class DistanceCommand implements Callable<Integer> {
             throw new IOException("cannot delay packets; the kernel needs nfnetlink_queue");
         }
         return script;
-    }
-
-    private void print(String format, Object... values) {
-        spec.commandLine().getOut().println(String.format(Locale.ROOT, format, values));
     }
 }

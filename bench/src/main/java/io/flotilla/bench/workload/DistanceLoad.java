@@ -182,11 +182,11 @@ final class DistanceLoad implements AutoCloseable {
         }
     }
 
-    private Workload.Figure timeWrite(LoadProducer producer) throws IOException {
+    private Figure timeWrite(LoadProducer producer) throws IOException {
         long startNanos = clock.nanos();
         send(producer, value.length);
         producer.flush();
-        return new Workload.Figure((clock.nanos() - startNanos) / 1e6, 0);
+        return new Figure((clock.nanos() - startNanos) / 1e6, 0);
     }
 
     private double read(LoadClients library, Map<String, String> settings) throws IOException {

@@ -6,9 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 
 /** Options of the produce, consume and latency workloads. */
 public final class LoadOptions {
@@ -42,12 +41,8 @@ public final class LoadOptions {
     @Option(names = "--certificate-script", hidden = true)
     Path certificateScript = Path.of("");
 
-    @Option(names = "--flame-graph", paramLabel = "DIR", description = "write a CPU flame graph per process and round")
-    @Nullable
-    Path flameGraphs;
-
-    @Option(names = "--profiler", hidden = true)
-    Path profiler = Path.of("");
+    @Mixin
+    FlameGraphs flameGraphs = new FlameGraphs();
 
     /** Multiplies the rate of a fixed-rate workload. */
     int rateFactor = 1;
@@ -68,20 +63,20 @@ public final class LoadOptions {
         options.rate = rate;
         options.batchSize = batchSize;
         options.flameGraphs = flameGraphs;
-        options.profiler = profiler;
+
         return options;
     }
 
-    void validate(CommandLine command) {
-        requireRange(command, "--warm-up", warmUp, 0, 3_600);
-        requireRange(command, "--duration", duration, 1, 3_600);
-        requireRange(command, "--partitions", partitions, 1, 10_000);
-        requireRange(command, "--connections", connections, 1, 1_000);
-        requireRange(command, "--rate", rate, 1, 1_000_000);
-        requireRange(command, "--batch-size", batchSize, 1, 1_000_000);
-        requireRange(command, "--acls", acls, 0, 99_000);
+    void validate(Runner runner) {
+        runner.requireRange("--warm-up", 0, 3_600);
+        runner.requireRange("--duration", 1, 3_600);
+        runner.requireRange("--partitions", 1, 10_000);
+        runner.requireRange("--connections", 1, 1_000);
+        runner.requireRange("--rate", 1, 1_000_000);
+        runner.requireRange("--batch-size", 1, 1_000_000);
+        runner.requireRange("--acls", 0, 99_000);
         if (acls > 0 && !secure) {
-            throw new ParameterException(command, "--acls " + acls + " needs --secure");
+            throw runner.usageError("--acls " + acls + " needs --secure");
         }
     }
 
@@ -110,11 +105,5 @@ public final class LoadOptions {
             arguments.add("--acls=" + acls);
         }
         return arguments;
-    }
-
-    public static void requireRange(CommandLine command, String option, @Nullable Integer value, int min, int max) {
-        if (value != null && (value < min || value > max)) {
-            throw new ParameterException(command, option + " " + value + ": must be between " + min + " and " + max);
-        }
     }
 }

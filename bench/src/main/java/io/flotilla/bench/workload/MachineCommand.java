@@ -1,8 +1,6 @@
 package io.flotilla.bench.workload;
 
 import io.flotilla.bench.drive.Latencies;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -13,43 +11,32 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** Measures the disk and the loopback interface without a broker. */
 @Command(name = "machine", description = "Measure raw disk and loopback rates.", mixinStandardHelpOptions = true)
-public final class MachineCommand implements Callable<Integer> {
+public final class MachineCommand extends Runner {
     private static final int MIB = 1 << 20;
-
-    private final Clock clock = new SystemClock();
 
     @Option(names = "--duration", description = "seconds per measurement (default 5)")
     private int duration = 5;
 
     @Mixin
-    private ClusterOptions clusterOptions = new ClusterOptions();
-
-    @Mixin
     private Results results = new Results();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
-        LoadOptions.requireRange(spec.commandLine(), "--duration", duration, 1, 3_600);
+        requireRange("--duration", 1, 3_600);
         results.open();
         Latencies fsyncs = new Latencies();
         append(4096, fsyncs);
         Map<String, Double> metrics = new TreeMap<>(fsyncs.percentiles("fsync"));
         metrics.put("disk_mb_per_s", append(16 * MIB, new Latencies()));
         metrics.putAll(new Loopback(clock, duration).measure(clusterOptions.work()));
-        spec.commandLine().getOut().println("machine " + Results.format(metrics));
+        print("machine %s", Results.format(metrics));
         Map<String, Object> result = new HashMap<>(metrics);
         result.put("workload", "machine");
         results.append(result);
@@ -76,9 +63,5 @@ public final class MachineCommand implements Callable<Integer> {
             }
             return channel.size() / 1e6 / secondsSince(start);
         }
-    }
-
-    private double secondsSince(long start) {
-        return (clock.nanos() - start) / 1e9;
     }
 }

@@ -1,62 +1,42 @@
 package io.flotilla.bench.workload;
 
-import com.google.errorprone.annotations.FormatMethod;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.CpuTime;
 import io.flotilla.bench.cluster.Driver;
+import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.load.LoadAdmin;
 import io.flotilla.bench.load.LoadClients;
 import io.flotilla.client.Admin;
 import io.flotilla.model.error.FlotillaException;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import io.flotilla.proto.v1.MirrorSettings;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.concurrent.Callable;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** Copies one backlog from a Kafka node to a new Flotilla node, with a mirror and then with MirrorMaker 2. */
 @Command(
         name = "mirror",
         description = "Compare a mirror with MirrorMaker 2 on a compressed backlog, and time its promotion.",
         mixinStandardHelpOptions = true)
-public final class MirrorCommand implements Callable<Integer> {
+public final class MirrorCommand extends Runner {
     private static final int PARTITIONS = 6;
     private static final int MILLION = 1_000_000;
     private static final Duration POLL = Duration.ofMillis(100);
     private static final Duration STALL_MAX = Duration.ofSeconds(90);
 
-    private final Clock clock = new SystemClock();
-
     @Option(names = "--records", defaultValue = "8000000", description = "of 400 bytes (default ${DEFAULT-VALUE})")
     private int records;
 
-    @Mixin
-    private ClusterOptions clusterOptions = new ClusterOptions();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
-    /** The CPU time is that of all processes, without their JIT compilers. */
-    private record Result(double recordsPerSecond, double cpuSecondsPerMillion) {}
-
     @Override
     public Integer call() throws IOException {
-        if (records < MILLION || records > 200 * MILLION) {
-            throw new ParameterException(spec.commandLine(), "--records " + records + ": use 1000000 to 200000000");
-        }
+        requireRange("--records", MILLION, 200 * MILLION);
         try (Cluster source = clusterOptions.cluster(LoadClients.KAFKA, 1)) {
             source.start();
             Topics.createEmpty(source, Topics.NAME, PARTITIONS, List.of());
@@ -71,26 +51,22 @@ public final class MirrorCommand implements Callable<Integer> {
                     "--linger-ms=100")) {
                 producer.await("seconds");
             }
-            Result mirror = withMirror(source);
-            Result maker = withMirrorMaker(source);
+            Figure mirror = onNewCluster(Variant.REPLICATED, 1, Optional.empty(), target -> withMirror(source, target));
+            Figure maker =
+                    onNewCluster(Variant.REPLICATED, 1, Optional.empty(), target -> withMirrorMaker(source, target));
             print(
                     "result mirror-rate flotilla=%.0f kafka=%.0f ratio=%.2f unit=records/s",
-                    mirror.recordsPerSecond(),
-                    maker.recordsPerSecond(),
-                    mirror.recordsPerSecond() / maker.recordsPerSecond());
+                    mirror.value(), maker.value(), mirror.value() / maker.value());
             print(
                     "result mirror-cpu flotilla=%.2f kafka=%.2f ratio=%.2f unit=s/million",
-                    mirror.cpuSecondsPerMillion(),
-                    maker.cpuSecondsPerMillion(),
-                    maker.cpuSecondsPerMillion() / mirror.cpuSecondsPerMillion());
+                    mirror.cpuSeconds(), maker.cpuSeconds(), maker.cpuSeconds() / mirror.cpuSeconds());
             source.measured();
         }
         return 0;
     }
 
-    private Result withMirror(Cluster source) throws IOException {
-        try (Cluster target = clusterOptions.cluster(LoadClients.FLOTILLA, 1);
-                var admin = new Admin(Map.of("bootstrap.servers", target.bootstrap()))) {
+    private Figure withMirror(Cluster source, Cluster target) throws IOException {
+        try (var admin = new Admin(Map.of("bootstrap.servers", target.bootstrap()))) {
             start(target);
             admin.mirrors()
                     .createMirror(
@@ -98,19 +74,17 @@ public final class MirrorCommand implements Callable<Integer> {
                             MirrorSettings.newBuilder()
                                     .setSourceBootstrapServers(source.bootstrap())
                                     .build());
-            Result result = measure(target, source.pids());
+            Figure result = measure(target, source.pids());
             long beganNanos = clock.nanos();
             admin.mirrors().promoteMirror("old", "", false);
-            print("result mirror-promote flotilla=%.2f unit=s", (clock.nanos() - beganNanos) / 1e9);
-            target.measured();
+            print("result mirror-promote flotilla=%.2f unit=s", secondsSince(beganNanos));
             return result;
         }
     }
 
-    private Result withMirrorMaker(Cluster source) throws IOException {
-        try (Cluster target = clusterOptions.cluster(LoadClients.FLOTILLA, 1)) {
-            start(target);
-            Path config = Files.writeString(clusterOptions.work().resolve("mirror-maker.properties"), """
+    private Figure withMirrorMaker(Cluster source, Cluster target) throws IOException {
+        start(target);
+        Path config = Files.writeString(clusterOptions.work().resolve("mirror-maker.properties"), """
                     clusters=old,new
                     old.bootstrap.servers=%s
                     new.bootstrap.servers=%s
@@ -132,27 +106,26 @@ public final class MirrorCommand implements Callable<Integer> {
                     new.producer.batch.size=131072
                     new.producer.linger.ms=100
                     """.formatted(
-                    source.bootstrap(), target.bootstrap(), Runtime.getRuntime().availableProcessors()));
-            Process maker = target.runKafkaClass("org.apache.kafka.connect.mirror.MirrorMaker", config);
-            try {
-                Result result = measure(target, List.of(source.pids().get(0), maker.pid()));
-                target.measured();
-                return result;
-            } finally {
-                maker.destroyForcibly().onExit().join();
-                Files.delete(config);
-            }
+                source.bootstrap(), target.bootstrap(), Runtime.getRuntime().availableProcessors()));
+        Process maker = target.runKafkaClass("org.apache.kafka.connect.mirror.MirrorMaker", config);
+        try {
+            return measure(target, List.of(source.pids().get(0), maker.pid()));
+        } finally {
+            maker.destroyForcibly().onExit().join();
+            Files.delete(config);
         }
     }
 
     private static void start(Cluster target) throws IOException {
-        target.syncFileSystem();
         target.start();
         Topics.create(target, "ready", 1);
     }
 
-    /** The first half of the backlog covers startup and warm-up. */
-    private Result measure(Cluster target, List<Long> otherPids) throws IOException {
+    /**
+     * Returns records per second, and the CPU seconds of all processes per million records, without JIT compilers. The
+     * first half of the backlog covers startup and warm-up.
+     */
+    private Figure measure(Cluster target, List<Long> otherPids) throws IOException {
         List<Long> pids =
                 Stream.concat(target.pids().stream(), otherPids.stream()).toList();
         try (LoadAdmin admin = LoadClients.FLOTILLA.client().admin(target.bootstrap())) {
@@ -162,13 +135,13 @@ public final class MirrorCommand implements Callable<Integer> {
             if (measured <= 0 || awaitCopied(admin, records) != records) {
                 throw new IOException("the copy has duplicates, or was too fast to measure; raise --records");
             }
-            double seconds = (clock.nanos() - beganNanos) / 1e9;
+            double seconds = secondsSince(beganNanos);
             double cpuSeconds = CpuTime.of(pids).minus(began).withoutCompiler();
             long stored = target.segments(Topics.NAME).stream()
                     .mapToLong(file -> file.toFile().length())
                     .sum();
             print("  %d records in %.1f s; %d MiB stored in all", measured, seconds, stored >> 20);
-            return new Result(measured / seconds, cpuSeconds * MILLION / measured);
+            return new Figure(measured / seconds, cpuSeconds * MILLION / measured);
         }
     }
 
@@ -193,10 +166,5 @@ public final class MirrorCommand implements Callable<Integer> {
             }
         }
         return copied;
-    }
-
-    @FormatMethod
-    private void print(String format, Object... values) {
-        spec.commandLine().getOut().println(String.format(Locale.ROOT, format, values));
     }
 }

@@ -10,25 +10,18 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.QueueConsumer;
 import io.flotilla.client.QueueRecord;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The time from sending a job until a worker has it, with and without waiting jobs before it in its partition. */
 @Command(
@@ -36,7 +29,7 @@ import picocli.CommandLine.Spec;
         description =
                 "Measure a ready job's latency: alone, behind delayed jobs, and behind the jobs of a blocked key.",
         mixinStandardHelpOptions = true)
-public final class QueueLatencyCommand implements Callable<Integer> {
+public final class QueueLatencyCommand extends Runner {
     private static final String DELAYED = "delayed";
     private static final String BLOCKED = "blocked";
     private static final int HEAP_MIB = 512;
@@ -54,7 +47,6 @@ public final class QueueLatencyCommand implements Callable<Integer> {
     /** Lets the worker's next request reach the leader before the next job does. */
     private static final Duration PAUSE = Duration.ofMillis(2);
 
-    private final Clock clock = new SystemClock();
     private final Random random = new Random(1);
 
     @Option(names = "--delayed", description = "jobs that are due in 1 hour to 30 days (default 5000000)")
@@ -72,22 +64,16 @@ public final class QueueLatencyCommand implements Callable<Integer> {
     @Option(names = "--duration", description = "seconds for each of the six phases (default 6)")
     private int duration = 6;
 
-    @Mixin
-    private ClusterOptions clusterOptions = new ClusterOptions();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     /** @param firstMs of a new worker's first job, which is not part of the median */
     private record Phase(double firstMs, double medianMs) {}
 
     @Override
     public Integer call() throws IOException {
-        LoadOptions.requireRange(spec.commandLine(), "--delayed", delayed, 1, BACKLOG_MAX);
-        LoadOptions.requireRange(spec.commandLine(), "--blocked", blocked, 1, BACKLOG_MAX);
-        LoadOptions.requireRange(spec.commandLine(), "--nodes", nodes, 1, 3);
-        LoadOptions.requireRange(spec.commandLine(), "--warm-up", warmUp, 0, 600);
-        LoadOptions.requireRange(spec.commandLine(), "--duration", duration, 1, 600);
+        requireRange("--delayed", 1, BACKLOG_MAX);
+        requireRange("--blocked", 1, BACKLOG_MAX);
+        requireRange("--nodes", 1, 3);
+        requireRange("--warm-up", 0, 600);
+        requireRange("--duration", 1, 600);
         clusterOptions.useHeap(HEAP_MIB);
         try (Cluster cluster = clusterOptions.cluster(Variant.SYNCED, nodes, Optional.empty())) {
             cluster.start();
@@ -135,18 +121,15 @@ public final class QueueLatencyCommand implements Callable<Integer> {
         }
         double aloneMs = Math.min(
                 before.medianMs(), measure(cluster, queue, "purged", duration).medianMs());
-        spec.commandLine()
-                .getOut()
-                .printf(
-                        Locale.ROOT,
-                        "result queue-%s-%d alone=%.2f behind=%.2f ratio=%.2f unit=ms first_ms=%.0f heap_mb=%.0f%n",
-                        queue,
-                        jobs,
-                        aloneMs,
-                        behind.medianMs(),
-                        behind.medianMs() / aloneMs,
-                        behind.firstMs(),
-                        heapBytes / 1e6);
+        print(
+                "result queue-%s-%d alone=%.2f behind=%.2f ratio=%.2f unit=ms first_ms=%.0f heap_mb=%.0f",
+                queue,
+                jobs,
+                aloneMs,
+                behind.medianMs(),
+                behind.medianMs() / aloneMs,
+                behind.firstMs(),
+                heapBytes / 1e6);
     }
 
     private Phase measure(Cluster cluster, String queue, String phase, int seconds) throws IOException {
@@ -164,18 +147,9 @@ public final class QueueLatencyCommand implements Callable<Integer> {
             }
             Map<String, Double> ms = latencies.percentiles("job");
             double medianMs = Objects.requireNonNull(ms.get("job_p50_ms"));
-            spec.commandLine()
-                    .getOut()
-                    .printf(
-                            Locale.ROOT,
-                            "  %s %-7s jobs=%d first=%.0f p50=%.2f p99=%.2f max=%.2f ms%n",
-                            queue,
-                            phase,
-                            jobs,
-                            firstMs,
-                            medianMs,
-                            ms.get("job_p99_ms"),
-                            ms.get("job_max_ms"));
+            print(
+                    "  %s %-7s jobs=%d first=%.0f p50=%.2f p99=%.2f max=%.2f ms",
+                    queue, phase, jobs, firstMs, medianMs, ms.get("job_p99_ms"), ms.get("job_max_ms"));
             return new Phase(firstMs, medianMs);
         }
     }

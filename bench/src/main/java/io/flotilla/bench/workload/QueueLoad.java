@@ -3,11 +3,9 @@ package io.flotilla.bench.workload;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.CpuTime;
 import io.flotilla.bench.cluster.Driver;
-import io.flotilla.bench.cluster.Profiler;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -85,21 +83,18 @@ final class QueueLoad implements AutoCloseable {
         }
     }
 
-    /** Drains the whole backlog, and samples CPU time. Only JVMs can be profiled. */
-    Workload.Figure measure(Round round) throws IOException {
-        Profiler profiler = new Profiler(round.options().profiler);
-        Map<Long, Path> flameGraphs = round.flameGraphs(nodes, driver);
-        for (long pid : flameGraphs.keySet()) {
-            profiler.start(pid);
-        }
+    /** Drains the whole backlog, and samples CPU time. */
+    Figure measure(FlameGraphs flameGraphs, String round) throws IOException {
+        return flameGraphs.record(round, nodes, driver, unused -> sample());
+    }
+
+    private Figure sample() throws IOException {
         CpuTime brokersBefore = CpuTime.of(nodes);
         CpuTime clientBefore = CpuTime.of(List.of(driver.pid()));
         Drained drained = drain(0);
         CpuTime brokers = CpuTime.of(nodes).minus(brokersBefore);
         CpuTime client = CpuTime.of(List.of(driver.pid())).minus(clientBefore);
-        for (Map.Entry<Long, Path> graph : flameGraphs.entrySet()) {
-            profiler.stop(graph.getKey(), graph.getValue());
-        }
+
         Map<String, Double> metrics = new TreeMap<>(Map.of(
                 "records",
                 (double) drained.records(),
@@ -111,7 +106,7 @@ final class QueueLoad implements AutoCloseable {
                 brokers.compiler(),
                 "client_cpu_us_per_record",
                 client.withoutCompiler() * 1e6 / drained.records()));
-        return new Workload.Figure(recordsPerSecond, brokers.total(), metrics);
+        return new Figure(recordsPerSecond, brokers.total(), metrics);
     }
 
     List<Long> nodes() {

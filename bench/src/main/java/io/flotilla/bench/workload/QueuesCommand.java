@@ -1,14 +1,9 @@
 package io.flotilla.bench.workload;
 
-import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.LiveHeap;
 import io.flotilla.bench.cluster.Variant;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Collections;
 import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
@@ -18,22 +13,18 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Measures how fast Flotilla, Kafka and RabbitMQ drain a queue, and how Flotilla's heap depends on the backlog. */
 @Command(
         name = "queues",
         description = "Measure the queue table of docs/benchmarks.md.",
         mixinStandardHelpOptions = true)
-public final class QueuesCommand implements Callable<Integer> {
+public final class QueuesCommand extends Runner {
     private static final int RECORD_BYTES = 100;
     private static final int TINY_RECORD_BYTES = 8;
     private static final int SMALL_BACKLOG = 100_000;
@@ -62,9 +53,6 @@ public final class QueuesCommand implements Callable<Integer> {
         }
     }
 
-    private final Clock clock = new SystemClock();
-    private final long startNanos = clock.nanos();
-
     @Parameters(paramLabel = "PART", arity = "0..*", description = "any of ${COMPLETION-CANDIDATES} (default: all)")
     private List<Part> names = List.of();
 
@@ -89,32 +77,23 @@ public final class QueuesCommand implements Callable<Integer> {
     @Option(names = "--output", paramLabel = "FILE", required = true, description = "results file to update")
     private Path output = Path.of("");
 
-    @Option(names = "--flame-graph", paramLabel = "DIR", description = "write a CPU flame graph per JVM and round")
-    private @Nullable Path flameGraphs;
-
-    @Option(names = "--profiler", hidden = true)
-    private Path profiler = Path.of("");
+    @Mixin
+    private FlameGraphs flameGraphs = new FlameGraphs();
 
     @Option(names = "--rabbitmq", hidden = true)
     private @Nullable Path rabbitMq;
 
-    @Mixin
-    private ClusterOptions clusterOptions = new ClusterOptions();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
-
     @Override
     public Integer call() throws IOException {
-        LoadOptions.requireRange(spec.commandLine(), "--rounds", rounds, 1, 100);
-        LoadOptions.requireRange(spec.commandLine(), "--warm-up", warmUp, 0, 300);
-        LoadOptions.requireRange(spec.commandLine(), "--duration", duration, 1, 60);
-        LoadOptions.requireRange(spec.commandLine(), "--consumers", consumers, 1, 100);
-        LoadOptions.requireRange(spec.commandLine(), "--prefetch", prefetch, 1, 2_000);
-        LoadOptions.requireRange(spec.commandLine(), "--backlog", backlog, SMALL_BACKLOG, 1_000_000_000);
+        requireRange("--rounds", 1, 100);
+        requireRange("--warm-up", 0, 300);
+        requireRange("--duration", 1, 60);
+        requireRange("--consumers", 1, 100);
+        requireRange("--prefetch", 1, 2_000);
+        requireRange("--backlog", SMALL_BACKLOG, 1_000_000_000);
         Set<Part> parts = names.isEmpty() ? EnumSet.allOf(Part.class) : EnumSet.copyOf(names);
         if (rabbitMq == null && parts.remove(Part.RABBITMQ)) {
-            print("skipping RabbitMQ, which is not installed; with micromamba on the path, bench.sh installs it");
+            printTimed("skipping RabbitMQ, which is not installed; with micromamba on the path, bench.sh installs it");
         }
         TableFile file = new TableFile(output);
         boolean heap = parts.remove(Part.HEAP);
@@ -131,21 +110,20 @@ public final class QueuesCommand implements Callable<Integer> {
         try (QueueClusters clusters = new QueueClusters(clusterOptions)) {
             Map<Part, QueueLoad> loads = new EnumMap<>(Part.class);
             for (Part part : parts) {
-                print("starting and warming up " + part);
+                printTimed("starting and warming up %s", part);
                 QueueLoad load = start(clusters, part);
                 load.warmUp(consumers, warmUp);
                 loads.put(part, load);
             }
-            List<Part> order = new ArrayList<>(parts);
-            for (int round = 1; round <= rounds; round++) {
-                for (Part part : order) {
-                    QueueLoad load = Objects.requireNonNull(loads.get(part));
-                    load.fillFor(duration);
-                    Round.settle(clusterOptions.work(), load.nodes());
-                    report(file, part, part.rows, "acks/s", round, load.measure(round(part, round)));
-                }
-                Collections.rotate(order, -1);
-            }
+            alternate(List.copyOf(parts), rounds, (part, round) -> {
+                QueueLoad load = Objects.requireNonNull(loads.get(part));
+                load.fillFor(duration);
+                Round.settle(clusterOptions.work(), load.nodes());
+                FlameGraphs graphs = part == Part.RABBITMQ ? new FlameGraphs() : flameGraphs; // not a JVM
+                Figure figure = load.measure(graphs, "queues-" + part + "-" + round);
+                report(file, part, part.rows, "acks/s", round, figure);
+                return figure;
+            });
             clusters.measured();
         }
     }
@@ -166,16 +144,9 @@ public final class QueuesCommand implements Callable<Integer> {
         return new String[] {"--consumers=" + consumers, "--prefetch=" + prefetch, "--record-bytes=" + recordBytes};
     }
 
-    private Round round(Part part, int number) {
-        LoadOptions options = new LoadOptions();
-        options.profiler = profiler;
-        options.flameGraphs = part == Part.RABBITMQ ? null : flameGraphs;
-        return new Round("queues-" + part + "-" + number, Topics.NAME, options);
-    }
-
     /** The larger of a fresh node's live heaps with 90% and with 50% of the backlog left. */
-    private Workload.Figure measureHeap(int records) throws IOException {
-        try (Cluster cluster = clusterOptions.cluster(Variant.SYNCED, 1, Optional.empty())) {
+    private Figure measureHeap(int records) throws IOException {
+        return onNewCluster(Variant.SYNCED, 1, Optional.empty(), cluster -> {
             cluster.start();
             long bytes = 0;
             try (QueueLoad load =
@@ -187,31 +158,18 @@ public final class QueuesCommand implements Callable<Integer> {
                 }
                 load.drain(0);
             }
-            cluster.measured();
-            return new Workload.Figure(bytes / 1e6, cluster.cpuSeconds());
-        }
+            return new Figure(bytes / 1e6, cluster.cpuSeconds());
+        });
     }
 
-    private void report(TableFile file, Part part, List<String> rows, String unit, int round, Workload.Figure figure)
+    private void report(TableFile file, Part part, List<String> rows, String unit, int round, Figure figure)
             throws IOException {
-        print(String.format(
-                Locale.ROOT,
+        printTimed(
                 "round %d %-21s %9.1f %s %s",
-                round,
-                part == Part.HEAP ? rows.get(0) : part,
-                figure.value(),
-                unit,
-                Results.format(figure.metrics())));
-        List<String> options = new ArrayList<>(List.of(
-                "--warm-up=" + warmUp, "--duration=" + duration, "--consumers=" + consumers, "--prefetch=" + prefetch));
-        options.addAll(clusterOptions.asArguments());
+                round, part == Part.HEAP ? rows.get(0) : part, figure.value(), unit, Results.format(figure.metrics()));
+        List<String> options = arguments("--warm-up", "--duration", "--consumers", "--prefetch");
         for (String row : rows) {
             file.add(row, Results.toJson(Results.round(row, unit, part.column, round, figure, options)));
         }
-    }
-
-    private void print(String line) {
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(clock.nanos() - startNanos);
-        spec.commandLine().getOut().printf(Locale.ROOT, "%2d:%02d %s%n", seconds / 60, seconds % 60, line);
     }
 }

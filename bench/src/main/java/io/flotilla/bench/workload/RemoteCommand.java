@@ -1,6 +1,5 @@
 package io.flotilla.bench.workload;
 
-import com.google.errorprone.annotations.FormatMethod;
 import io.flotilla.bench.cluster.Bucket;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.CpuTime;
@@ -10,8 +9,6 @@ import io.flotilla.bench.load.LoadClients;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,25 +16,19 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Measures what tiering and backup cost a partition with three replicas, and how fast its history is read. */
 @Command(
         name = "remote",
         description = "Measure tiering, backup and restore on SeaweedFS.",
         mixinStandardHelpOptions = true)
-public final class RemoteCommand implements Callable<Integer> {
+public final class RemoteCommand extends Runner {
     private static final int NODES = 3;
     private static final String TOPIC = Topics.NAME + 0;
     private static final int RECORDS_PER_MIB = 1024;
@@ -52,8 +43,6 @@ public final class RemoteCommand implements Callable<Integer> {
             "backup.interval.ms=10000",
             "remote.storage.cache.bytes=" + (256 << 20));
 
-    private final Clock clock = new SystemClock();
-
     @Parameters(description = "produce, read or recovery (default: all)")
     private Set<Part> parts = EnumSet.allOf(Part.class);
 
@@ -62,12 +51,6 @@ public final class RemoteCommand implements Callable<Integer> {
 
     @Option(names = "--weed", required = true, hidden = true)
     private Path weed = Path.of("");
-
-    @Mixin
-    private ClusterOptions clusterOptions = new ClusterOptions();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
 
     enum Part {
         PRODUCE,
@@ -81,9 +64,7 @@ public final class RemoteCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws IOException {
-        if (historyMib < 640 || historyMib > 10_240) {
-            throw new ParameterException(spec.commandLine(), "--history-mib " + historyMib + ": use 640 to 10240");
-        }
+        requireRange("--history-mib", 640, 10_240);
         try (Bucket bucket = clusterOptions.bucket(weed)) {
             bucket.create();
             run(bucket, "large", historyMib);
@@ -254,14 +235,5 @@ public final class RemoteCommand implements Callable<Integer> {
             }
             Cluster.pause(Duration.ofMillis(200));
         }
-    }
-
-    private double secondsSince(long nanos) {
-        return (clock.nanos() - nanos) / 1e9;
-    }
-
-    @FormatMethod
-    private void print(String format, Object... values) {
-        spec.commandLine().getOut().println(String.format(Locale.ROOT, format, values));
     }
 }

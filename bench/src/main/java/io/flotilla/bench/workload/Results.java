@@ -1,7 +1,6 @@
 package io.flotilla.bench.workload;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.flotilla.bench.cluster.Variant;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -30,12 +29,7 @@ final class Results {
     }
 
     static Map<String, Object> round(
-            Workload workload, Variant variant, int round, Workload.Figure figure, List<String> options) {
-        return round(workload.name(), workload.unit(), variant.toString(), round, figure, options);
-    }
-
-    static Map<String, Object> round(
-            String workload, String unit, String variant, int round, Workload.Figure figure, List<String> options) {
+            String workload, String unit, String variant, int round, Figure figure, List<String> options) {
         Map<String, Object> result = new TreeMap<>(figure.metrics());
         result.put("workload", workload);
         result.put("variant", variant);

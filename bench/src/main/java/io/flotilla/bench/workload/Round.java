@@ -3,11 +3,9 @@ package io.flotilla.bench.workload;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.CpuTime;
 import io.flotilla.bench.cluster.Driver;
-import io.flotilla.bench.cluster.Profiler;
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.cluster.WireBytes;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -26,12 +24,6 @@ public record Round(String name, String topic, LoadOptions options) {
     private static final Duration QUIET_SAMPLE = Duration.ofMillis(200);
     private static final double QUIET_CORES = 0.25;
     private static final int QUIET_SAMPLES_MAX = 15;
-
-    /** Runs the measured phase of a warm load generator. */
-    @FunctionalInterface
-    interface Sampler {
-        Workload.Figure sample(Driver driver) throws IOException;
-    }
 
     /** Waits for earlier writeback and for the nodes' JIT compilation, so that they do not affect the next round. */
     static void settle(Path work, List<Long> nodes) throws IOException {
@@ -63,38 +55,30 @@ public record Round(String name, String topic, LoadOptions options) {
     }
 
     /** Runs a timed load generator; the metric named by {@code headline} becomes the figure's value. */
-    Workload.Figure measure(Cluster cluster, String headline, String command, String... arguments) throws IOException {
+    Figure measure(Cluster cluster, String headline, String command, String... arguments) throws IOException {
         return measure(cluster, command, arguments, false, driver -> sample(cluster, driver, headline));
     }
 
     /** As {@link #measure}, and then fails unless the load generator verifies what it has written. */
-    Workload.Figure measureAndVerify(Cluster cluster, String headline, String command, String... arguments)
-            throws IOException {
+    Figure measureAndVerify(Cluster cluster, String headline, String command, String... arguments) throws IOException {
         return measure(cluster, command, arguments, true, driver -> sample(cluster, driver, headline));
     }
 
-    Workload.Figure measure(Cluster cluster, String command, String[] arguments, boolean verify, Sampler sampler)
+    Figure measure(Cluster cluster, String command, String[] arguments, boolean verify, FlameGraphs.Sampler sampler)
             throws IOException {
         List<String> all = new ArrayList<>(List.of(arguments));
         all.add("--warm-up=" + options.warmUp);
         all.add("--duration=" + options.duration);
         try (Driver driver = cluster.drive(command, topic, all.toArray(String[]::new))) {
-            Profiler profiler = new Profiler(options.profiler);
-            Map<Long, Path> flameGraphs = flameGraphs(cluster.pids(), driver);
             driver.await("warm");
-            for (long pid : flameGraphs.keySet()) {
-                profiler.start(pid);
-            }
             long writtenBefore = cluster.writtenBytes();
-            Workload.Figure figure = sampler.sample(driver);
+            Figure figure = options.flameGraphs.record(name, cluster.pids(), driver, sampler);
             if (WRITERS.contains(command) && cluster.variant() != Variant.NOOP) {
                 double replicatedBytes = figure.metric("gb") * 1e9 * cluster.size();
                 figure = figure.with(
                         "disk_written_bytes_per_byte", (cluster.writtenBytes() - writtenBefore) / replicatedBytes);
             }
-            for (Map.Entry<Long, Path> graph : flameGraphs.entrySet()) {
-                profiler.stop(graph.getKey(), graph.getValue());
-            }
+
             if (verify) {
                 driver.signal();
                 driver.await("verified");
@@ -103,7 +87,7 @@ public record Round(String name, String topic, LoadOptions options) {
         }
     }
 
-    static Workload.Figure sample(Cluster cluster, Driver driver, String headline) throws IOException {
+    static Figure sample(Cluster cluster, Driver driver, String headline) throws IOException {
         WireBytes wireBefore = cluster.wireBytes();
         CpuTime brokersBefore = CpuTime.of(cluster.pids());
         CpuTime clientBefore = CpuTime.of(List.of(driver.pid()));
@@ -131,19 +115,6 @@ public record Round(String name, String topic, LoadOptions options) {
         metrics.put("client_cpu_s_per_gb", client.withoutCompiler() / gigabytes);
         metrics.put("client_compiler_s", client.compiler());
         metrics.put(WIRE_BYTES, cluster.wireBytes().since(wireBefore) / 1e9 / gigabytes);
-        return new Workload.Figure(Objects.requireNonNull(metrics.get(headline)), brokers.total(), metrics);
-    }
-
-    /** The flame graph to write for each process ID; none without --flame-graph. */
-    Map<Long, Path> flameGraphs(List<Long> nodes, Driver driver) throws IOException {
-        Map<Long, Path> files = new TreeMap<>();
-        if (options.flameGraphs != null) {
-            Path directory = Files.createDirectories(options.flameGraphs);
-            files.put(driver.pid(), directory.resolve(name + "-client.html"));
-            for (int node = 1; node <= nodes.size(); node++) {
-                files.put(nodes.get(node - 1), directory.resolve(name + "-node-" + node + ".html"));
-            }
-        }
-        return files;
+        return new Figure(Objects.requireNonNull(metrics.get(headline)), brokers.total(), metrics);
     }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.bench.workload;
 
 import java.util.ArrayList;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -8,43 +9,55 @@ import java.util.TreeMap;
 
 /** The results of all rounds of one variant. Used by one thread. */
 public final class Series {
-    private final List<Double> values = new ArrayList<>();
-    private final List<Double> cpuSeconds = new ArrayList<>();
-    private final Map<String, List<Double>> metrics = new TreeMap<>();
+    private final List<Figure> rounds = new ArrayList<>();
 
-    void add(Workload.Figure figure) {
-        figure.metrics()
-                .forEach((name, value) ->
-                        metrics.computeIfAbsent(name, key -> new ArrayList<>()).add(value));
-        values.add(figure.value());
-        cpuSeconds.add(figure.cpuSeconds());
+    public void add(Figure figure) {
+        rounds.add(figure);
     }
 
-    double median() {
-        return median(values);
+    /** The same rounds, with a metric as their value. */
+    public Series of(String metric) {
+        Series series = new Series();
+        rounds.forEach(round -> series.add(new Figure(round.metric(metric), round.cpuSeconds())));
+        return series;
+    }
+
+    public double median() {
+        return median(rounds.stream().map(Figure::value).toList());
     }
 
     double medianCpuSeconds() {
-        return median(cpuSeconds);
+        return median(rounds.stream().map(Figure::cpuSeconds).toList());
     }
 
-    Map<String, Double> medianMetrics() {
-        Map<String, Double> medians = new TreeMap<>();
-        metrics.forEach((name, rounds) -> medians.put(name, median(rounds)));
+    public Map<String, Double> medianMetrics() {
+        Map<String, Double> medians = new TreeMap<>(rounds.get(0).metrics());
+        medians.replaceAll((name, first) -> of(name).median());
         return medians;
     }
 
-    double max() {
-        return values.stream().mapToDouble(value -> value).max().orElse(Double.NaN);
+    public DoubleSummaryStatistics statistics() {
+        return rounds.stream().mapToDouble(Figure::value).summaryStatistics();
+    }
+
+    /** The ratio of the medians, above 1 if this one is better: higher for rates, and otherwise lower. */
+    public double advantageOver(Series other, String unit) {
+        return unit.endsWith("/s") ? median() / other.median() : other.median() / median();
     }
 
     /** Formats the range as "min-max". */
-    String range() {
+    public String range() {
+        return format("%2$.1f-%3$.1f");
+    }
+
+    /** Formats the median, the minimum and the maximum. */
+    public String format(String format) {
         return String.format(
                 Locale.ROOT,
-                "%.1f-%.1f",
-                values.stream().mapToDouble(value -> value).min().orElse(Double.NaN),
-                max());
+                format,
+                median(),
+                statistics().getMin(),
+                statistics().getMax());
     }
 
     /** Returns NaN for an empty list. */

@@ -49,8 +49,7 @@ final class SharedClusters implements AutoCloseable {
     }
 
     /** Runs a workload once. If {@code measured}, first waits for the topic's idle time and for idle clusters. */
-    Workload.Figure run(SharedWorkload workload, Variant variant, LoadOptions options, boolean measured)
-            throws IOException {
+    Figure run(SharedWorkload workload, Variant variant, LoadOptions options, boolean measured) throws IOException {
         Cluster cluster = running(variant);
         if (measured && workload.runsAlone()) {
             deleteKeptTopics();
@@ -58,7 +57,7 @@ final class SharedClusters implements AutoCloseable {
         cluster.useVariant(variant);
         Topic existing = kept.get(List.of(workload, variant));
         String topic = existing == null ? Topics.NAME + ++topicCount : existing.name();
-        Round round = new Round(workload.name(), topic, options);
+        Round round = new Round(workload.name() + "-" + variant, topic, options);
         if (existing == null) {
             workload.prepare(cluster, round);
         }
@@ -73,7 +72,7 @@ final class SharedClusters implements AutoCloseable {
                             .flatMap(each -> each.pids().stream())
                             .toList());
         }
-        Workload.Figure figure = measured ? workload.run(cluster, round) : workload.warmUp(cluster, round);
+        Figure figure = measured ? workload.run(cluster, round) : workload.warmUp(cluster, round);
         if (workload.readsOnly()) {
             kept.put(List.of(workload, variant), new Topic(variant, topic, clock.nanos()));
         } else if (variant != Variant.NOOP) {

@@ -1,10 +1,7 @@
 package io.flotilla.bench.workload;
 
-import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Security;
 import io.flotilla.bench.cluster.Variant;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,26 +11,20 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
-import picocli.CommandLine.Spec;
 
 /** Measures the table of docs/benchmarks.md. Rows share clusters that are started and warmed up once. */
 @Command(name = "table", description = "Measure the rows of docs/benchmarks.md.", mixinStandardHelpOptions = true)
-public final class TableCommand implements Callable<Integer> {
+public final class TableCommand extends Runner {
     /** Speeds up the warm-up: at their normal rates, fixed-rate workloads take minutes to trigger C2 compilation. */
     private static final int WARM_UP_RATE_FACTOR = 4;
 
@@ -46,8 +37,6 @@ public final class TableCommand implements Callable<Integer> {
     private static final int TRIAL_SECONDS = 2;
 
     private final List<String> failed = new ArrayList<>();
-    private final Clock clock = new SystemClock();
-    private final long startNanos = clock.nanos();
 
     @Parameters(paramLabel = "ROW", arity = "0..*", description = "rows to measure (default: all)")
     private List<String> names = List.of();
@@ -76,17 +65,14 @@ public final class TableCommand implements Callable<Integer> {
     private Path certificateScript = Path.of("");
 
     @Mixin
-    private ClusterOptions clusterOptions = new ClusterOptions();
-
-    @Spec
-    private CommandSpec spec = CommandSpec.create();
+    private FlameGraphs flameGraphs = new FlameGraphs();
 
     @Override
     public Integer call() throws IOException {
-        LoadOptions.requireRange(spec.commandLine(), "--rounds", rounds, 1, 1_000);
-        LoadOptions.requireRange(spec.commandLine(), "--warm-up", warmUp, 0, 3_600);
-        LoadOptions.requireRange(spec.commandLine(), "--duration", duration, 1, 3_600);
-        LoadOptions.requireRange(spec.commandLine(), "--batch-size", batchSize, 1, 1_000_000);
+        requireRange("--rounds", 1, 1_000);
+        requireRange("--warm-up", 0, 3_600);
+        requireRange("--duration", 1, 3_600);
+        requireRange("--batch-size", 1, 1_000_000);
         Collection<List<TableRow>> groups = groups();
         for (TableRow row : groups.stream().flatMap(List::stream).toList()) {
             row.workload().requireDisk(clusterOptions.work());
@@ -99,7 +85,7 @@ public final class TableCommand implements Callable<Integer> {
                     first.secure() ? Optional.of(new Security(certificateScript, 0)) : Optional.empty();
             try (SharedClusters clusters =
                     new SharedClusters(clusterOptions, first.workload().nodes(), security)) {
-                new TableSchedule(rows, new ClusterRunner(clusters), file).run(rounds);
+                new TableSchedule(rows, new ClusterLoad(clusters), file).run(rounds);
                 clusters.measured();
             }
         }
@@ -127,25 +113,19 @@ public final class TableCommand implements Callable<Integer> {
     private Collection<List<TableRow>> groups() {
         List<TableRow> rows =
                 Stream.concat(TableRow.ALL.stream(), TableRow.OPTIONAL.stream()).toList();
-        List<String> known = rows.stream().map(TableRow::name).toList();
-        for (String name : names) {
-            if (!known.contains(name)) {
-                throw new ParameterException(
-                        spec.commandLine(), "unknown row '" + name + "'; expected one of " + known);
-            }
-        }
+        List<TableRow> chosen = names.isEmpty() ? TableRow.ALL : choose("row", names, rows, TableRow::name);
         return rows.stream()
-                .filter(row -> names.isEmpty() ? TableRow.ALL.contains(row) : names.contains(row.name()))
+                .filter(chosen::contains)
                 .map(row -> flotillaOnly ? row.firstVariantOnly() : row)
                 .collect(Collectors.groupingBy(TableRow::clusterKey, LinkedHashMap::new, Collectors.toList()))
                 .values();
     }
 
-    private final class ClusterRunner implements TableSchedule.Runner {
+    private final class ClusterLoad implements TableSchedule.Load {
         private final SharedClusters clusters;
         private final Map<List<Object>, Integer> batchSizes = new HashMap<>();
 
-        ClusterRunner(SharedClusters clusters) {
+        ClusterLoad(SharedClusters clusters) {
             this.clusters = clusters;
         }
 
@@ -157,39 +137,30 @@ public final class TableCommand implements Callable<Integer> {
             }
             int seconds =
                     Math.max(1, warmUp / 2 / row.warmedUpOn(variant.server()).size());
-            Workload.Figure figure =
-                    clusters.run(workload, variant, LoadOptions.of(0, seconds, WARM_UP_RATE_FACTOR), false);
-            print("warm-up", row, variant, figure);
+            Figure figure = clusters.run(workload, variant, LoadOptions.of(0, seconds, WARM_UP_RATE_FACTOR), false);
+            report("warm-up", row, variant, figure);
             return Stream.of("broker_compiler_s", "client_compiler_s")
                     .allMatch(metric -> figure.metrics().getOrDefault(metric, 0.0) < COMPILER_IDLE_SHARE * seconds);
         }
 
         @Override
         public String measure(TableRow row, Variant variant, int round) throws IOException {
-
-            Workload.Figure figure = row.workload() instanceof SharedWorkload workload
+            Figure figure = row.workload() instanceof SharedWorkload workload
                     ? runOnSharedCluster(row, workload, variant)
                     : runOnFreshCluster(row, variant);
-            print("round " + round, row, variant, figure);
-            List<String> options = new ArrayList<>(List.of("--warm-up=" + warmUp));
-            if (duration != null) {
-                options.add("--duration=" + duration);
-            }
-            if (batchSize != null) {
-                options.add("--batch-size=" + batchSize);
-            }
-            options.addAll(clusterOptions.asArguments());
+            report("round  " + round, row, variant, figure);
+            List<String> options = arguments("--warm-up", "--duration", "--batch-size");
             return Results.toJson(
                     Results.round(row.name(), row.workload().unit(), variant.toString(), round, figure, options));
         }
 
-        private Workload.Figure runOnSharedCluster(TableRow row, SharedWorkload workload, Variant variant)
-                throws IOException {
+        private Figure runOnSharedCluster(TableRow row, SharedWorkload workload, Variant variant) throws IOException {
             int seconds = variant == Variant.KAFKA_FSYNC
                     ? Math.min(workload.roundSeconds(), SharedWorkload.KAFKA_FSYNC_SECONDS)
                     : workload.roundSeconds();
             // The first second of a round opens connections and fills buffers.
             LoadOptions options = LoadOptions.of(1, Objects.requireNonNullElse(duration, seconds), 1);
+            options.flameGraphs = flameGraphs;
             if (workload.batchSizes(variant).isEmpty()) {
                 return clusters.run(workload, variant, options, true);
             }
@@ -205,8 +176,8 @@ public final class TableCommand implements Callable<Integer> {
                 fastest = BatchSizes.fastest(workload.batchSizes(variant), size -> {
                     LoadOptions options = LoadOptions.of(0, TRIAL_SECONDS, 1);
                     options.batchSize = size;
-                    Workload.Figure figure = clusters.run(workload, variant, options, false);
-                    print("batch.size=" + size, row, variant, figure);
+                    Figure figure = clusters.run(workload, variant, options, false);
+                    report("batch.size=" + size, row, variant, figure);
                     return figure.value();
                 });
                 batchSizes.put(List.of(row, variant), fastest);
@@ -226,32 +197,20 @@ public final class TableCommand implements Callable<Integer> {
         }
     }
 
-    private Workload.Figure runOnFreshCluster(TableRow row, Variant variant) throws IOException {
-        try (Cluster cluster = clusterOptions.cluster(variant, row.workload().nodes(), Optional.empty())) {
-            cluster.syncFileSystem();
-            Workload.Figure figure =
-                    row.workload().measure(cluster, new Round(row.name(), Topics.NAME, new LoadOptions()));
-            cluster.measured();
-            return figure;
-        }
+    private Figure runOnFreshCluster(TableRow row, Variant variant) throws IOException {
+        Round round = new Round(row.name(), Topics.NAME, new LoadOptions());
+        return onNewCluster(
+                variant,
+                row.workload().nodes(),
+                Optional.empty(),
+                cluster -> row.workload().measure(cluster, round));
     }
 
-    private void print(String round, TableRow row, Variant variant, Workload.Figure figure) {
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(clock.nanos() - startNanos);
-        String line = String.format(
-                Locale.ROOT,
-                "%2d:%02d %s %-22s %-10s %7.1f %s",
-                seconds / 60,
-                seconds % 60,
-                round,
-                row.name(),
-                variant,
-                figure.value(),
-                row.workload().unit());
+    private void report(String round, TableRow row, Variant variant, Figure figure) {
         Map<String, Double> metrics = new LinkedHashMap<>(figure.metrics());
-        metrics.keySet()
-                .removeIf(name ->
-                        !name.matches("(broker|machine|disk|e2e|catch_up)_.*") && !name.equals(Round.WIRE_BYTES));
-        spec.commandLine().getOut().println(line + " " + Results.format(metrics));
+        metrics.keySet().removeIf(name -> !name.matches("(broker|machine|disk|wire|e2e|catch_up)_.*"));
+        printTimed(
+                "%s %-22s %-10s %7.1f %s %s",
+                round, row.name(), variant, figure.value(), row.workload().unit(), Results.format(metrics));
     }
 }

@@ -4,7 +4,6 @@ import io.flotilla.bench.cluster.Variant;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +20,7 @@ final class TableSchedule {
     private static final int PASSES_MAX = 3;
 
     /** Applies the load. */
-    interface Runner {
+    interface Load {
         /** Runs one warm-up pass, and returns whether the JIT compilers were mostly idle. */
         boolean warmUp(TableRow row, Variant variant) throws IOException;
 
@@ -36,11 +35,11 @@ final class TableSchedule {
 
     private final Map<TableRow, List<String>> unfinished = new LinkedHashMap<>();
     private final Queue<Pass> passes = new ArrayDeque<>();
-    private final Runner runner;
+    private final Load load;
     private final TableFile file;
 
-    TableSchedule(List<TableRow> rows, Runner runner, TableFile file) {
-        this.runner = runner;
+    TableSchedule(List<TableRow> rows, Load load, TableFile file) {
+        this.load = load;
         this.file = file;
         for (TableRow row : rows) {
             unfinished.put(row, new ArrayList<>());
@@ -65,7 +64,7 @@ final class TableSchedule {
     private void warmUp() throws IOException {
         for (Pass pass = passes.poll(); pass != null; pass = passes.poll()) {
             try {
-                boolean compiled = runner.warmUp(pass.row(), pass.variant());
+                boolean compiled = load.warmUp(pass.row(), pass.variant());
                 int passesMin =
                         ClusterOptions.isShortOfCores(pass.row().workload().nodes()) ? 1 : PASSES_MIN;
                 if (pass.number() < (compiled ? passesMin : PASSES_MAX)) {
@@ -82,11 +81,9 @@ final class TableSchedule {
         if (lines == null) {
             return;
         }
-        List<Variant> order = new ArrayList<>(row.variants());
-        Collections.rotate(order, 1 - round);
-        for (Variant variant : order) {
+        for (Variant variant : Runner.inTurn(row.variants(), round)) {
             try {
-                lines.add(runner.measure(row, variant, round));
+                lines.add(load.measure(row, variant, round));
             } catch (IOException | RuntimeException e) {
                 drop(row, variant, e);
                 return;
@@ -101,7 +98,7 @@ final class TableSchedule {
     }
 
     private void drop(TableRow failed, Variant variant, Exception cause) throws IOException {
-        runner.onFailure(failed, variant, cause);
+        load.onFailure(failed, variant, cause);
         unfinished.remove(failed);
         passes.removeIf(
                 pass -> pass.row().equals(failed) || pass.variant().server().equals(variant.server()));

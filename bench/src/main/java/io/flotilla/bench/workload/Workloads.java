@@ -2,6 +2,7 @@ package io.flotilla.bench.workload;
 
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** The list of all workloads. */
 final class Workloads {
@@ -85,6 +86,13 @@ final class Workloads {
             List.of("produce-1k", "produce-300p", "produce-rf3-1k", "ack-rf3", "ack-rf3-300p", "consume-1k"));
 
     private Workloads() {}
+
+    /** Replaces the names of sets by those of their workloads. */
+    static List<String> expand(List<String> names) {
+        return names.stream()
+                .flatMap(name -> SETS.containsKey(name) ? named(name).stream().map(Workload::name) : Stream.of(name))
+                .toList();
+    }
 
     /** The workload or set with this name; empty if there is none. */
     static List<Workload> named(String name) {

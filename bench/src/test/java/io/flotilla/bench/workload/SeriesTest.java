@@ -16,9 +16,9 @@ class SeriesTest {
     @Test
     void rangeIsMinimumAndMaximum() {
         Series series = new Series();
-        series.add(new Workload.Figure(3, 30));
-        series.add(new Workload.Figure(1, 10));
-        series.add(new Workload.Figure(2, 20));
+        series.add(new Figure(3, 30));
+        series.add(new Figure(1, 10));
+        series.add(new Figure(2, 20));
         assertThat(series.range()).isEqualTo("1.0-3.0");
         assertThat(series.median()).isEqualTo(2);
         assertThat(series.medianCpuSeconds()).isEqualTo(20);

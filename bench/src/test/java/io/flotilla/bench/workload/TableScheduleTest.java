@@ -73,7 +73,7 @@ class TableScheduleTest {
 
     /** Runs two rounds, in which only Kafka's compilers become idle, and returns the saved lines. */
     private List<String> run(String failingStep, String... names) throws IOException {
-        var runner = new TableSchedule.Runner() {
+        var runner = new TableSchedule.Load() {
             @Override
             public boolean warmUp(TableRow row, Variant variant) throws IOException {
                 step("warm " + row.name() + " " + variant);
