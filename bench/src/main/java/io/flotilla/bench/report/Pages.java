@@ -2,8 +2,8 @@ package io.flotilla.bench.report;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.flotilla.bench.cluster.Variant;
-import io.flotilla.bench.workload.Origin;
-import io.flotilla.bench.workload.Series;
+import io.flotilla.bench.runner.Origin;
+import io.flotilla.bench.runner.Series;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;

@@ -1,7 +1,7 @@
 package io.flotilla.bench.report;
 
 import io.flotilla.bench.cluster.Variant;
-import io.flotilla.bench.workload.Series;
+import io.flotilla.bench.runner.Series;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

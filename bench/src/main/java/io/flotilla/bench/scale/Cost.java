@@ -1,6 +1,6 @@
 package io.flotilla.bench.scale;
 
-import io.flotilla.bench.workload.SteadyLoad;
+import io.flotilla.bench.failover.SteadyLoad;
 
 /**
  * What one operation cost. A figure that was not measured is NaN.

@@ -1,8 +1,8 @@
 package io.flotilla.bench.scale;
 
 import io.flotilla.bench.cluster.Cluster;
+import io.flotilla.bench.failover.SteadyLoad;
 import io.flotilla.bench.rpc.MetadataWatchers;
-import io.flotilla.bench.workload.SteadyLoad;
 import java.io.Closeable;
 import java.io.IOException;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** The values of batch.size from which Kafka's producer gets the fastest. */
-final class BatchSizes {
+public final class BatchSizes {
     static final int DEFAULT = 16_384;
 
     /** Descending. The largest just fits the default limits on requests and batches. */
@@ -14,13 +14,13 @@ final class BatchSizes {
     private static final double HOPELESS_SHARE = 0.6;
 
     @FunctionalInterface
-    interface Trial {
+    public interface Trial {
         double rate(int batchSize) throws IOException;
     }
 
     private BatchSizes() {}
 
-    static int fastest(List<Integer> descending, Trial trial) throws IOException {
+    public static int fastest(List<Integer> descending, Trial trial) throws IOException {
         int fastest = DEFAULT;
         double highest = 0;
         for (int size : descending) {

@@ -3,6 +3,11 @@ package io.flotilla.bench.workload;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
 import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.runner.Client;
+import io.flotilla.bench.runner.Figure;
+import io.flotilla.bench.runner.Round;
+import io.flotilla.bench.runner.Topics;
+import io.flotilla.bench.runner.Workload;
 import java.io.IOException;
 import java.util.List;
 

@@ -2,6 +2,11 @@ package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
+import io.flotilla.bench.runner.Client;
+import io.flotilla.bench.runner.Figure;
+import io.flotilla.bench.runner.Round;
+import io.flotilla.bench.runner.SharedWorkload;
+import io.flotilla.bench.runner.Topics;
 import java.io.IOException;
 
 /** Throughput of one consumer that rereads a topic from the page cache. */

@@ -1,6 +1,9 @@
 package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
+import io.flotilla.bench.runner.Figure;
+import io.flotilla.bench.runner.Round;
+import io.flotilla.bench.runner.SharedWorkload;
 import java.io.IOException;
 import java.time.Duration;
 

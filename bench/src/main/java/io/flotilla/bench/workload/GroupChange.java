@@ -2,6 +2,10 @@ package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
+import io.flotilla.bench.runner.Figure;
+import io.flotilla.bench.runner.Round;
+import io.flotilla.bench.runner.Topics;
+import io.flotilla.bench.runner.Workload;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;

@@ -2,6 +2,11 @@ package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.runner.Client;
+import io.flotilla.bench.runner.Figure;
+import io.flotilla.bench.runner.Round;
+import io.flotilla.bench.runner.SharedWorkload;
+import io.flotilla.bench.runner.Topics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,18 +1,20 @@
 package io.flotilla.bench.workload;
 
+import io.flotilla.bench.runner.Client;
+import io.flotilla.bench.runner.Workload;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
 /** The list of all workloads. */
-final class Workloads {
+public final class Workloads {
     private static final Produce PRODUCE_1K = new Produce("produce-1k", 1, Client.OWN, Records.KIB, 6, 128);
     private static final Produce PRODUCE_RF3_1K = new Produce("produce-rf3-1k", 3, Client.OWN, Records.KIB, 6, 128);
     private static final Consume CONSUME_1K = new Consume("consume-1k", 1, Client.OWN, Records.KIB, 1_000_000);
     private static final Consume KAFKA_CONSUME_1K =
             new Consume("kafka-consume-1k", 1, Client.KAFKA, Records.KIB, 1_000_000);
 
-    static final List<Workload> ALL = List.of(
+    public static final List<Workload> ALL = List.of(
             PRODUCE_RF3_1K,
             new Produce("produce-rf3-100", 3, Client.OWN, Records.SMALL, 6, 128),
             new Produce("produce-rf3-300p", 3, Client.OWN, Records.KIB, 300, 16),
@@ -88,14 +90,14 @@ final class Workloads {
     private Workloads() {}
 
     /** Replaces the names of sets by those of their workloads. */
-    static List<String> expand(List<String> names) {
+    public static List<String> expand(List<String> names) {
         return names.stream()
                 .flatMap(name -> SETS.containsKey(name) ? named(name).stream().map(Workload::name) : Stream.of(name))
                 .toList();
     }
 
     /** The workload or set with this name; empty if there is none. */
-    static List<Workload> named(String name) {
+    public static List<Workload> named(String name) {
         List<String> names = SETS.getOrDefault(name, List.of(name));
         return ALL.stream().filter(workload -> names.contains(workload.name())).toList();
     }

@@ -1,4 +1,4 @@
-/** The workloads, and the commands that compare the two systems on them. */
+/** The named workloads, each of which runs on both systems. They know no command. */
 @NullMarked
 package io.flotilla.bench.workload;
 

@@ -3,7 +3,7 @@ package io.flotilla.bench.scale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.bench.cluster.Variant;
-import io.flotilla.bench.workload.SteadyLoad;
+import io.flotilla.bench.failover.SteadyLoad;
 import org.junit.jupiter.api.Test;
 
 class ScaleTableTest {

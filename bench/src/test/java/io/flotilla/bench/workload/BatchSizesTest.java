@@ -3,6 +3,7 @@ package io.flotilla.bench.workload;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.runner.SharedWorkload;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;

@@ -1,0 +1,97 @@
+package io.flotilla.bench.suite;
+
+import static io.flotilla.bench.cluster.Variant.BROKERS;
+import static io.flotilla.bench.cluster.Variant.DEFAULTS;
+import static io.flotilla.bench.cluster.Variant.KAFKA;
+import static io.flotilla.bench.cluster.Variant.KAFKA_FSYNC;
+import static io.flotilla.bench.cluster.Variant.NOOP;
+import static io.flotilla.bench.cluster.Variant.REPLICATED;
+import static io.flotilla.bench.cluster.Variant.SYNCED;
+import static io.flotilla.bench.cluster.Variant.WRITERS;
+
+import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.runner.SharedWorkload;
+import io.flotilla.bench.runner.Workload;
+import io.flotilla.bench.workload.Workloads;
+import java.util.List;
+
+/** A row of the table in docs/benchmarks.md. */
+record TableRow(String name, Workload workload, boolean secure, List<Variant> variants) {
+    private static final List<Variant> WITH_NOOP = List.of(SYNCED, KAFKA, KAFKA_FSYNC, NOOP);
+    private static final List<Variant> NO_FSYNC = List.of(REPLICATED, KAFKA);
+
+    /** Produce rows come first, because their warm-ups would evict the consume rows' topics from the page cache. */
+    static final List<TableRow> ALL = List.of(
+            plain("sustained-1k", WRITERS),
+            plain("sustained-rf3-1k", WRITERS),
+            plain("stub-publish", WRITERS),
+            plain("stub-publish-single", WITH_NOOP),
+            plain("stub-publish-stream", WITH_NOOP),
+            plain("stub-publish-stream-100", WRITERS),
+            plain("kafka-topic-zstd", WRITERS),
+            plain("stub-read", DEFAULTS),
+            plain("kafka-read-compacted", DEFAULTS),
+            plain("kafka-read-backlog", DEFAULTS),
+            plain("kafka-consume-1k-old", DEFAULTS),
+            plain("kafka-produce-rf3-json", WRITERS),
+            plain("ack-rf3", WRITERS),
+            plain("stub-read-rf3", DEFAULTS),
+            plain("kafka-keyed", WRITERS),
+            plain("kafka-keyed-catch-up", DEFAULTS),
+            plain("kafka-keyed-max-rate", DEFAULTS),
+            plain("idle", DEFAULTS),
+            plain("idle-rf3", DEFAULTS),
+            plain("stub-commit-40k", WRITERS),
+            plain("leader-kill", DEFAULTS));
+
+    /** Rows that run only when they are named. */
+    static final List<TableRow> OPTIONAL = List.of(
+            plain("produce-1k", BROKERS),
+            plain("produce-300p", WRITERS),
+            plain("stub-publish-rf3", WRITERS),
+            plain("stub-topic-zstd", WRITERS),
+            plain("kafka-read-published", DEFAULTS),
+            plain("consume-1k", NO_FSYNC),
+            plain("kafka-consume-1k", NO_FSYNC),
+            plain("consume-1k-old", NO_FSYNC),
+            plain("produce-rf3-1k", BROKERS),
+            plain("ack-rf3-300p", BROKERS),
+            plain("txn-rf3", DEFAULTS),
+            plain("kafka-txn-rf3-8x", DEFAULTS),
+            plain("kafka-produce-json", BROKERS),
+            plain("kafka-tail-json", BROKERS),
+            plain("kafka-consume-json", NO_FSYNC),
+            plain("txn-rf3-8x", DEFAULTS),
+            plain("kafka-txn-rf3", DEFAULTS),
+            plain("restart-1k-crash", DEFAULTS),
+            tls("produce-1k", List.of(REPLICATED, KAFKA, KAFKA_FSYNC)),
+            tls("consume-1k", NO_FSYNC));
+
+    private static TableRow plain(String workload, List<Variant> variants) {
+        return new TableRow(workload, Workloads.named(workload).get(0), false, variants);
+    }
+
+    private static TableRow tls(String workload, List<Variant> variants) {
+        return new TableRow(workload + "-tls", Workloads.named(workload).get(0), true, variants);
+    }
+
+    TableRow firstVariantOnly() {
+        return new TableRow(name, workload, secure, variants.subList(0, 1));
+    }
+
+    /** The variants that warm up. Kafka runs almost the same code with and without fsync. */
+    List<Variant> warmedUp() {
+        return variants.stream().filter(variant -> variant != KAFKA_FSYNC).toList();
+    }
+
+    List<Variant> warmedUpOn(String server) {
+        return warmedUp().stream()
+                .filter(variant -> variant.server().equals(server))
+                .toList();
+    }
+
+    /** Rows with equal keys run on the same clusters. */
+    Object clusterKey() {
+        return workload instanceof SharedWorkload ? List.of(workload.nodes(), secure) : name;
+    }
+}
