@@ -157,7 +157,7 @@ public final class TableCommand extends Runner {
             Figure figure = row.workload() instanceof SharedWorkload workload
                     ? runOnSharedCluster(row, workload, variant)
                     : runOnFreshCluster(row, variant);
-            report("round  " + round, row, variant, figure);
+            report("round " + round, row, variant, figure);
             List<String> options = arguments("--warm-up", "--duration", "--batch-size");
             return Results.toJson(
                     Results.round(row.name(), row.workload().unit(), variant.toString(), round, figure, options));
