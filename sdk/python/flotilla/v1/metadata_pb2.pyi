@@ -158,10 +158,11 @@ class WatchRequest(_message.Message):
     def __init__(self, topics: _Optional[_Iterable[str]] = ..., history_id: _Optional[str] = ..., from_revision: _Optional[int] = ..., accept_partial_topics: bool = ...) -> None: ...
 
 class WatchResponse(_message.Message):
-    __slots__ = ["brokers", "cluster_id", "controller_id", "history_id", "last", "partial_topics", "removed_brokers", "removed_topics", "revision", "snapshot", "topics", "unauthorized_topics"]
+    __slots__ = ["brokers", "cluster_id", "controller_id", "feature_level", "history_id", "last", "partial_topics", "removed_brokers", "removed_topics", "revision", "snapshot", "topics", "unauthorized_topics"]
     BROKERS_FIELD_NUMBER: _ClassVar[int]
     CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     CONTROLLER_ID_FIELD_NUMBER: _ClassVar[int]
+    FEATURE_LEVEL_FIELD_NUMBER: _ClassVar[int]
     HISTORY_ID_FIELD_NUMBER: _ClassVar[int]
     LAST_FIELD_NUMBER: _ClassVar[int]
     PARTIAL_TOPICS_FIELD_NUMBER: _ClassVar[int]
@@ -174,6 +175,7 @@ class WatchResponse(_message.Message):
     brokers: _containers.RepeatedCompositeFieldContainer[Broker]
     cluster_id: str
     controller_id: int
+    feature_level: int
     history_id: str
     last: bool
     partial_topics: _containers.RepeatedCompositeFieldContainer[Topic]
@@ -183,4 +185,4 @@ class WatchResponse(_message.Message):
     snapshot: bool
     topics: _containers.RepeatedCompositeFieldContainer[Topic]
     unauthorized_topics: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, history_id: _Optional[str] = ..., revision: _Optional[int] = ..., snapshot: bool = ..., last: bool = ..., brokers: _Optional[_Iterable[_Union[Broker, _Mapping]]] = ..., removed_brokers: _Optional[_Iterable[int]] = ..., topics: _Optional[_Iterable[_Union[Topic, _Mapping]]] = ..., removed_topics: _Optional[_Iterable[bytes]] = ..., cluster_id: _Optional[str] = ..., controller_id: _Optional[int] = ..., unauthorized_topics: _Optional[_Iterable[str]] = ..., partial_topics: _Optional[_Iterable[_Union[Topic, _Mapping]]] = ...) -> None: ...
+    def __init__(self, history_id: _Optional[str] = ..., revision: _Optional[int] = ..., snapshot: bool = ..., last: bool = ..., brokers: _Optional[_Iterable[_Union[Broker, _Mapping]]] = ..., removed_brokers: _Optional[_Iterable[int]] = ..., topics: _Optional[_Iterable[_Union[Topic, _Mapping]]] = ..., removed_topics: _Optional[_Iterable[bytes]] = ..., cluster_id: _Optional[str] = ..., controller_id: _Optional[int] = ..., unauthorized_topics: _Optional[_Iterable[str]] = ..., partial_topics: _Optional[_Iterable[_Union[Topic, _Mapping]]] = ..., feature_level: _Optional[int] = ...) -> None: ...

@@ -164,6 +164,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: jobs can be postponed or cancelled, queues are swept, and expired lock ids are stored. */
     public static final int JOB_CONTROL = 16;
 
+    /** From this level on: every broker accepts compressed batches in Kafka's encoding from gRPC producers. */
+    public static final int KAFKA_PRODUCE = 16;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

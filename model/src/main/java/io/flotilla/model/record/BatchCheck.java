@@ -69,8 +69,8 @@ public final class BatchCheck {
     }
 
     /**
-     * As {@link #producedRegion}, for a gateway, whose entries may also be Kafka-encoded. Those need no {@code crc}:
-     * Kafka's own covers the records, and a copy of every field.
+     * As {@link #producedRegion}, for a gateway, whose uncompressed entries may also be Kafka-encoded. Those need no
+     * {@code crc}: Kafka's own covers the records, and a copy of every field.
      */
     static @Nullable BatchDefect publishedRegion(ByteBuffer region) {
         return region(region, BatchCheck::published);
@@ -78,7 +78,8 @@ public final class BatchCheck {
 
     private static @Nullable BatchDefect published(ByteBuffer buffer, int position, int limit) {
         if (prefix(buffer, position, limit, limit - position) != null
-                || !BatchView.at(buffer, position).isKafkaEncoded()) {
+                || !BatchView.at(buffer, position).isKafkaEncoded()
+                || BatchView.at(buffer, position).codec() != Codec.NONE) {
             return produced(buffer, position, limit);
         }
         var batch = BatchView.at(buffer, position);

@@ -59,11 +59,15 @@ public final class BatchPatch {
      * knows that the batch was not appended with the old values.
      */
     public static void producer(BatchView batch, long producerId, int producerEpoch, int baseSequence) {
-        producerFields(batch, producerId, producerEpoch, baseSequence);
+        if (batch.isKafkaEncoded()) {
+            kafkaProducer(batch, producerId, producerEpoch, baseSequence);
+        } else {
+            producerFields(batch, producerId, producerEpoch, baseSequence);
+        }
         updateCrc(batch);
     }
 
-    /** As {@link #producer}, in both headers of a Kafka-encoded batch. Leaves {@code crc} to {@link #assign}. */
+    /** As {@link #producer}, for a Kafka-encoded batch, but leaves {@code crc} to {@link #assign}. */
     static void kafkaProducer(BatchView batch, long producerId, int producerEpoch, int baseSequence) {
         producerFields(batch, producerId, producerEpoch, baseSequence);
         KafkaBatch.updateCrc(batch.payload()

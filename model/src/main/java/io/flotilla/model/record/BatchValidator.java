@@ -81,7 +81,7 @@ public final class BatchValidator {
         while (at < batches.limit() && BatchCheck.prefix(batches, at, batches.limit(), batches.limit() - at) == null) {
             var batch = BatchView.at(batches, at);
             bytes += batch.sizeBytes();
-            if (batch.sizeBytes() > batchBytesMax) {
+            if (limitedBytes(batch) > batchBytesMax) {
                 return new Cost(batches.remaining(), false);
             }
             if (batch.codec() != Codec.NONE) {
@@ -123,8 +123,8 @@ public final class BatchValidator {
     private static @Nullable BatchDefect checkSizes(ByteBuffer batches, int batchBytesMax) {
         long total = 0;
         for (BatchView batch : BatchRegion.of(batches)) {
-            if (batch.sizeBytes() > batchBytesMax) {
-                return batchTooLarge(batch.sizeBytes(), batchBytesMax);
+            if (limitedBytes(batch) > batchBytesMax) {
+                return batchTooLarge(limitedBytes(batch), batchBytesMax);
             }
             total += batch.uncompressedSize();
         }
@@ -132,6 +132,13 @@ public final class BatchValidator {
                 ? null
                 : tooLarge("the batches decompress to " + total + " bytes, one request allows "
                         + REQUEST_UNCOMPRESSED_BYTES_MAX + "; send them in several requests");
+    }
+
+    /** The size that max.message.bytes limits. A producer's Kafka batch counts as it does in Kafka's protocol. */
+    private static int limitedBytes(BatchView batch) {
+        return batch.isKafkaEncoded() && batch.codec() != Codec.NONE
+                ? batch.end() - batch.payloadPosition()
+                : batch.sizeBytes();
     }
 
     private Result checkPayloads() {
@@ -152,7 +159,9 @@ public final class BatchValidator {
 
     private void checkPayload(BatchView batch) {
         if (batch.isKafkaEncoded()) {
-            KafkaBatchValidator.Valid records = KafkaBatchValidator.scanEntry(batch);
+            KafkaBatchValidator.Valid records = batch.codec() == Codec.NONE
+                    ? KafkaBatchValidator.scanEntry(batch)
+                    : KafkaBatchValidator.validateEntry(batch);
             include(records.minTimestampMs(), records.maxTimestampMs(), records.firstKeyless(), records.delayed());
             recompress(batch, null);
             return;

@@ -30,11 +30,16 @@ final class Compression {
 
     /** Compresses {@code records}, an uncompressed payload. */
     static Payload compress(Codec codec, Payload records) {
-        if (codec == Codec.NONE || codec == Codec.ZSTD) {
-            return codec == Codec.NONE ? records : zstd(records);
+        return codec == Codec.NONE ? records : compress(codec, records.buffer());
+    }
+
+    /** Compresses a heap buffer from 0 to its limit. */
+    static Payload compress(Codec codec, ByteBuffer records) {
+        if (codec == Codec.ZSTD) {
+            return zstd(records);
         }
         try (var compressor = new Compressor()) {
-            return compressor.compress(CodecLevel.of(codec), records.buffer(), Integer.MAX_VALUE);
+            return compressor.compress(CodecLevel.of(codec), records, Integer.MAX_VALUE);
         }
     }
 
@@ -74,11 +79,12 @@ final class Compression {
     }
 
     /** Unlike {@link Compressor}, this works with the older zstd-jni that an application may have. */
-    private static Payload zstd(Payload records) {
-        int room = Math.toIntExact(Zstd.compressBound(records.length()));
+    private static Payload zstd(ByteBuffer records) {
+        int room = Math.toIntExact(Zstd.compressBound(records.limit()));
         var output = new byte[BatchLayout.MAX_PREFIX_BYTES + room];
         int start = BatchLayout.MAX_PREFIX_BYTES;
-        long length = Zstd.compressByteArray(output, start, room, records.bytes, start, records.length(), ZSTD_LEVEL);
+        long length = Zstd.compressByteArray(
+                output, start, room, records.array(), records.arrayOffset(), records.limit(), ZSTD_LEVEL);
         if (Zstd.isError(length)) {
             throw new IllegalStateException("zstd failed: " + Zstd.getErrorName(length));
         }

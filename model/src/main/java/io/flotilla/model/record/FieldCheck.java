@@ -110,18 +110,22 @@ final class FieldCheck {
     /** Rejects batches that a log may hold but a producer may not send. */
     static @Nullable BatchDefect fromProducer(BatchView batch) {
         int attributes = batch.attributes();
-        if (batch.isKafkaEncoded()) {
+        if (batch.isKafkaEncoded() && batch.codec() == Codec.NONE) {
             return bad("attributes is 0x" + Integer.toHexString(attributes)
-                    + ", bit 7 (Kafka encoding) is reserved for the broker; send a RecordSet");
+                    + ", bit 7 (Kafka encoding) is reserved for the broker unless the batch is compressed;"
+                    + " send a RecordSet");
+        }
+        if (batch.isKafkaEncoded() && !KafkaBatch.matchesProducer(batch)) {
+            return bad("the Kafka batch has another producer id, epoch or base sequence than its entry");
         }
         return newBatch(batch);
     }
 
-    /** As {@link #fromProducer}, for a Kafka-encoded batch of a gateway. */
+    /** As {@link #fromProducer}, for an uncompressed Kafka-encoded batch of a gateway. */
     static @Nullable BatchDefect kafkaFromGateway(BatchView batch) {
-        return batch.codec() == Codec.NONE && KafkaBatch.matchesProducer(batch)
+        return KafkaBatch.matchesProducer(batch)
                 ? newBatch(batch)
-                : bad("a gateway's Kafka batch must be uncompressed, and have the producer fields of its entry");
+                : bad("a gateway's Kafka batch must have the producer fields of its entry");
     }
 
     private static @Nullable BatchDefect newBatch(BatchView batch) {

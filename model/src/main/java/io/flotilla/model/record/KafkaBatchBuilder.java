@@ -2,6 +2,7 @@ package io.flotilla.model.record;
 
 import java.nio.ByteBuffer;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Writes an uncompressed entry in Kafka's encoding, without an object per record. A record is {@link #beginRecord},
@@ -15,7 +16,7 @@ public final class KafkaBatchBuilder {
 
     private final byte[] bytes;
     private final long baseTimestampMs;
-    private long maxTimestampMs;
+    private long maxTimestampMs = BatchRewrite.NO_TIMESTAMP;
     private int end = RECORDS_START;
     private int recordCount;
     private long headers;
@@ -38,7 +39,7 @@ public final class KafkaBatchBuilder {
     }
 
     /**
-     * @param timestampMs at least 0
+     * @param timestampMs at least -1
      * @param contentBytes the exact size of the record's fields and header count
      */
     public void beginRecord(long timestampMs, int contentBytes) {
@@ -90,6 +91,60 @@ public final class KafkaBatchBuilder {
                 .putLong(start + KafkaBatch.PRODUCER_ID, BatchLayout.NO_PRODUCER_ID)
                 .putInt(start + KafkaBatch.RECORD_COUNT, recordCount);
         return KafkaBatch.wrapInPlace(buffer, start, end - start, end - RECORDS_START);
+    }
+
+    /**
+     * Converts and compresses a producer's uncompressed protobuf entry, which must be on the heap. Returns null if
+     * {@link KafkaBatchValidator} would not accept its records.
+     */
+    static @Nullable ByteBuffer compressedCopy(BatchView source, Codec codec) {
+        // Protobuf's tags pay for Kafka's longer lengths, except for the header count.
+        var builder = new KafkaBatchBuilder(
+                source.recordCount(),
+                source.uncompressedSize() + Varint.MAX_LENGTH_BYTES * source.recordCount(),
+                source.baseTimestampMs());
+        for (RecordReader record = RecordReader.of(source); record.next(); ) {
+            builder.addCopy(record);
+        }
+        ByteBuffer batch = BatchView.at(builder.build(), 0).payload();
+        ByteBuffer records = batch.slice(KafkaBatch.HEADER_BYTES, batch.limit() - KafkaBatch.HEADER_BYTES);
+        if (!builder.isRegular()
+                || KafkaBatchValidator.scan(batch, records, KafkaBatchValidator.PROTOBUF_BYTES_MAX) == null) {
+            return null;
+        }
+        batch.putLong(KafkaBatch.PRODUCER_ID, source.producerId())
+                .putShort(KafkaBatch.PRODUCER_EPOCH, (short) source.producerEpoch())
+                .putInt(KafkaBatch.BASE_SEQUENCE, source.baseSequence());
+        ByteBuffer entry = KafkaBatchRewrite.entry(batch, codec, Compression.compress(codec, records), records.limit());
+        BatchPatch.updateCrc(BatchView.at(entry, 0));
+        return entry;
+    }
+
+    private void addCopy(RecordReader record) {
+        int keyLength = length(record.keyPosition, record.keyLength);
+        int valueLength = length(record.valuePosition, record.valueLength);
+        int contentBytes = fieldBytes(keyLength) + fieldBytes(valueLength) + numberBytes(record.headerCount);
+        for (record.rewindHeaders(); record.nextHeader(); ) {
+            contentBytes += fieldBytes(record.headerKeyLength)
+                    + fieldBytes(length(record.headerValuePosition, record.headerValueLength));
+        }
+        byte[] source = record.payload.array();
+        int offset = record.payload.arrayOffset();
+        beginRecord(record.timestampMs(), contentBytes);
+        field(source, offset + record.keyPosition, keyLength);
+        field(source, offset + record.valuePosition, valueLength);
+        headerCount(record.headerCount);
+        for (record.rewindHeaders(); record.nextHeader(); ) {
+            field(source, offset + record.headerKeyPosition, record.headerKeyLength);
+            field(
+                    source,
+                    offset + record.headerValuePosition,
+                    length(record.headerValuePosition, record.headerValueLength));
+        }
+    }
+
+    private static int length(int position, int length) {
+        return position == RecordReader.ABSENT ? -1 : length;
     }
 
     /** The most bytes that an entry of this size contributes to {@link #merge}, where its deltas may grow. */

@@ -98,7 +98,27 @@ public final class KafkaBatchValidator implements AutoCloseable {
         return valid;
     }
 
-    private static @Nullable Valid scan(ByteBuffer batch, ByteBuffer records, int protobufBytesMax) {
+    /**
+     * Validates a gRPC producer's compressed entry, whose headers are valid, and corrects its max timestamp. Throws
+     * CorruptBatchException where a Kafka producer's batch would be converted.
+     */
+    static Valid validateEntry(BatchView entry) {
+        // One spare byte lets a decoder reach the end of its frame.
+        try (var validator = new KafkaBatchValidator(Math.min(entry.uncompressedSize(), PROTOBUF_BYTES_MAX) + 1)) {
+            if (validator.validate(entry.payload()) instanceof Valid valid
+                    && valid.uncompressedSize() == entry.uncompressedSize()) {
+                if (valid.maxTimestampMs() != entry.maxTimestampMs()) {
+                    BatchPatch.maxTimestamp(entry, valid.maxTimestampMs());
+                }
+                return valid;
+            }
+        }
+        Decompression.records(entry); // throws the more specific error for a wrong size or a missing library
+        throw CorruptBatchException.records("the Kafka batch has a wrong CRC, irregular records or framing, or over "
+                + PROTOBUF_BYTES_MAX + " bytes of records; send a RecordSet");
+    }
+
+    static @Nullable Valid scan(ByteBuffer batch, ByteBuffer records, int protobufBytesMax) {
         var scan = new KafkaRecordScan(records, batch.getLong(KafkaBatch.BASE_TIMESTAMP_MS));
         return scan.isRegular(batch.getInt(KafkaBatch.RECORD_COUNT), batch.getInt(KafkaBatch.LAST_OFFSET_DELTA))
                         && scan.protobufBytesMax() <= protobufBytesMax

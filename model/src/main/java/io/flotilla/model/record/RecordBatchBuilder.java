@@ -159,6 +159,22 @@ public final class RecordBatchBuilder {
         return smaller ? entry(payload, codec, records.length()) : entry(records, Codec.NONE, records.length());
     }
 
+    /**
+     * As {@link #build}, but a compressed entry has Kafka's encoding, which a broker sends to Kafka's consumers
+     * unchanged. Records that a leader would not accept in that encoding stay protobuf.
+     */
+    public ByteBuffer buildForKafka() {
+        if (codec == Codec.NONE || recordCount == 0 || uncompressedBytes() > KafkaBatchValidator.PROTOBUF_BYTES_MAX) {
+            return build();
+        }
+        ByteBuffer plain = entry(records(), Codec.NONE, uncompressedBytes());
+        ByteBuffer compressed = KafkaBatchBuilder.compressedCopy(BatchView.at(plain, 0), codec);
+        if (compressed == null) {
+            return build();
+        }
+        return compressed.remaining() - KafkaBatch.HEADER_BYTES < plain.remaining() ? compressed : plain;
+    }
+
     private ByteBuffer entry(Compression.Payload payload, Codec used, int uncompressedSize) {
         int bodyLength = BatchLayout.PAYLOAD_LENGTH + Varint.widthOf(payload.length()) + payload.length();
         int start = payload.end() - bodyLength - Varint.widthOf(bodyLength) - 1;

@@ -120,10 +120,10 @@ class KafkaBatchValidatorTest {
     }
 
     @Test
-    void gatewaysEntryMustBeUncompressedAndRegular() {
+    void gatewaysEntryWithoutACrcMustBeUncompressedAndRegular() {
         Header[] delay = {new RecordHeader(RecordDelay.HEADER, bytes("soon"))};
         Map.of(
-                        batch(CompressionType.LZ4, RECORDS), "uncompressed",
+                        batch(CompressionType.LZ4, RECORDS), "BAD_CRC",
                         batch(CompressionType.NONE, new SimpleRecord(1, null, new byte[1], delay)), "irregular",
                         signed(batch(CompressionType.NONE, RECORDS).putLong(KafkaBatch.MAX_TIMESTAMP_MS, 1)),
                                 "do not match",

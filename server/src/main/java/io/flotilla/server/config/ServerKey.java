@@ -213,7 +213,7 @@ public enum ServerKey {
             "kafka.fetch.compression.type",
             "uncompressed",
             ValueCheck.oneOf("uncompressed", "producer"),
-            "how Kafka consumers receive compressed batches that the broker converts, such as those of gRPC producers;"
+            "how Kafka consumers receive compressed batches that the broker converts, such as those of Produce stubs;"
                     + " producer compresses them again with their codec, which saves bandwidth and costs CPU"),
     FETCH_MAX_BYTES(
             "fetch.max.bytes",

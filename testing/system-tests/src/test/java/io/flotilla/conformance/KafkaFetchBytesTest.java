@@ -4,12 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Lists;
 import io.flotilla.client.NewTopic;
-import io.flotilla.client.Producer;
-import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
+import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
 import java.io.File;
 import java.io.IOException;
@@ -105,8 +106,11 @@ class KafkaFetchBytesTest {
     void aResponseMixesStoredAndConvertedBatches() throws IOException {
         create("mixed", Map.of());
         produce(CompressionType.ZSTD, LARGE);
-        try (var producer = new Producer(NODE.config(Map.of("compression.type", "lz4")))) {
-            producer.send(new ProducerRecord(topic, null, new byte[LARGE])).join();
+        try (var stub = new StubClient(NODE.address(1))) {
+            stub.produce(StubClient.request(
+                    topic,
+                    StubClient.batch(new RecordBatchBuilder(Codec.LZ4, 0)
+                            .add(System.currentTimeMillis(), null, new byte[LARGE]))));
         }
         produce(CompressionType.GZIP, LARGE);
 

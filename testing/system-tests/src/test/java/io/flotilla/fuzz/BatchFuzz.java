@@ -7,10 +7,12 @@ import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
+import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchValidator;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.CorruptBatchException;
+import io.flotilla.model.record.KafkaBatch;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.RecordReader;
@@ -45,10 +47,15 @@ public final class BatchFuzz {
         if (BatchCheck.prefix(request, 0, request.limit(), request.limit()) != null) {
             return;
         }
-        BatchPatch.producer(BatchView.at(request, 0), 7, 1, 0); // repairs the crc, so that mutations reach the payload
+        BatchView first = BatchView.at(request, 0);
+        if (first.isKafkaEncoded() && first.payload().remaining() < KafkaBatch.HEADER_BYTES) {
+            return;
+        }
+        BatchPatch.producer(first, 7, 1, 0); // repairs the crc, so that mutations reach the payload
         if (BatchValidator.validate(request, BatchLayout.MAX_ENTRY_BYTES) instanceof BatchValidator.Valid valid) {
-            for (BatchView batch : BatchRegion.of(valid.batches())) {
-                readAll(batch);
+            for (BatchView stored : BatchRegion.of(valid.batches())) {
+                readAll(stored);
+                BatchView batch = stored.isKafkaEncoded() ? BatchView.at(BatchRewrite.toProtobuf(stored), 0) : stored;
                 try {
                     compare(batch, RecordSet.parseFrom(decompress(batch)));
                 } catch (IOException e) {
@@ -157,6 +164,10 @@ public final class BatchFuzz {
             byte[] alone = new byte[entry.length - body];
             System.arraycopy(entry, body, alone, 0, alone.length);
             seeds.add(alone);
+            seeds.add(ByteString.copyFrom(new RecordBatchBuilder(codec, 0)
+                            .add(1_000, null, new byte[400])
+                            .buildForKafka())
+                    .toByteArray());
         }
         for (var batch : List.of(ForeignBatches.linkedLz4(), ForeignBatches.xerialSnappy())) {
             batch.setBaseOffset(0)

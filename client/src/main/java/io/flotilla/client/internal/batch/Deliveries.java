@@ -7,6 +7,7 @@ import io.flotilla.client.internal.routing.TopicView;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.record.BatchView;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -102,7 +103,7 @@ final class Deliveries implements BrokerLinks.Listener {
         } else if (error.code() == ErrorCode.MESSAGE_TOO_LARGE
                 && batch.records().size() > 1) {
             queue.putBackToSplit(batch);
-        } else if (error.code().mayPass()) {
+        } else if (error.code().mayPass() || awaitsFeatureLevel(batch, error)) {
             queue.pause(TimeUnit.MILLISECONDS.toNanos(error.retryAfterMs()));
             retryOrFail(flight, error);
         } else {
@@ -113,6 +114,12 @@ final class Deliveries implements BrokerLinks.Listener {
     /** Whether a response has shown the metadata to be stale, and no batch has succeeded since. */
     boolean isMisrouted() {
         return misrouted;
+    }
+
+    /** The producer can learn of a raised feature level before the leader does. */
+    private static boolean awaitsFeatureLevel(ProducerBatch batch, FlotillaError error) {
+        return error.code() == ErrorCode.UNSUPPORTED_VERSION
+                && BatchView.at(batch.entry(), 0).isKafkaEncoded();
     }
 
     private static boolean isSequenceError(ErrorCode code) {

@@ -34,6 +34,7 @@ final class ProducerBatch {
     private int reservedBytes;
     private boolean full;
     private boolean oversized;
+    private boolean kafkaEncodingAllowed;
     private @Nullable ByteBuffer entry;
     private @Nullable Identity identity;
 
@@ -66,7 +67,7 @@ final class ProducerBatch {
         return true;
     }
 
-    /** An upper bound on the encoded size with this record added. Compression never increases it. */
+    /** An upper bound on what max.message.bytes counts with this record added. Compression never increases it. */
     private int bytesWith(PendingRecord record) {
         return BatchLayout.MAX_PREFIX_BYTES + builder.uncompressedBytes() + record.sizeBytes();
     }
@@ -107,6 +108,7 @@ final class ProducerBatch {
         int sequence = whole.baseSequence();
         for (ProducerBatch part : parts) {
             part.full = true;
+            part.kafkaEncodingAllowed = kafkaEncodingAllowed;
             part.attempts = attempts;
             part.splits = splits;
             part.inDoubt = inDoubt;
@@ -155,7 +157,7 @@ final class ProducerBatch {
     ByteBuffer close() {
         ByteBuffer built = entry;
         if (built == null) {
-            built = builder.build();
+            built = build();
             entry = built;
         }
         return built;
@@ -165,8 +167,8 @@ final class ProducerBatch {
     ByteBuffer close(Identity producer, int sequence) {
         ByteBuffer built = entry;
         if (built == null) {
-            built = builder.producer(producer.producerId(), producer.producerEpoch(), sequence)
-                    .build();
+            builder.producer(producer.producerId(), producer.producerEpoch(), sequence);
+            built = build();
             entry = built;
         } else {
             built = copyOf(built); // the transport may still be reading the previous attempt
@@ -176,6 +178,15 @@ final class ProducerBatch {
         }
         identity = producer;
         return built;
+    }
+
+    /** Has no effect on a batch that is already encoded. */
+    void allowKafkaEncoding(boolean allowed) {
+        kafkaEncodingAllowed = allowed;
+    }
+
+    private ByteBuffer build() {
+        return kafkaEncodingAllowed ? builder.buildForKafka() : builder.build();
     }
 
     private static ByteBuffer copyOf(ByteBuffer bytes) {

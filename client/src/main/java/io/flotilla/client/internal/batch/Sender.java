@@ -10,6 +10,7 @@ import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.PartitionView;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.retry.Backoff;
@@ -259,6 +260,7 @@ public final class Sender implements RecordRouter.Rejections {
     }
 
     private void launch(PartitionQueue queue, ProducerBatch batch, BrokerNode leader, long now) {
+        batch.allowKafkaEncoding(metadata.featureLevel() >= FeatureRange.KAFKA_PRODUCE);
         ByteBuffer entry = queue.launch(batch, now);
         if (transaction != null && !BatchView.at(entry, entry.position()).isTransactional()) {
             BatchPatch.transactional(BatchView.at(entry, entry.position()), true);

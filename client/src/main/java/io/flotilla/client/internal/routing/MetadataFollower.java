@@ -70,6 +70,8 @@ public final class MetadataFollower {
     /** Whether the view covers all followed topics. */
     private boolean complete;
 
+    private int featureLevel;
+
     /** The followed topics that the last snapshot omitted because this client is not authorized for them. */
     private final Set<String> unauthorized = new TreeSet<>();
 
@@ -185,6 +187,11 @@ public final class MetadataFollower {
                 watch.close();
             }
         }
+    }
+
+    /** The feature level of the cluster; 0 if it is unknown. */
+    public int featureLevel() {
+        return featureLevel;
     }
 
     /** Any thread. */
@@ -517,6 +524,7 @@ public final class MetadataFollower {
         ClusterView before = view;
         view = next;
         disconnectFenced(before, next, source);
+        featureLevel = update.featureLevel();
         point = update.point();
         newest = point;
         complete = true;

@@ -10,8 +10,14 @@ import java.util.Map;
  * @param point the revision reached by the series that this message belongs to
  * @param snapshot whether the series replaces all earlier state
  * @param last whether it ends the series, which is applied atomically
+ * @param featureLevel 0 if the broker does not report it
  */
-public record MetadataUpdate(Point point, boolean snapshot, boolean last, Brokers brokers, Topics topics) {
+public record MetadataUpdate(
+        Point point, boolean snapshot, boolean last, Brokers brokers, Topics topics, int featureLevel) {
+    public MetadataUpdate(Point point, boolean snapshot, boolean last, Brokers brokers, Topics topics) {
+        this(point, snapshot, last, brokers, topics, 0);
+    }
+
     /** A revision in a metadata history. Initially an empty history id and revision 0. */
     public record Point(String historyId, long revision) {
         public static final Point NONE = new Point("", 0);

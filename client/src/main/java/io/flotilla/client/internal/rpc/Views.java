@@ -41,7 +41,8 @@ public final class Views {
                         message.getTopicsList().stream().map(Views::topic).toList(),
                         message.getRemovedTopicsList().stream().map(Ids::topic).toList(),
                         message.getUnauthorizedTopicsList(),
-                        partitions(message.getPartialTopicsList())));
+                        partitions(message.getPartialTopicsList())),
+                message.getFeatureLevel());
     }
 
     private static Map<TopicId, Map<Integer, PartitionView>> partitions(List<Topic> partialTopics) {

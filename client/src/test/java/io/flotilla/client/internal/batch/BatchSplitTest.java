@@ -49,8 +49,10 @@ class BatchSplitTest {
         assertThat(sent).map(Sent::offset).isEqualTo(log);
     }
 
-    @Test
-    void onlyARecordAboveTheLimitFails() throws InterruptedException {
+    @ParameterizedTest
+    @CsvSource({"none", "zstd"})
+    void onlyARecordAboveTheLimitFails(String codec) throws InterruptedException {
+        story = new SenderStory(Map.of("compression.type", codec), 1);
         offer(70, 300);
         offer(1, LIMIT);
         offer(200, 300);

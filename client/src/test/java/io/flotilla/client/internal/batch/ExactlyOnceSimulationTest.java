@@ -122,7 +122,7 @@ class ExactlyOnceSimulationTest {
                     new ProducerSettings.Timing(
                             DELIVERY_TIMEOUT_MS, 800, new Backoff.Limits(10, 200), new Backoff.Limits(10, 200)));
             var batching = new ProducerSettings.Batching(
-                    1 + time.random.nextInt(60), time.random.nextInt(3), 1 << 20, 1_000, Codec.NONE);
+                    1 + time.random.nextInt(300), time.random.nextInt(3), 1 << 20, 1_000, Codec.NONE);
             var metadata =
                     new MetadataFollower(brokers, SimBrokers.endpoints(), new Backoff.Limits(10, 100), time.random);
             this.sender = new Sender(

@@ -17,6 +17,7 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.Durability;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.retry.Backoff;
@@ -45,6 +46,7 @@ final class SenderStory {
     private long nowNanos;
     private long revision = 1;
     private int epoch;
+    private int featureLevel = FeatureRange.CURRENT.max();
 
     /** A sent record and its result. */
     static final class Sent implements PendingRecord.Listener {
@@ -257,7 +259,8 @@ final class SenderStory {
                 new MetadataUpdate.Topics(
                         List.of(new TopicView(
                                 "songs", TOPIC, Collections.nCopies(partitions, partition), Map.copyOf(topicConfigs))),
-                        List.of())));
+                        List.of()),
+                featureLevel));
         advance();
         return this;
     }
@@ -267,6 +270,11 @@ final class SenderStory {
         List<Attempt> seen = List.copyOf(brokers.attempts);
         brokers.attempts.clear();
         return seen;
+    }
+
+    SenderStory featureLevel(int level) {
+        featureLevel = level;
+        return leaderEpoch(epoch);
     }
 
     SenderStory topicConfig(String key, String value) {

@@ -245,6 +245,9 @@ final class SimBrokers implements ProduceTransport, WatchTransport {
         if (fault(0.02)) {
             return SimReplica.rejected(ErrorCode.NOT_ENOUGH_REPLICAS);
         }
+        if (fault(0.02)) {
+            return SimReplica.rejected(ErrorCode.MESSAGE_TOO_LARGE);
+        }
         return fault(0.004) ? SimReplica.rejected(ErrorCode.INVALID_RECORD) : null;
     }
 

@@ -73,7 +73,8 @@ final class SimReplica {
         }
         if (known != null) {
             for (int place : known.places) {
-                if (log.get(place).sequence() == batch.sequence()) {
+                if (log.get(place).sequence() == batch.sequence()
+                        && log.get(place).values().size() == batch.values().size()) {
                     waiting.add(new Waiting(place + 1, log.get(place), true, replies));
                     return null;
                 }

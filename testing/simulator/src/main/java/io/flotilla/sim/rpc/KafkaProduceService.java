@@ -96,8 +96,12 @@ public final class KafkaProduceService {
                 .addBatches(request.getBatches(0))
                 .build()
                 .toByteArray();
+        BatchView batch = BatchView.at(ByteBuffer.wrap(entry), 0);
+        if (batch.isKafkaEncoded()) {
+            return batch.payload();
+        }
         var converter = new FetchConverter(true, true, entry.length);
-        converter.add(BatchView.at(ByteBuffer.wrap(entry), 0));
+        converter.add(batch);
         return converter.buffer();
     }
 

@@ -60,7 +60,7 @@ class MixedEncodingsTest {
     @Test
     void everyClientReadsTheSameRecordsBothBeforeAndAfterCompaction() throws Exception {
         createTopic("compacted", Map.of());
-        try (var writer = new MixedWriter(cluster.layout().bootstrapServers(), "compacted")) {
+        try (var writer = writer("compacted")) {
             writer.writeEdgeCases();
             writer.writeUniqueKeys();
             List<Written> log = writer.written();
@@ -112,7 +112,7 @@ class MixedEncodingsTest {
                         "compact",
                         "max.compaction.lag.ms",
                         "1"));
-        try (var writer = new MixedWriter(cluster.layout().bootstrapServers(), topic)) {
+        try (var writer = writer(topic)) {
             writer.writeKeyedEdgeCases();
 
             readers.assertAllRead(topic, writer.awaitCompaction());
@@ -162,13 +162,17 @@ class MixedEncodingsTest {
         readers.assertAllRead("transactional", committed);
     }
 
+    private MixedWriter writer(String topic) {
+        return new MixedWriter(cluster.layout().bootstrapServers(), topic).withProduceStub(cluster.address(1));
+    }
+
     private void createTopic(String topic, Map<String, String> configs) {
         cluster.createTopic(new NewTopic(topic, 0, 0, configs, Map.of(0, List.of(1))));
     }
 
     private List<Written> write(String topic, Map<String, String> configs) {
         createTopic(topic, configs);
-        try (var writer = new MixedWriter(cluster.layout().bootstrapServers(), topic)) {
+        try (var writer = writer(topic)) {
             writer.writeEdgeCases();
             writer.writeUniqueKeys();
             assertHoldsEveryFormat(topic);

@@ -1,6 +1,7 @@
 package io.flotilla.system.compatibility;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.client.Consumer;
@@ -8,9 +9,12 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.proto.v1.PublishRecord;
+import io.flotilla.system.support.StubClient;
 import io.flotilla.testkit.internal.Await;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -43,6 +47,7 @@ final class MixedWriter implements AutoCloseable {
     private final List<Written> written = new CopyOnWriteArrayList<>();
     private long timestampMs = System.currentTimeMillis() - 3_600_000;
     private boolean logAppendTime;
+    private StubClient produceStub;
 
     /** An acknowledged record. The key is in hex; the text is the whole record as {@link RecordText} formats it. */
     record Written(long offset, long timestampMs, String key, String text) {}
@@ -62,6 +67,17 @@ final class MixedWriter implements AutoCloseable {
             kafkaProducers.add(new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer()));
             producers.add(new Producer(config));
         }
+    }
+
+    /** Adds a Produce stub per codec, which does not retry. Only it writes compressed protobuf at every level. */
+    MixedWriter withProduceStub(String leader) {
+        produceStub = new StubClient(leader);
+        return this;
+    }
+
+    /** Like {@link #writeEdgeCases}, through Flotilla's producers alone. */
+    void writeWithJavaProducers() {
+        producers.forEach(producer -> write(producer, batch(true)));
     }
 
     /** Writes one batch per producer, with null and empty keys and values, and keys that the next batch repeats. */
@@ -111,8 +127,13 @@ final class MixedWriter implements AutoCloseable {
                 writeWithKafka(kafkaProducers.get(i), batches.get());
                 write(producers.get(i), batches.get());
             }
+            if (produceStub != null) {
+                for (Codec codec : Codec.values()) {
+                    produce(codec, batches.get());
+                }
+            }
             publish(batches.get());
-        } catch (ExecutionException | InterruptedException e) {
+        } catch (ExecutionException | InterruptedException | IOException e) {
             throw new AssertionError("a record of " + topic + " was not acknowledged", e);
         }
     }
@@ -170,6 +191,17 @@ final class MixedWriter implements AutoCloseable {
         }
     }
 
+    private void produce(Codec codec, List<ProducerRecord> batch) throws IOException {
+        var records = new RecordBatchBuilder(codec, 0);
+        batch.forEach(record -> records.add(record.timestampMs(), record.key(), record.value(), record.headers()));
+        var response = produceStub.produce(StubClient.request(topic, StubClient.batch(records)));
+        assertThat(response.getError().getMessage()).isEmpty();
+        long offset = response.getBaseOffset();
+        for (ProducerRecord record : batch) {
+            remember(record, offset++, logAppendTime ? response.getAppendTimeMs() : record.timestampMs());
+        }
+    }
+
     private void publish(List<ProducerRecord> batch) {
         var results = publisher.publish(
                 written.size(), batch.stream().map(MixedWriter::message).toList());
@@ -221,5 +253,8 @@ final class MixedWriter implements AutoCloseable {
     public void close() {
         kafkaProducers.forEach(KafkaProducer::close);
         producers.forEach(Producer::close);
+        if (produceStub != null) {
+            produceStub.close();
+        }
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.system.support;
 
 import com.github.luben.zstd.ZstdInputStream;
 import com.google.protobuf.ByteString;
+import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
@@ -11,6 +12,7 @@ import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.Record;
 import io.flotilla.proto.v1.RecordBatch;
+import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.RecordSet;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.TopicRef;
@@ -82,6 +84,10 @@ public final class StubClient implements AutoCloseable {
                 .setBaseTimestampMs(TIMESTAMP_MS)
                 .setMaxTimestampMs(TIMESTAMP_MS)
                 .setPayload(payload);
+    }
+
+    public static RecordBatch.Builder batch(RecordBatchBuilder records) throws IOException {
+        return RecordBatches.parseFrom(records.build()).getBatches(0).toBuilder();
     }
 
     /** The records of a protobuf-encoded batch, decompressed with the codecs' own libraries. */

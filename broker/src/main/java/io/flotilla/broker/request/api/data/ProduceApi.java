@@ -16,6 +16,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
@@ -97,7 +98,7 @@ public final class ProduceApi {
                             WRITE,
                             topic,
                             ResultCallback.of(
-                                    partition -> partition.append(append, callback),
+                                    partition -> append(partition, append, callback),
                                     error -> reject(callback, error))));
         } catch (FlotillaException e) {
             reject(callback, e.error());
@@ -114,6 +115,26 @@ public final class ProduceApi {
         return CompletableFutures.transform(
                 ids.next(),
                 id -> InitProducerResponse.newBuilder().setProducerId(id).build());
+    }
+
+    /**
+     * Checks the level after the lookup, which may have waited for metadata. Clients wait for a higher level than the
+     * stored format needs, so a leader that has not applied it yet still accepts their batches.
+     */
+    private void append(Partition partition, AppendRequest append, AppendCallback callback) {
+        int level = partitions.image().featureLevel();
+        if (level < FeatureRange.KAFKA_BATCHES && append.kafka() == null && !append.isFromGateway()) {
+            for (BatchView batch : BatchRegion.of(append.batches())) {
+                if (batch.isKafkaEncoded()) {
+                    reject(
+                            callback,
+                            FeatureRange.check("Kafka's encoding needs", FeatureRange.KAFKA_BATCHES, Math.max(1, level))
+                                    .orElseThrow());
+                    return;
+                }
+            }
+        }
+        partition.append(append, callback);
     }
 
     private static void reject(AppendCallback callback, FlotillaError error) {

@@ -44,6 +44,7 @@ final class WatchMessages {
         return WatchResponse.newBuilder()
                 .setHistoryId(image.historyId())
                 .setRevision(image.revision())
+                .setFeatureLevel(image.featureLevel())
                 .setClusterId(image.clusterId());
     }
 

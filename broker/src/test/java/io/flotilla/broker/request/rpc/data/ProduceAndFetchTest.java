@@ -9,6 +9,8 @@ import io.flotilla.broker.request.rpc.StubBatches;
 import io.flotilla.broker.request.rpc.StubStream;
 import io.flotilla.broker.request.rpc.TwoBrokers;
 import io.flotilla.model.image.Durability;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.proto.v1.Acks;
 import io.flotilla.proto.v1.Error;
 import io.flotilla.proto.v1.FetchRequest;
@@ -18,6 +20,7 @@ import io.flotilla.proto.v1.Outcome;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatch;
+import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.TopicRef;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
@@ -80,6 +83,16 @@ class ProduceAndFetchTest {
         assertThat(fetched.getBatches(1).getLeaderEpoch()).isEqualTo(5);
         assertThat(fetched.getHighWatermark()).isEqualTo(3);
         assertThat(fetched.getLastStableOffset()).isEqualTo(3);
+    }
+
+    @Test
+    void kafkasEncodingIsRejectedWhileAReplicaCouldNotReadIt() throws Exception {
+        var entry = new RecordBatchBuilder(Codec.GZIP, 0)
+                .add(1, null, new byte[500])
+                .buildForKafka();
+        produce.send(request(1, RecordBatches.parseFrom(entry).getBatches(0)));
+
+        assertThat(produce.next().getError().getMessage()).contains("needs feature level 9");
     }
 
     @Test
