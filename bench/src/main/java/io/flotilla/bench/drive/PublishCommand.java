@@ -26,6 +26,12 @@ import picocli.CommandLine.Option;
 final class PublishCommand implements Callable<Integer> {
     private static final int CALLS_PER_CLOCK_READ = 16;
 
+    /** What either client may have unacknowledged: the default buffer.memory of Kafka's producer. */
+    private static final int IN_FLIGHT_BYTES = 32 << 20;
+
+    /** With one record a message. A longer queue slows gRPC down, even against a service that does nothing. */
+    private static final int SINGLE_IN_FLIGHT_BYTES = 4 << 20;
+
     private final Clock clock = new SystemClock();
     private final Failures failures = new Failures();
 
@@ -67,12 +73,15 @@ final class PublishCommand implements Callable<Integer> {
     }
 
     private LoadPublisher publisher() {
+        int inFlightBytes = callRecords == 1 ? SINGLE_IN_FLIGHT_BYTES : IN_FLIGHT_BYTES;
         if (options.system == LoadClients.KAFKA) {
-            return new KafkaPublisher(options.bootstrap, options.topic, callers > 0, batchBytes, failures::ended);
+            return new KafkaPublisher(
+                    options.bootstrap, options.topic, callers > 0, batchBytes, inFlightBytes, failures::ended);
         }
         return callers > 0
                 ? new UnaryPublisher(options.firstBroker(), options.topic)
-                : new StreamPublisher(options.firstBroker(), options.topic, callRecords * options.recordBytes);
+                : new StreamPublisher(
+                        options.firstBroker(), options.topic, inFlightBytes / (callRecords * options.recordBytes));
     }
 
     private Map<String, Double> publish(LoadPublisher publisher, Payload payload, int seconds)

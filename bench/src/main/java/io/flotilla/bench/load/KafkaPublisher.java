@@ -18,10 +18,16 @@ public final class KafkaPublisher implements LoadPublisher {
     private final Callback callback;
 
     /** A synchronous publisher does not linger: the default of 5 ms would limit each caller to 200 calls a second. */
-    public KafkaPublisher(String bootstrap, String topic, boolean synchronous, int batchBytes, LoadProducer.Done done) {
+    public KafkaPublisher(
+            String bootstrap,
+            String topic,
+            boolean synchronous,
+            int batchBytes,
+            int bufferBytes,
+            LoadProducer.Done done) {
         Map<String, String> settings = new HashMap<>(synchronous ? LoadClient.NO_LINGER : Map.of());
         settings.put("batch.size", Integer.toString(batchBytes));
-        settings.put("buffer.memory", Integer.toString(IN_FLIGHT_BYTES));
+        settings.put("buffer.memory", Integer.toString(bufferBytes));
         this.producer = KafkaLoad.newProducer(bootstrap, settings);
         this.topic = topic;
         this.synchronous = synchronous;

@@ -5,9 +5,6 @@ import java.util.concurrent.ExecutionException;
 
 /** Writes records without keys to one topic, and leaves the choice of partitions to the system. */
 public interface LoadPublisher extends AutoCloseable {
-    /** What an asynchronous publisher may have unacknowledged: the default buffer.memory of Kafka's producer. */
-    int IN_FLIGHT_BYTES = 32 << 20;
-
     /** Sends the values. A synchronous publisher also waits for their acknowledgements, and is thread-safe. */
     void publish(List<byte[]> values) throws InterruptedException, ExecutionException;
 

@@ -24,9 +24,9 @@ public final class StreamPublisher implements LoadPublisher {
     private final String topic;
     private volatile @Nullable Throwable failure;
 
-    /** @param messageBytes of the values of each message */
-    public StreamPublisher(String broker, String topic, int messageBytes) {
-        this.messagesMax = IN_FLIGHT_BYTES / messageBytes;
+    /** @param messagesMax how many may be unacknowledged */
+    public StreamPublisher(String broker, String topic, int messagesMax) {
+        this.messagesMax = messagesMax;
         this.window = new Semaphore(messagesMax);
         this.channel = ManagedChannelBuilder.forTarget(broker)
                 .usePlaintext()

@@ -31,7 +31,7 @@ public final class Workloads {
             new Publish("stub-publish-stream", 1, Client.STUB, Publish.Calls.STREAM, false),
             new Publish("stub-publish-stream-100", 1, Client.STUB, Publish.Calls.STREAM_BATCHES, false),
             new Publish("stub-topic-zstd", 1, Client.STUB, Publish.Calls.BATCHES, true),
-            new Publish("kafka-topic-zstd", 1, Client.KAFKA, Publish.Calls.STREAM, true),
+            new Publish("kafka-topic-zstd", 1, Client.KAFKA, Publish.Calls.STREAM_BATCHES, true),
             new Scan("stub-read", 1, Client.STUB, Scan.Content.PUBLISHED),
             new Scan("stub-read-rf3", 3, Client.STUB, Scan.Content.PUBLISHED),
             new Scan("kafka-read-published", 1, Client.KAFKA, Scan.Content.PUBLISHED),
