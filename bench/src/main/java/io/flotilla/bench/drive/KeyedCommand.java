@@ -30,6 +30,10 @@ final class KeyedCommand implements Callable<Integer> {
     private static final int PRODUCERS = 10;
     private static final int GROUPS = 2;
 
+    /** By default, the reader would take most of a round to get one 33 MB response through a 64 KiB socket buffer. */
+    private static final Map<String, String> CATCH_UP_SETTINGS =
+            Map.of("fetch.max.bytes", "2097152", "receive.buffer.bytes", "-1");
+
     private final Clock clock = new SystemClock();
     private final Failures failures = new Failures();
     private final List<Group> groups = new ArrayList<>();
@@ -150,7 +154,7 @@ final class KeyedCommand implements Callable<Integer> {
         long start = clock.nanos();
         try (LoadConsumer consumer = options.system
                 .client()
-                .consumer(options.bootstrap, options.topic, options.partitions, Map.of(), value -> {})) {
+                .consumer(options.bootstrap, options.topic, options.partitions, CATCH_UP_SETTINGS, value -> {})) {
             long read = 0;
             long passStart = 0;
             while (clock.nanos() - start < TimeUnit.SECONDS.toNanos(seconds)) {
