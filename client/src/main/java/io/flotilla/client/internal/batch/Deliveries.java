@@ -101,7 +101,8 @@ final class Deliveries implements BrokerLinks.Listener {
         if (settings.idempotent() && isSequenceError(error.code())) {
             outOfSequence(queue, batch, error);
         } else if (error.code() == ErrorCode.MESSAGE_TOO_LARGE
-                && batch.records().size() > 1) {
+                && batch.records().size() > 1
+                && settings.retriesMax() > 0) {
             queue.putBackToSplit(batch);
         } else if (error.code().mayPass() || awaitsFeatureLevel(batch, error)) {
             queue.pause(TimeUnit.MILLISECONDS.toNanos(error.retryAfterMs()));

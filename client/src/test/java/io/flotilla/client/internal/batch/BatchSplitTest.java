@@ -85,6 +85,17 @@ class BatchSplitTest {
     }
 
     @Test
+    void withoutRetriesARejectedBatchDoesNotFollowLaterOnes() throws InterruptedException {
+        story = new SenderStory(Map.of("enable.idempotence", "false", "retries", "0"), 1);
+        offer(20, 300);
+
+        story.reject(story.after(10).attempts().get(0), ErrorCode.MESSAGE_TOO_LARGE);
+
+        assertThat(story.after(1_000).attempts()).isEmpty();
+        assertThat(sent).map(Sent::outcome).containsOnly(Outcome.NOT_APPLIED);
+    }
+
+    @Test
     void unsentBatchIsSplitWithoutARejection() throws InterruptedException {
         offer(20, 300);
         story.after(0).topicConfig("max.message.bytes", String.valueOf(LIMIT));
