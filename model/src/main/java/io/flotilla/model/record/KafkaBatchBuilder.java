@@ -120,6 +120,7 @@ public final class KafkaBatchBuilder {
         return entry;
     }
 
+    @SuppressWarnings("ByteBufferBackingArray") // the array offset is applied
     private void addCopy(RecordReader record) {
         int keyLength = length(record.keyPosition, record.keyLength);
         int valueLength = length(record.valuePosition, record.valueLength);
