@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -54,14 +53,23 @@ class TableFileTest {
     }
 
     @Test
-    void everyPublishedWinOrLossIsMeasuredByDefault() throws IOException {
-        String table = Files.readString(Path.of("../docs/benchmarks.md")).split("\nMeasured with ", 2)[0];
+    void theCheckedInResultsHoldEveryRowAndNoOther() throws IOException {
+        List<String> unpublished = List.of(
+                "stub-publish-stream-100",
+                "kafka-keyed",
+                "kafka-keyed-catch-up",
+                "kafka-keyed-max-rate",
+                "idle",
+                "idle-rf3",
+                "stub-commit-40k");
 
-        assertThat(Stream.of(table.split("\n\\| `", -1))
-                        .filter(row -> row.contains("×**"))
-                        .map(row -> row.substring(0, row.indexOf('`'))))
-                .isNotEmpty()
-                .isSubsetOf(TableRow.ALL.stream().map(TableRow::name).toList());
+        assertThat(Files.readAllLines(Path.of("../docs/benchmarks/results.jsonl")).stream()
+                        .map(line -> line.replaceAll(".*\"workload\":\"([^\"]+)\".*", "$1"))
+                        .distinct())
+                .containsExactlyElementsOf(TableRow.ALL.stream()
+                        .map(TableRow::name)
+                        .filter(name -> !unpublished.contains(name))
+                        .toList());
     }
 
     @ParameterizedTest
