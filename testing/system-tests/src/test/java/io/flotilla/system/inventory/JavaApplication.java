@@ -2,10 +2,11 @@ package io.flotilla.system.inventory;
 
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -39,17 +40,21 @@ final class JavaApplication implements Application {
 
     /** Returns whether the member has partitions, and has committed its positions. */
     private boolean consume() {
-        List<String> records = new ArrayList<>();
-        consumer.poll(Duration.ofMillis(100))
-                .forEach(record -> records.add(Inventory.recordFact(record.topic(), record.key(), record.value())));
-        records.forEach(journal::delivered);
+        ConsumerRecords<String, String> records = consumer.poll(Duration.ofMillis(100));
+        records.forEach(record -> journal.delivered(fact(record), record.offset()));
         try {
+            // Without offsets, commitSync skips a partition whose position awaits validation by a new leader.
+            consumer.commitSync(records.nextOffsets(), Bootstrap.OUTAGE);
             consumer.commitSync(Bootstrap.OUTAGE);
         } catch (CommitFailedException | RebalanceInProgressException rejoining) {
             return false;
         }
-        records.forEach(journal::finished);
+        records.forEach(record -> journal.finished(fact(record), record.offset()));
         return !consumer.assignment().isEmpty();
+    }
+
+    private static String fact(ConsumerRecord<String, String> record) {
+        return Inventory.recordFact(record.topic(), record.key(), record.value());
     }
 
     @Override

@@ -32,7 +32,11 @@ final class Journal {
     /** These are keyed by a record's fact. Each record has one reader. */
     private final Set<String> awaited = new TreeSet<>();
 
+    private final Set<String> delivered = new HashSet<>();
+
+    /** These are keyed by fact and offset, because a record that is stored twice is delivered twice. */
     private final Map<String, Instant> lastDelivered = new HashMap<>();
+
     private final Map<String, List<Instant>> finished = new TreeMap<>();
 
     private Instant lostFrom = Instant.MAX;
@@ -55,12 +59,19 @@ final class Journal {
     }
 
     synchronized void delivered(String record) {
-        lastDelivered.put(record, clock.instant());
+        delivered.add(record);
+    }
+
+    /** For a reader that also reports what it has {@link #finished}. */
+    synchronized void delivered(String record, long offset) {
+        delivered(record);
+        lastDelivered.put(record + " at " + offset, clock.instant());
     }
 
     /** The reader was told that the record's offset is committed, or its job accepted. */
-    synchronized void finished(String record) {
-        finished.computeIfAbsent(record, unused -> new ArrayList<>()).add(clock.instant());
+    synchronized void finished(String record, long offset) {
+        finished.computeIfAbsent(record + " at " + offset, unused -> new ArrayList<>())
+                .add(clock.instant());
     }
 
     synchronized void printed(String fact, String valuePattern) {
@@ -100,7 +111,7 @@ final class Journal {
                     .ifPresent(reason -> findings.add(fact + ": is " + after.get(fact) + ", but " + reason));
         }
         for (String record : awaited) {
-            if (after.facts().containsKey(record) && !lastDelivered.containsKey(record)) {
+            if (after.facts().containsKey(record) && !delivered.contains(record)) {
                 findings.add(record + ": was never delivered");
             }
         }

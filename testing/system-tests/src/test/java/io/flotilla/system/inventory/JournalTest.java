@@ -57,11 +57,11 @@ class JournalTest {
         journal.acknowledged("earlier", "1");
         Instant backup = Instant.ofEpochMilli(++nowMs);
         journal.acknowledged("between", "1");
-        journal.delivered("job");
-        journal.finished("job");
+        journal.delivered("job", 3);
+        journal.finished("job", 3);
         journal.lostSince(backup);
         journal.acknowledged("later", "1");
-        journal.delivered("job");
+        journal.delivered("job", 3);
 
         assertThat(journal.unexplained(inventory(Map.of("old", "1")), EMPTY))
                 .map(finding -> finding.substring(0, finding.indexOf(':')))
@@ -81,12 +81,21 @@ class JournalTest {
     @Test
     void readerNeitherSkipsARecordNorGetsAFinishedOne() {
         journal.published("a", 0, 7);
-        journal.delivered("b");
-        journal.finished("b");
-        journal.delivered("b");
+        journal.delivered("b", 3);
+        journal.finished("b", 3);
+        journal.delivered("b", 3);
 
         assertThat(journal.unexplained(EMPTY, inventory(Map.of("a", STORED))))
-                .containsExactly("a: was never delivered", "b: was delivered after it was finished");
+                .containsExactly("a: was never delivered", "b at 3: was delivered after it was finished");
+    }
+
+    @Test
+    void recordThatIsStoredTwiceIsDeliveredOnceAtEachOffset() {
+        journal.delivered("a", 7);
+        journal.finished("a", 7);
+        journal.delivered("a", 8);
+
+        assertThat(journal.unexplained(EMPTY, EMPTY)).isEmpty();
     }
 
     @Test

@@ -75,7 +75,7 @@ class PromotionInventoryTest {
             createMirror(source, target);
             check.awaitProgress();
 
-            address.cutOff();
+            address.cutOffDuringSend(source);
             Instant cutOff = Instant.now();
             // It refuses until the sessions and locks of the clients have expired.
             Await.untilNoneMissing(Bootstrap.TIMEOUT, () -> tryMirror(target, "--name old --promote"));

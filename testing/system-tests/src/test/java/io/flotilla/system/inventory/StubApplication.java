@@ -41,9 +41,9 @@ final class StubApplication implements Application {
             String value = job.getRecord().getValue().toStringUtf8();
             assertThat(value).as("a job that must not run").isNotIn("delayed", "finished", "dead");
             String record = Inventory.recordFact(QUEUE, null, value);
-            journal.delivered(record);
+            journal.delivered(record, job.getRecord().getOffset());
             if (stub.acknowledge(QUEUE, job, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT)) {
-                journal.finished(record);
+                journal.finished(record, job.getRecord().getOffset());
             }
         }
         return !jobs.isEmpty();

@@ -1,14 +1,22 @@
 package io.flotilla.system.support;
 
+import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import io.flotilla.testkit.internal.FreePorts;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
+import java.util.regex.Pattern;
 
 /**
  * One bootstrap address that leads applications to one cluster at a time, as a DNS name does. They reach each broker
@@ -16,6 +24,9 @@ import java.util.function.BiConsumer;
  * Not thread-safe.
  */
 public final class RepointedAddress implements AutoCloseable {
+    /** A request header with API key 0, and the default client id of Kafka's Java producer. */
+    private static final Pattern JAVA_PRODUCE = Pattern.compile("(?s).{4}\\x00\\x00.{8}producer-");
+
     private record Route(int bootstrapPort, List<TcpProxy> brokers) {}
 
     private final int port = FreePorts.take(1).get(0);
@@ -60,6 +71,25 @@ public final class RepointedAddress implements AutoCloseable {
     public void cutOff() {
         bootstrap.close();
         routes.values().forEach(route -> route.brokers().forEach(TcpProxy::close));
+    }
+
+    /** As {@link #cutOff}, once the cluster has received a Java producer's request and the response was lost. */
+    public void cutOffDuringSend(InProcessCluster cluster) {
+        AtomicBoolean lost = new AtomicBoolean();
+        for (TcpProxy broker : Objects.requireNonNull(routes.get(cluster)).brokers()) {
+            Set<String> correlationIds = ConcurrentHashMap.newKeySet();
+            broker.filter((toTarget, bytes, length) -> {
+                String frame = new String(bytes, 0, length, StandardCharsets.ISO_8859_1);
+                if (toTarget && JAVA_PRODUCE.matcher(frame).lookingAt()) {
+                    correlationIds.add(frame.substring(8, 12));
+                } else if (!toTarget && correlationIds.stream().anyMatch(id -> frame.startsWith(id, 4))) {
+                    lost.set(true);
+                    throw new IOException("the response is dropped");
+                }
+            });
+        }
+        Await.until("a produce response is lost", Duration.ofMinutes(1), lost::get);
+        cutOff();
     }
 
     public void pointAt(InProcessCluster cluster) {
