@@ -103,7 +103,7 @@ target=$FLOTILLA_ROOT/bench/target
 require_build
 
 own_lib=$FLOTILLA_ROOT/cli/target/flotilla/lib
-sources=('*/src/main/*' '*pom.xml')
+sources=('*/src/main/*' '*pom.xml' scripts/flotilla)
 if [[ " $* " == *" --update-docs "* ]]; then "$FLOTILLA_SCRIPTS/build.sh" --bench >&2; fi
 
 # Prints the last commit that changed the code, so that committing results or pages does not start a new table.
