@@ -57,6 +57,7 @@ class DocumentationTest {
                 "docs/develop/transactions.md",
                 "docs/start/migrating-from-kafka.md",
                 "docs/operate/backup.md",
+                "docs/operate/offline-backup.md",
                 "docs/operate/mirrors.md",
                 "docs/operate/monitoring.md",
                 "docs/operate/sizing.md"

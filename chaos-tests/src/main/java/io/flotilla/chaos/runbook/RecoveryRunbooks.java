@@ -15,7 +15,7 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 
-/** The runbooks of recovery.md and backup.md. Each first causes the failure that it repairs. */
+/** The runbooks of recovery.md and offline-backup.md. Each first causes the failure that it repairs. */
 record RecoveryRunbooks(Deployment deployment, Operator operator) {
     /** A topic with one partition and one replica. */
     private static final String SINGLE = "single";
@@ -105,7 +105,7 @@ record RecoveryRunbooks(Deployment deployment, Operator operator) {
         deployment.createTopic(new NewTopic(SINGLE, 1, 1));
         deployment.write(SINGLE, 100);
         deployment.stopAll();
-        Steps steps = operator.open("backup.md#back-up-the-cluster");
+        Steps steps = operator.open("offline-backup.md#back-up-the-cluster");
         for (ContainerNode node : deployment.nodes()) {
             steps.about(node).runOnHost("create");
         }
@@ -115,7 +115,7 @@ record RecoveryRunbooks(Deployment deployment, Operator operator) {
                 "mkdir /data/snapshot; cp -a " + LOG_DIR + " /data/snapshot; chmod -R a-w /data/snapshot");
         deployment.startAll();
         steps.runOnHost("verify");
-        operator.open("backup.md#file-system-snapshots")
+        operator.open("offline-backup.md#file-system-snapshots")
                 .with("/mnt", "/data")
                 .with("monday", "snapshot")
                 .runOnHost("create");
@@ -134,7 +134,7 @@ record RecoveryRunbooks(Deployment deployment, Operator operator) {
 
     private void restoreNode() throws IOException, InterruptedException {
         ContainerNode node = deployment.cluster().node(leader(SINGLE));
-        Steps steps = operator.open("backup.md#restore-one-node").about(node);
+        Steps steps = operator.open("offline-backup.md#restore-one-node").about(node);
         steps.runOnHost("verify");
         node.stop();
         operator.shell(node, "rm -r " + LOG_DIR);
@@ -162,7 +162,7 @@ record RecoveryRunbooks(Deployment deployment, Operator operator) {
 
         for (ContainerNode node : deployment.nodes()) {
             operator.shell(node, "rm -r " + LOG_DIR);
-            operator.open("backup.md#restore-the-cluster").about(node).runOnHost("restore");
+            operator.open("offline-backup.md#restore-the-cluster").about(node).runOnHost("restore");
         }
         deployment.startAll();
         readSingle();

@@ -46,7 +46,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Backs up and restores stopped nodes; see docs/operate/backup.md. */
+/** Backs up and restores stopped nodes; see docs/operate/backup.md and docs/operate/offline-backup.md. */
 @Command(
         name = "backup",
         subcommands = {AdoptCommand.class, RestoreTopicCommand.class},

@@ -65,7 +65,7 @@ public final class NodeRestore {
                     + " run flotilla metadata-quorum remove-controller --controller-id "
                     + config.nodeId()
                     + ", replace controller.quorum.voters in its file with a RAFT listener, and repeat"
-                    + " this command (docs/operate/backup.md). If it is the only voter,"
+                    + " this command (docs/operate/offline-backup.md). If it is the only voter,"
                     + " restore the whole cluster with --generation");
         }
         begin(directories.logs, "");

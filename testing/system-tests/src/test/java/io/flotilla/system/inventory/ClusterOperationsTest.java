@@ -102,16 +102,17 @@ class ClusterOperationsTest {
     void offlineRestoreLosesOnlyTheWorkSinceTheBackup() throws Exception {
         try (var check = InventoryCheck.begin(cluster.bootstrap(), folder)) {
             cluster.run("scripts/stop-cluster.sh");
-            cluster.runOnEachNode(cluster.command("backup.md#back-up-the-cluster", "backup create"));
+            cluster.runOnEachNode(cluster.command("offline-backup.md#back-up-the-cluster", "backup create"));
             cluster.run("scripts/start-cluster.sh");
-            cluster.run(cluster.command("backup.md#back-up-the-cluster", "backup verify"));
+            cluster.run(cluster.command("offline-backup.md#back-up-the-cluster", "backup verify"));
             check.awaitProgress();
 
             cluster.run("scripts/stop-cluster.sh");
             for (int id : ScriptedCluster.NODES) {
                 Files.move(cluster.home(id).resolve("data"), folder.resolve("old-data-" + id));
             }
-            String output = cluster.runOnEachNode(cluster.command("backup.md#restore-the-cluster", "backup restore"));
+            String output =
+                    cluster.runOnEachNode(cluster.command("offline-backup.md#restore-the-cluster", "backup restore"));
             check.printedLossSince(Instant.parse(find("backup of (\\S+) are lost", output)));
             cluster.run("scripts/start-cluster.sh");
 

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Follows docs/operate/backup.md, with clients that keep running through the restore. */
+/** Follows docs/operate/offline-backup.md, with clients that keep running through the restore. */
 @Tag("slow")
 class BackupRestoreTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
