@@ -16,6 +16,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 
@@ -23,14 +24,16 @@ import java.util.Set;
  * All rounds of one workload that ran with the same options.
  *
  * @param rounds one line of the results file each
+ * @param repeat the same workload in a second run of the same commit
  */
-record Measurement(String workload, List<String> options, List<JsonNode> rounds) {
+record Measurement(String workload, List<String> options, List<JsonNode> rounds, Optional<Measurement> repeat) {
     /** The JSON field with the workload's main result. */
     static final String VALUE = "value";
 
     /**
      * Reads a results file written by {@code --output}, and groups its rounds by workload and options, in file order.
-     * Skips blank lines and the results of {@code bench.sh machine}.
+     * Skips blank lines and the results of {@code bench.sh machine}. A second run of NAME.jsonl is read from
+     * NAME-repeat.jsonl, if that exists.
      */
     static List<Measurement> read(Path file) throws IOException {
         return read(file, false);
@@ -38,6 +41,26 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
 
     /** @param oneOrigin whether to reject rounds from several commits or hosts */
     static List<Measurement> read(Path file, boolean oneOrigin) throws IOException {
+        Path second = Path.of(file.toString().replaceFirst("(\\.jsonl)?$", "-repeat$1"));
+        List<Measurement> repeats = Files.exists(second) ? readRun(second, true) : List.of();
+        return readRun(file, oneOrigin).stream()
+                .map(first -> new Measurement(
+                        first.workload,
+                        first.options,
+                        first.rounds,
+                        repeats.stream().filter(first::isRepeatedBy).findFirst()))
+                .toList();
+    }
+
+    private boolean isRepeatedBy(Measurement other) {
+        return workload.equals(other.workload)
+                && options.equals(other.options)
+                && Origin.of(rounds.get(0))
+                        .commit()
+                        .equals(Origin.of(other.rounds.get(0)).commit());
+    }
+
+    private static List<Measurement> readRun(Path file, boolean oneOrigin) throws IOException {
         ObjectMapper json = new ObjectMapper();
         Map<List<Object>, Measurement> all = new LinkedHashMap<>();
         Set<Origin> origins = new LinkedHashSet<>();
@@ -64,7 +87,8 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
             List<String> options = new ArrayList<>();
             round.path("options").forEach(option -> options.add(option.asText()));
             all.computeIfAbsent(
-                            List.of(workload, options), key -> new Measurement(workload, options, new ArrayList<>()))
+                            List.of(workload, options),
+                            key -> new Measurement(workload, options, new ArrayList<>(), Optional.empty()))
                     .rounds()
                     .add(round);
         }
@@ -98,8 +122,19 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds)
         return Series.median(values(variant, metric)) / Series.median(values(peer, metric));
     }
 
-    /** Whether two variants both ran, and their ranges overlap at the precision of the table. */
+    /** Whether the ranges of two variants overlap in either run, or the runs disagree on which is higher. */
     boolean ties(String variant, String peer, String metric) {
+        boolean higher = ratio(variant, peer, metric) > 1;
+        return overlaps(variant, peer, metric)
+                || repeat.filter(second -> second.overlaps(variant, peer, metric)
+                                || !(higher
+                                        ? second.ratio(variant, peer, metric) > 1
+                                        : second.ratio(variant, peer, metric) < 1))
+                        .isPresent();
+    }
+
+    /** Whether two variants both ran, and their ranges overlap at the precision of the table. */
+    private boolean overlaps(String variant, String peer, String metric) {
         return reaches(values(variant, metric), values(peer, metric))
                 && reaches(values(peer, metric), values(variant, metric));
     }

@@ -65,7 +65,8 @@ final class Pages {
         if (results.isEmpty()) {
             throw new IllegalArgumentException("there are no results; run: bench.sh table");
         }
-        String table = String.join("\n", ResultTable.format(results)) + "\n\n" + conditions(results);
+        String table =
+                String.join("\n", ResultTable.format(results)) + "\n\n" + conditions(results) + repetition(results);
         boolean queues = ResultTable.areQueues(results);
         String updated = queues
                 ? QUEUES.matcher(page).replaceAll(Matcher.quoteReplacement("\n" + table + "\n\n"))
@@ -134,6 +135,12 @@ final class Pages {
                 Series.median(rounds.stream()
                         .map(round -> round.path("load").asDouble())
                         .toList()));
+    }
+
+    private static String repetition(List<Measurement> results) {
+        return results.stream().allMatch(measured -> measured.repeat().isPresent())
+                ? " A second run repeated every win and loss."
+                : "";
     }
 
     /** Releases up to 0.4.0 recorded no version, and ran 4.3.1. */

@@ -100,7 +100,7 @@ public final class ResultTable {
                         .collect(Collectors.joining(","));
     }
 
-    /** The ratio of the medians: bold, unless the ranges overlap. */
+    /** The ratio of the medians: bold, unless it is a tie. */
     static String ratio(Measurement measured, String variant, String peer, String metric, String tie) {
         double ratio = measured.ratio(variant, peer, metric);
         if (!Double.isFinite(ratio)) {

@@ -17,6 +17,15 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 class ReportTest {
+    private static final String ONE_ROW_PAGE = """
+            | Write | | | | <!-- produce-300p value --> |
+
+            | Workload | Metric |
+            |---|---|
+
+            Measured long ago.
+            """;
+
     @TempDir
     Path directory;
 
@@ -56,6 +65,28 @@ class ReportTest {
         assertThat(ResultTable.format(results).get(2)).endsWith(") " + cell + " | 95 (90–100) |");
         assertThat(Pages.update(row.formatted("Write"), results)).contains("| 95 | " + english + " | 1.00× tie <!--");
         assertThat(Pages.update(row.formatted("写入"), results)).contains("| 95 | " + chinese + " | 1.00× 持平 <!--");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"11, win", "10, tie", "9, tie"})
+    void aWinThatASecondRunDoesNotRepeatIsATie(int second, String verdict) throws IOException {
+        Files.write(
+                directory.resolve("results-repeat.jsonl"),
+                List.of(produce("synced", second, ""), produce("kafka", 10, "")));
+
+        assertThat(Pages.update(ONE_ROW_PAGE, read(produce("synced", 200, ""), produce("kafka", 100, ""))))
+                .contains("| 200 | 100 | " + verdict, "A second run repeated");
+    }
+
+    @Test
+    void aRunOfAnotherCommitRepeatsNothing() throws IOException {
+        Files.writeString(
+                directory.resolve("results-repeat.jsonl"),
+                (produce("synced", 1, "") + "\n" + produce("kafka", 10, "")).replace("{", "{\"commit\":\"b\","));
+
+        assertThat(Pages.update(ONE_ROW_PAGE, read(produce("synced", 200, ""), produce("kafka", 100, ""))))
+                .contains("| 200 | 100 | win")
+                .doesNotContain("A second run");
     }
 
     @Test
