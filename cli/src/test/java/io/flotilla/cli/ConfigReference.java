@@ -88,7 +88,9 @@ final class ConfigReference {
 
     private static List<String> serverRow(ServerKey key) {
         return List.of(
-                code(key.key()), key.defaultValue().map(ConfigReference::code).orElse("required"), key.documentation());
+                code(key.key()),
+                key.defaultValue().map(value -> brokerDefault(key.key(), value)).orElse("required"),
+                key.documentation());
     }
 
     private static List<String> brokerRow(BrokerConfigKey key) {
@@ -116,7 +118,13 @@ final class ConfigReference {
             case MAX_BROKER_PARTITIONS -> "replicas per broker; checked when partitions are created, added or moved";
             default -> throw new IllegalArgumentException(key + " has no description");
         };
-        return List.of(code(key.key()), code(key.defaultValue()), scope, description);
+        return List.of(code(key.key()), brokerDefault(key.key(), key.defaultValue()), scope, description);
+    }
+
+    private static String brokerDefault(String key, String value) {
+        return key.equals(BrokerConfigKey.MAX_BROKER_PARTITIONS.key())
+                ? "[follows the heap](limits.md#stored-state), at least " + code(value)
+                : code(value);
     }
 
     private static List<String> groupRow(GroupConfigKey key) {
