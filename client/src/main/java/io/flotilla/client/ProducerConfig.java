@@ -173,7 +173,8 @@ public record ProducerConfig(
         boolean possible =
                 acks == Acks.ALL && inFlightMax <= ProducerSettings.Delivery.IDEMPOTENT_IN_FLIGHT_MAX && retriesMax > 0;
         boolean wanted = values.flag(ENABLE_IDEMPOTENCE) && (possible || values.isGiven(ENABLE_IDEMPOTENCE));
-        return new ProducerSettings.Delivery(acks, wanted, inFlightMax, retriesMax, timing(values, client));
+        return new ProducerSettings.Delivery(
+                acks, wanted, inFlightMax, acks == Acks.NONE ? 0 : retriesMax, timing(values, client));
     }
 
     private static ProducerSettings.Timing timing(ConfigValues values, ClientConfig client) {

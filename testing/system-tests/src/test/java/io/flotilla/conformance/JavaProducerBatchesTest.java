@@ -120,6 +120,18 @@ class JavaProducerBatchesTest {
         }
     }
 
+    @Test
+    void closeDeliversTheRecordsOfAcksZero() {
+        NODE.createTopic(new NewTopic("unacknowledged", 1, 1));
+        try (var producer = new Producer(NODE.config(Map.of("acks", "0")))) {
+            send(producer, "unacknowledged", 8_000);
+        }
+
+        try (var next = new Producer(NODE.config(Map.of()))) {
+            assertThat(send(next, "unacknowledged", 1).get(0).join().offset()).isEqualTo(8_000);
+        }
+    }
+
     private static List<CompletableFuture<RecordMetadata>> send(Producer producer, String topic, int records) {
         ProducerRecord record = ProducerRecord.of(topic, null, VALUE);
         return IntStream.range(0, records).mapToObj(i -> producer.send(record)).toList();

@@ -61,7 +61,7 @@ final class BrokerLinks {
         private long notBeforeNanos = Long.MIN_VALUE;
         private long pauseNanos = NOT_DUE;
 
-        /** When the oldest request last got its response, if that was a grown batch. */
+        /** When the oldest request last got its response, if it may have delayed later ones. */
         private long progressNanos = Long.MIN_VALUE;
 
         /** Sets {@link #progressNanos} at the next check: callbacks do not know the time. */
@@ -78,7 +78,7 @@ final class BrokerLinks {
             InFlightBatch oldest = oldest();
             InFlightBatch flight = flights.remove(response.correlationId());
             if (flight != null) {
-                progressed |= flight.equals(oldest) && flight.queue().isGrown(flight.batch());
+                progressed |= flight.equals(oldest) && flight.queue().mayDelayLaterRequests(flight.batch());
                 listener.onResponse(flight, response);
             }
         }
@@ -118,7 +118,7 @@ final class BrokerLinks {
             return flights.isEmpty() ? null : flights.values().iterator().next();
         }
 
-        /** The time behind grown batches does not count, up to the delivery timeout: a new quota makes it long. */
+        /** The time behind such requests does not count, up to the delivery timeout: a new quota makes it long. */
         boolean isOverdue(long nowNanos, long requestTimeoutNanos, long deliveryTimeoutNanos) {
             progressNanos = progressed ? nowNanos : progressNanos;
             progressed = false;
@@ -183,16 +183,14 @@ final class BrokerLinks {
         return nextCorrelationId++;
     }
 
-    /** Sends a batch; {@link #isOpen} must have returned true. With acks=0, pass null so that it is not tracked. */
-    void send(BrokerNode broker, ProduceCommand command, @Nullable InFlightBatch awaited) {
+    /** Sends a batch; {@link #isOpen} must have returned true. */
+    void send(BrokerNode broker, ProduceCommand command, InFlightBatch flight) {
         Link link = link(broker);
         ProduceStream stream = link.stream;
         if (stream == null) {
             throw new IllegalStateException("the stream to broker " + broker.id() + " is not open");
         }
-        if (awaited != null) {
-            link.flights.put(command.correlationId(), awaited);
-        }
+        link.flights.put(command.correlationId(), flight);
         stream.send(command);
     }
 

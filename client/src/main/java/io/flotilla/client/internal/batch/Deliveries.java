@@ -71,7 +71,11 @@ final class Deliveries implements BrokerLinks.Listener {
         if (error == null) {
             misrouted = false;
             flight.queue().succeeded(flight.batch());
-            acknowledge(flight.queue(), flight.batch(), response);
+            inbox.release(flight.batch().reservedBytes());
+            if (settings.acks() != Acks.NONE) {
+                acknowledge(flight.queue(), flight.batch(), response);
+            }
+            flight.batch().records().forEach(phases::completed);
         } else {
             rejected(flight, error);
         }
@@ -100,9 +104,7 @@ final class Deliveries implements BrokerLinks.Listener {
         LOG.debug("{} of {} rejected by broker {}: {}", batch, queue.key(), flight.brokerId(), error);
         if (settings.idempotent() && isSequenceError(error.code())) {
             outOfSequence(queue, batch, error);
-        } else if (error.code() == ErrorCode.MESSAGE_TOO_LARGE
-                && batch.records().size() > 1
-                && settings.retriesMax() > 0) {
+        } else if (splitMayHelp(queue, batch, error)) {
             queue.putBackToSplit(batch);
         } else if (error.code().mayPass() || awaitsFeatureLevel(batch, error)) {
             queue.pause(TimeUnit.MILLISECONDS.toNanos(error.retryAfterMs()));
@@ -110,6 +112,18 @@ final class Deliveries implements BrokerLinks.Listener {
         } else {
             fail(queue, batch, error);
         }
+    }
+
+    /** An invalid record fails its batch, as in Kafka, but no more records than if that batch had not grown. */
+    private boolean splitMayHelp(PartitionQueue queue, ProducerBatch batch, FlotillaError error) {
+        if (batch.records().size() == 1 || settings.retriesMax() == 0) {
+            return false;
+        }
+        return switch (error.code()) {
+            case MESSAGE_TOO_LARGE -> true;
+            case INVALID_RECORD, INVALID_TIMESTAMP -> !transactional && queue.isGrown(batch);
+            default -> false;
+        };
     }
 
     /** Whether a response has shown the metadata to be stale, and no batch has succeeded since. */
@@ -160,22 +174,18 @@ final class Deliveries implements BrokerLinks.Listener {
         }
     }
 
-    /** Completes the records of an acks=0 batch, which gets no response. */
+    /** Completes the sends of an acks=0 batch. Its memory is held, and a flush waits, until the leader responds. */
     void completeWithoutResponse(PartitionQueue queue, ProducerBatch batch) {
-        if (queue.removeInFlight(batch)) {
-            acknowledge(queue, batch, null);
-        }
+        acknowledge(queue, batch, null);
     }
 
     private void acknowledge(PartitionQueue queue, ProducerBatch batch, @Nullable ProduceResult response) {
-        inbox.release(batch.reservedBytes());
         boolean appendTime = hasAppendTimestamps(queue);
         int index = 0;
         for (PendingRecord record : batch.records()) {
             long offset = response == null ? -1 : response.baseOffset() + index;
             long timestampMs = response != null && appendTime ? response.appendTimeMs() : record.timestampMs();
             record.listener().acknowledged(new Acknowledgement(queue.key().partition(), offset, timestampMs, response));
-            phases.completed(record);
             index++;
         }
     }
@@ -198,7 +208,12 @@ final class Deliveries implements BrokerLinks.Listener {
                 error.leader(),
                 error.retryAfterMs());
         inbox.release(batch.reservedBytes());
-        failAll(batch.records(), reported);
+        if (settings.acks() == Acks.NONE && batch.attempts() > 0) { // its sends have completed
+            counters.failed(batch.records().size());
+            batch.records().forEach(phases::completed);
+        } else {
+            failAll(batch.records(), reported);
+        }
     }
 
     /** Fails a record that was never added to a batch. */

@@ -153,6 +153,7 @@ final class PartitionQueue {
         Map.Entry<Long, ProducerBatch> first = waiting.firstEntry();
         boolean tooFarAhead = first != null
                 && !inFlight.isEmpty()
+                && settings.delivery().acks() != Acks.NONE
                 && first.getKey() - inFlight.firstKey() >= settings.delivery().inFlightMax();
         return first == null || tooFarAhead ? null : first.getValue();
     }
@@ -174,6 +175,11 @@ final class PartitionQueue {
     /** Whether the batch is larger than it would be with batch.size set. */
     boolean isGrown(ProducerBatch batch) {
         return limits.grown() > limits.initial() && batch.reservedBytes() > limits.initial();
+    }
+
+    /** Whether the whole buffer can be in flight behind this batch: if it is grown, or with acks=0. */
+    boolean mayDelayLaterRequests(ProducerBatch batch) {
+        return isGrown(batch) || settings.delivery().acks() == Acks.NONE;
     }
 
     long lingerLeftNanos(ProducerBatch batch, long nowNanos) {
@@ -249,7 +255,7 @@ final class PartitionQueue {
         }
     }
 
-    /** Requeues a batch that the leader found too large. Its parts need no backoff. */
+    /** Requeues a rejected batch, to be sent in parts. Its parts need no backoff. */
     void putBackToSplit(ProducerBatch batch) {
         draining = true;
         splitDue = true;

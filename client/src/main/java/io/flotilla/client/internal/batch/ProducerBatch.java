@@ -79,8 +79,8 @@ final class ProducerBatch {
     }
 
     /**
-     * Returns its parts if the leader has rejected its size, or if it was never sent and exceeds the limit; otherwise
-     * itself. Each record keeps its sequence number, so a log never holds both this batch and one of its parts.
+     * Returns its parts if the leader has rejected it, or if it was never sent and exceeds the limit; otherwise itself.
+     * Each record keeps its sequence number, so a log never holds both this batch and one of its parts.
      */
     List<ProducerBatch> splitIfOversized(int bytesMax) {
         int bytes = BatchLayout.MAX_PREFIX_BYTES + builder.uncompressedBytes();
@@ -120,7 +120,7 @@ final class ProducerBatch {
         return parts;
     }
 
-    /** Records that the leader has rejected its size. */
+    /** Records that the leader has rejected it for its size, or for one of its records. */
     void markOversized() {
         oversized = true;
     }

@@ -269,18 +269,18 @@ public final class Sender implements RecordRouter.Rejections {
         long left = batch.createdNanos + deliveryTimeoutNanos - now;
         int timeoutMs = (int) Math.max(1, TimeUnit.NANOSECONDS.toMillis(Math.min(requestTimeoutNanos, left)));
         long id = links.nextCorrelationId();
+        Acks acks = settings.delivery().acks();
         ProduceCommand command = new ProduceCommand(
                 id,
                 new Destination(key.topicId(), key.partition(), queue.knownEpoch()),
-                settings.delivery().acks(),
+                acks == Acks.NONE ? Acks.LEADER : acks,
                 timeoutMs,
                 List.of(entry.duplicate()),
                 OptionalLong.empty(),
                 transaction == null ? "" : transaction.id());
         counters.sent(batch.records().size(), entry.remaining(), batch.attempts() > 1);
-        boolean awaited = settings.delivery().acks() != Acks.NONE;
-        links.send(leader, command, awaited ? new InFlightBatch(queue, batch, leader.id(), id) : null);
-        if (!awaited) {
+        links.send(leader, command, new InFlightBatch(queue, batch, leader.id(), id));
+        if (acks == Acks.NONE) {
             links.flush(); // gRPC must have the batch before its records complete
             deliveries.completeWithoutResponse(queue, batch);
         }

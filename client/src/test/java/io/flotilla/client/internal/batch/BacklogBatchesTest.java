@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.internal.batch.SenderStory.Attempt;
 import io.flotilla.client.internal.batch.SenderStory.Sent;
+import io.flotilla.model.error.ErrorCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -32,6 +33,21 @@ class BacklogBatchesTest {
 
         assertThat(sizes).allMatch(bytes -> bytes < 1 << 20);
         assertThat(sizes.stream().filter(bytes -> bytes > 750_000).count()).isGreaterThan(60);
+    }
+
+    @Test
+    void acksZeroNeitherWaitsForResponsesNorRetries() throws InterruptedException {
+        var unacknowledged = new SenderStory(Map.of("acks", "0", "batch.size", "1"), 1);
+        for (int i = 0; i < 20; i++) {
+            var sent = unacknowledged.offer(0, i, new PendingRecord.Content(null, new byte[10], List.of()));
+            unacknowledged.after(10);
+            assertThat(sent.offset()).isEqualTo(-1);
+        }
+
+        unacknowledged.reject(unacknowledged.attempts().get(0), ErrorCode.OVERLOADED);
+        unacknowledged.streamBreaks();
+
+        assertThat(unacknowledged.after(5_000).attempts()).isEmpty();
     }
 
     @Test

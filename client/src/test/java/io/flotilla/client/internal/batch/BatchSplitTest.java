@@ -16,12 +16,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.Predicate;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The topic's max.message.bytes is lowered while batches are queued and in flight. */
+/** The leader rejects a batch for its size or for one record, while others are queued and in flight. */
 class BatchSplitTest {
     private static final int LIMIT = 2_000;
 
@@ -95,6 +96,21 @@ class BatchSplitTest {
         assertThat(sent).map(Sent::outcome).containsOnly(Outcome.NOT_APPLIED);
     }
 
+    @ParameterizedTest
+    @CsvSource({"INVALID_RECORD", "INVALID_TIMESTAMP"})
+    void invalidRecordInAGrownBatchFailsNoMoreThanABatchOfTheDefaultSize(ErrorCode code) throws InterruptedException {
+        offer(10_000, 300);
+
+        serve(code, batch -> {
+            RecordReader first = RecordReader.of(batch);
+            return first.next() && first.timestampMs() <= 9_000 && first.timestampMs() + batch.recordCount() > 9_000;
+        });
+
+        assertThat(sent.get(9_000).outcome()).isEqualTo(Outcome.NOT_APPLIED);
+        assertThat(10_000 - log.size()).isBetween(1, 16_384 / 300);
+        assertThat(log).isSorted().doesNotHaveDuplicates();
+    }
+
     @Test
     void unsentBatchIsSplitWithoutARejection() throws InterruptedException {
         offer(20, 300);
@@ -117,15 +133,19 @@ class BatchSplitTest {
     }
 
     private void serve() {
+        serve(ErrorCode.MESSAGE_TOO_LARGE, batch -> batch.sizeBytes() > LIMIT);
+    }
+
+    private void serve(ErrorCode rejection, Predicate<BatchView> rejected) {
         while (!sent.stream().allMatch(Sent::isDone)) {
             for (Attempt attempt : story.after(10).attempts()) {
-                if (attempt.batch().sizeBytes() > LIMIT) {
-                    story.reject(attempt, ErrorCode.MESSAGE_TOO_LARGE);
+                if (rejected.test(attempt.batch())) {
+                    story.reject(attempt, rejection);
                 } else if (attempt.sequence() != nextSequences.getOrDefault(attempt.producerId(), 0)) {
                     story.reject(attempt, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
                 } else {
                     assertThat(BatchValidator.validate(
-                                    attempt.command().entries().get(0), LIMIT))
+                                    attempt.command().entries().get(0), 1 << 20))
                             .isInstanceOf(BatchValidator.Valid.class);
                     story.acknowledge(attempt, append(attempt.batch()));
                 }
