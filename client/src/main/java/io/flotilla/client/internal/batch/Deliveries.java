@@ -119,9 +119,10 @@ final class Deliveries implements BrokerLinks.Listener {
         if (batch.records().size() == 1 || settings.retriesMax() == 0) {
             return false;
         }
+        boolean keepsOrder = settings.idempotent() || settings.inFlightMax() == 1;
         return switch (error.code()) {
             case MESSAGE_TOO_LARGE -> true;
-            case INVALID_RECORD, INVALID_TIMESTAMP -> !transactional && queue.isGrown(batch);
+            case INVALID_RECORD, INVALID_TIMESTAMP -> keepsOrder && !transactional && queue.isGrown(batch);
             default -> false;
         };
     }

@@ -112,6 +112,15 @@ class BatchSplitTest {
     }
 
     @Test
+    void withoutIdempotenceTheValidRecordsOfABatchDoNotFollowLaterOnes() throws InterruptedException {
+        story = new SenderStory(Map.of("acks", "1"), 1);
+        offer(2_000, 5);
+        story.reject(story.after(10).attempts().get(0), ErrorCode.INVALID_RECORD);
+
+        assertThat(sent.get(0).outcome()).isEqualTo(Outcome.NOT_APPLIED);
+    }
+
+    @Test
     void unsentBatchIsSplitWithoutARejection() throws InterruptedException {
         offer(20, 300);
         story.after(0).topicConfig("max.message.bytes", String.valueOf(LIMIT));
