@@ -80,7 +80,9 @@ public record Outcome(
             least.put(Transactions.COMMITTED, workload.isDense() ? TRANSACTIONS_MIN / 2 : TRANSACTIONS_MIN);
         }
         if (workload.grouped()) {
-            least.put("groups: commits acknowledged", 1L);
+            // Members of one kind, stubs or Java clients, can hold all of the few partitions for a whole run.
+            least.put(
+                    workload.stubs() ? "groups: commits and stubs' confirmations" : "groups: commits acknowledged", 1L);
         }
         if (workload.stubs()) {
             least.put("gateway: records acknowledged", 1L);

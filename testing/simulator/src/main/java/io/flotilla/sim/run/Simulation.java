@@ -288,6 +288,7 @@ public final class Simulation {
         groupChecker.ifPresent(each -> {
             counts.set("groups: records committed", each.recordCount());
             counts.set("groups: commits acknowledged", each.commits());
+            counts.set("groups: commits and stubs' confirmations", each.commits() + each.confirmedRecords());
             counts.set("groups: partitions begun", each.partitionsStarted());
             counts.set("gateway: records confirmed", each.confirmedRecords());
         });

@@ -26,6 +26,7 @@ class SimulateCommandTest {
                     "while faults struck: events that changed something",
                     "gateway: records acknowledged",
                     "groups: commits acknowledged",
+                    "groups: commits and stubs' confirmations",
                     "kv: transactions checked",
                     "logs compacted",
                     "mirror: batches copied",
@@ -70,6 +71,7 @@ class SimulateCommandTest {
         "--seeds 1 --remote, remote: objects committed",
         "--seeds 20, transactions: committed",
         "--seeds 20, groups: commits acknowledged",
+        "--seeds 20, groups: commits and stubs' confirmations",
         "--seeds 20, gateway: records acknowledged",
         "--seeds 20, logs compacted",
         "--seeds 20, upgrade: raises"
