@@ -55,6 +55,7 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds,
     private boolean isRepeatedBy(Measurement other) {
         return workload.equals(other.workload)
                 && options.equals(other.options)
+                && rounds.size() == other.rounds.size()
                 && Origin.of(rounds.get(0))
                         .commit()
                         .equals(Origin.of(other.rounds.get(0)).commit());

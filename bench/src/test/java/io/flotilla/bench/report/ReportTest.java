@@ -79,6 +79,15 @@ class ReportTest {
     }
 
     @Test
+    void anInterruptedRunRepeatsNothing() throws IOException {
+        Files.writeString(directory.resolve("results-repeat.jsonl"), produce("synced", 1, ""));
+
+        assertThat(Pages.update(ONE_ROW_PAGE, read(produce("synced", 50, ""), produce("kafka", 100, ""))))
+                .contains("| 50 | 100 | loss")
+                .doesNotContain("A second run");
+    }
+
+    @Test
     void aRunOfAnotherCommitRepeatsNothing() throws IOException {
         Files.writeString(
                 directory.resolve("results-repeat.jsonl"),
