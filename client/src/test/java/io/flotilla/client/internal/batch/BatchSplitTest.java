@@ -101,7 +101,7 @@ class BatchSplitTest {
     void invalidRecordInAGrownBatchFailsNoMoreThanABatchOfTheDefaultSize(ErrorCode code) throws InterruptedException {
         offer(10_000, 300);
 
-        serve(code, batch -> {
+        serve(1 << 20, code, batch -> {
             RecordReader first = RecordReader.of(batch);
             return first.next() && first.timestampMs() <= 9_000 && first.timestampMs() + batch.recordCount() > 9_000;
         });
@@ -142,10 +142,10 @@ class BatchSplitTest {
     }
 
     private void serve() {
-        serve(ErrorCode.MESSAGE_TOO_LARGE, batch -> batch.sizeBytes() > LIMIT);
+        serve(LIMIT, ErrorCode.MESSAGE_TOO_LARGE, batch -> batch.sizeBytes() > LIMIT);
     }
 
-    private void serve(ErrorCode rejection, Predicate<BatchView> rejected) {
+    private void serve(int bytesMax, ErrorCode rejection, Predicate<BatchView> rejected) {
         while (!sent.stream().allMatch(Sent::isDone)) {
             for (Attempt attempt : story.after(10).attempts()) {
                 if (rejected.test(attempt.batch())) {
@@ -154,7 +154,7 @@ class BatchSplitTest {
                     story.reject(attempt, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
                 } else {
                     assertThat(BatchValidator.validate(
-                                    attempt.command().entries().get(0), 1 << 20))
+                                    attempt.command().entries().get(0), bytesMax))
                             .isInstanceOf(BatchValidator.Valid.class);
                     story.acknowledge(attempt, append(attempt.batch()));
                 }
