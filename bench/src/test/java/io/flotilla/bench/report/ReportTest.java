@@ -204,7 +204,7 @@ class ReportTest {
         var results = Measurement.read(Path.of("../docs/benchmarks/results.jsonl"));
 
         assertThat(page)
-                .containsPattern("(?m)<!-- sustained-1k value -->|^Measured with ")
+                .containsPattern("(?m)<!-- sustained-rf3-1k value -->|^Measured with ")
                 .doesNotContain("not measured", "尚未测量");
         assertThat(page)
                 .as("run: scripts/bench.sh report docs/benchmarks/results.jsonl --update " + name)

@@ -54,22 +54,11 @@ class TableFileTest {
 
     @Test
     void theCheckedInResultsHoldEveryRowAndNoOther() throws IOException {
-        List<String> unpublished = List.of(
-                "stub-publish-stream-100",
-                "kafka-keyed",
-                "kafka-keyed-catch-up",
-                "kafka-keyed-max-rate",
-                "idle",
-                "idle-rf3",
-                "stub-commit-40k");
-
         assertThat(Files.readAllLines(Path.of("../docs/benchmarks/results.jsonl")).stream()
                         .map(line -> line.replaceAll(".*\"workload\":\"([^\"]+)\".*", "$1"))
                         .distinct())
-                .containsExactlyElementsOf(TableRow.ALL.stream()
-                        .map(TableRow::name)
-                        .filter(name -> !unpublished.contains(name))
-                        .toList());
+                .containsExactlyElementsOf(
+                        TableRow.ALL.stream().map(TableRow::name).toList());
     }
 
     @ParameterizedTest
