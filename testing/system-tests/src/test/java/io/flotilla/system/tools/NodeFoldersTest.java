@@ -229,7 +229,7 @@ class NodeFoldersTest {
         return Shell.run(Map.of("SCRIPTS", Shell.SCRIPTS.toString(), "DIR", folder.toString()), """
                 set -euo pipefail
                 for file in lib lib/hosts lib/plan lib/restore; do . "$SCRIPTS/$file.sh"; done
-                describe_checkpoint() { echo "Brokers: %s" >"$work/checkpoint"; }
+                describe_checkpoint() { { echo "Checkpoint: 1/1"; echo "Brokers: %s"; } >"$work/checkpoint"; }
                 nodes= controllers= base_port= combined=false restore=latest; %s
                 cluster_option --dir "$DIR"; open_hosts; inspect_hosts; plan_restored_cluster
                 echo "$(shape_text):" $(planned_on here)
