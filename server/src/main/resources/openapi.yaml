@@ -1078,6 +1078,14 @@ components:
         configs: {type: object, additionalProperties: {type: string}}
         durability: {type: string, enum: [SYNCED, REPLICATED]}
         min_insync_replicas: {type: integer}
+        restored_from: {$ref: "#/components/schemas/RestoreSource", description: Present if the topic comes from a checkpoint.}
+        restoring: {type: boolean, description: "Its restore is not complete, so it may lack records, and is read-only."}
+    RestoreSource:
+      type: object
+      required: [checkpoint, topic_id]
+      properties:
+        checkpoint: {type: string}
+        topic_id: {type: string, description: The topic's id in that checkpoint.}
     Partition:
       type: object
       required: [index, leader, leader_epoch, partition_epoch, replicas, isr, elr, adding, removing]
