@@ -47,9 +47,19 @@
     <test.forks>1</test.forks>
     <!-- For each test and lifecycle method without a @Timeout. Long runs raise it: -Dtest.timeout=12h. -->
     <test.timeout>10m</test.timeout>
-    <test.excluded.tags>process,chaos</test.excluded.tags>
-    <!-- The phase of the tests that start the distribution. scripts/test.sh packages it first, and so sets "test". -->
+    <!-- The selection of a plain "mvn verify". The profiles below widen it; CONTRIBUTING.md explains the tags. -->
+    <test.excluded.tags>system,slow,process,chaos</test.excluded.tags>
+    <test.system.tags>smoke,unit</test.system.tags>
+    <test.process.tags>process&amp;smoke</test.process.tags>
+    <!-- What a test prints goes to target/surefire-reports. Failures still reach the console. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <!-- The phase of the tests that start the distribution. The full suite packages it first, and so sets "test". -->
     <test.distribution.phase>integration-test</test.distribution.phase>
+    <skipTests>false</skipTests>
+    <!-- The scenarios need a container engine and take minutes. -->
+    <skipChaosTests>true</skipChaosTests>
+    <!-- The class archive halves the startup time of nodes and tools, but takes as long to create as the code takes to compile. -->
+    <skipClassArchive>true</skipClassArchive>
     <!-- Only the modules whose types applications use have Javadoc. -->
     <skipJavadoc>true</skipJavadoc>
 
@@ -291,6 +301,31 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Adds the other tests that start nodes in the test's JVM, the long randomized tests, and the architecture rules. -->
+      <id>system</id>
+      <properties>
+        <test.excluded.tags>slow,process,chaos</test.excluded.tags>
+        <test.system.tags>any()|none()</test.system.tags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Every test that needs no container engine. With -Dtest=NAME, no tag may hide the test that was asked for. -->
+      <id>full</id>
+      <activation><property><name>test</name></property></activation>
+      <properties>
+        <test.excluded.tags>process,chaos</test.excluded.tags>
+        <test.system.tags>any()|none()</test.system.tags>
+        <test.process.tags>process</test.process.tags>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+        <skipClassArchive>false</skipClassArchive>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Adds the chaos scenarios, which run on the image of scripts/build-image.sh. -->
+      <id>containers</id>
+      <properties><skipChaosTests>false</skipChaosTests></properties>
+    </profile>
     <profile>
       <!-- The packages, and a Maven repository in dist/maven; scripts/package.sh turns it on. -->
       <id>dist</id>

@@ -12,8 +12,6 @@
   <description>The chaos harness: faults, workloads and history checkers.</description>
 
   <properties>
-    <!-- The scenarios need a container engine and take minutes; scripts/test.sh enables them. -->
-    <skipChaosTests>true</skipChaosTests>
     <!-- The load generators run long enough to benefit from the C2 compiler. -->
     <test.jvm.arguments>-Xmx1g ${test.jvm.c2}</test.jvm.arguments>
     <chaos.lib>${project.build.directory}/flotilla/lib</chaos.lib>

@@ -14,8 +14,6 @@
   <properties>
     <maven.deploy.skip>true</maven.deploy.skip>
     <distribution.lib>${project.build.directory}/flotilla/lib</distribution.lib>
-    <!-- The class archive adds a few seconds to the build, and halves the startup time of nodes and tools. -->
-    <skipClassArchive>false</skipClassArchive>
   </properties>
 
   <dependencies>

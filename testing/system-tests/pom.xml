@@ -13,12 +13,9 @@
   <description>Tests of the whole product: node processes, scripts, Kafka conformance, fuzzing and architecture rules.</description>
 
   <properties>
-    <skipTests>false</skipTests>
-    <!-- The tests in this module's JVM. scripts/test.sh runs them after the other modules', once their tools are installed. -->
+    <!-- The tests in this module's JVM. The full suite runs them after the other modules', once their tools are installed. -->
     <skipSystemTests>${skipTests}</skipSystemTests>
-    <skipProcessTests>false</skipProcessTests>
-    <!-- The tests of the test phase; scripts/test.sh narrows them to "smoke" and "unit". -->
-    <test.system.tags>any()|none()</test.system.tags>
+    <skipProcessTests>${skipTests}</skipProcessTests>
     <test.forks>2</test.forks>
   </properties>
 
@@ -56,7 +53,7 @@
             <phase>${test.distribution.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <groups>process</groups>
+              <groups>${test.process.tags}</groups>
               <excludedGroups combine.self="override"/>
               <!-- Each test starts several JVMs. This one generates their load, and needs C2. -->
               <forkCount>1</forkCount>

@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Runs a selection of scenarios on an image of this build. Set flotilla.chaos.scenarios to other names, or to all.
  *
- * <p>For a long run: {@code -DskipChaosTests=false -Dflotilla.chaos.minutes=2}.
+ * <p>For a long run: {@code -Pcontainers -Dflotilla.chaos.minutes=2}.
  */
 @Tag("chaos")
 class ScenarioChaosTest {
@@ -60,7 +60,7 @@ class ScenarioChaosTest {
         }
         long startNanos = System.nanoTime();
         run(scenario);
-        // scripts/test.sh reads this line.
+        // scripts/lib/suite.sh reads this line.
         System.out.println(
                 "took " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s: scenario " + scenario);
     }

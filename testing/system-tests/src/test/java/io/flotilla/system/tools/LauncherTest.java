@@ -149,7 +149,7 @@ class LauncherTest {
         Path lib = Files.createSymbolicLink(folder.resolve("lib"), LIB);
         Path whole = LIB.resolveSibling("classes.jsa");
         assertThat(whole)
-                .as("the build's archive; package without -DskipClassArchive")
+                .as("the build's archive; build with -Pfull")
                 .exists();
         try (InputStream bytes = Files.newInputStream(whole)) {
             Files.write(folder.resolve("classes.jsa"), bytes.readNBytes(1_000_000));
