@@ -68,6 +68,9 @@
     <protobuf.version>4.36.2</protobuf.version>
     <!-- Generated code refuses a runtime older than its protoc, and an application chooses the client's runtime. -->
     <protoc.version>4.33.5</protoc.version>
+    <!-- Compiles the generated code. Maven 3.8.7 cannot load a later version of the adapter. -->
+    <ecj.version>3.46.100</ecj.version>
+    <plexus.compiler.version>2.13.0</plexus.compiler.version>
     <!-- The Netty that grpc-netty 1.83.1 was built and tested with; epoll comes from the same release. -->
     <netty.version>4.2.15.Final</netty.version>
     <!-- google.rpc.ErrorInfo and RetryInfo: the error details that every gRPC client library knows. -->

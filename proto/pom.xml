@@ -62,6 +62,26 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <!-- Eclipse's compiler needs a third of javac's time for the 600,000 generated lines. The module has no other code to check. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <dependencies>
+          <dependency><groupId>org.codehaus.plexus</groupId><artifactId>plexus-compiler-eclipse</artifactId><version>${plexus.compiler.version}</version></dependency>
+          <dependency><groupId>org.eclipse.jdt</groupId><artifactId>ecj</artifactId><version>${ecj.version}</version></dependency>
+        </dependencies>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration combine.self="override">
+              <compilerId>eclipse</compilerId>
+              <parameters>true</parameters>
+              <proc>none</proc>
+              <showWarnings>false</showWarnings>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
