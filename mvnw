@@ -5,7 +5,7 @@
 set -eu
 
 version=3.9.16
-sha512=SHA
+sha512=831a8591fe20c8243b1dbe7d71e3244f31d1665b0804b2e825e38cbbe5ce0cafb8338851f90780735568773e0a6cd07bbec107cda0b896b008b861075358b6f6
 if command -v mvn >/dev/null; then exec mvn "$@"; fi
 
 die() {
