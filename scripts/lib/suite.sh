@@ -1,6 +1,6 @@
 # The steps of test.sh beyond "mvn verify": the static checks, the compatibility check, the mutants and the full suite.
 # It reads the options that test.sh has parsed, and needs Linux.
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2034,SC2154
 
 checked=target/checked timings=target/test-timings.txt items=target/test-items.txt
 
