@@ -83,88 +83,36 @@ public record MetadataImage(
     }
 
     public MetadataImage withCluster(String newClusterId, String newHistoryId) {
-        return new MetadataImage(
-                newClusterId,
-                newHistoryId,
-                revision,
-                featureLevel,
-                brokers,
-                topics,
-                brokerConfigs,
-                nextProducerId,
-                requests,
-                security,
-                groupConfigs,
-                mirrors,
-                remote);
+        var next = new Builder();
+        next.clusterId = newClusterId;
+        next.historyId = newHistoryId;
+        return next.build();
     }
 
     public MetadataImage withRevision(long newRevision) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                newRevision,
-                featureLevel,
-                brokers,
-                topics,
-                brokerConfigs,
-                nextProducerId,
-                requests,
-                security,
-                groupConfigs,
-                mirrors,
-                remote);
+        var next = new Builder();
+        next.revision = newRevision;
+        return next.build();
     }
 
     public MetadataImage withFeatureLevel(int level) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                revision,
-                level,
-                brokers,
-                topicsUnder(level, brokerConfigs),
-                brokerConfigs,
-                nextProducerId,
-                requests.trimmedFor(level),
-                security,
-                groupConfigs,
-                mirrors,
-                remote);
+        var next = new Builder();
+        next.featureLevel = level;
+        next.topics = topicsUnder(level, brokerConfigs);
+        next.requests = requests.trimmedFor(level);
+        return next.build();
     }
 
     public MetadataImage withBrokers(BrokersImage newBrokers) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                revision,
-                featureLevel,
-                newBrokers,
-                topics,
-                brokerConfigs,
-                nextProducerId,
-                requests,
-                security,
-                groupConfigs,
-                mirrors,
-                remote);
+        var next = new Builder();
+        next.brokers = newBrokers;
+        return next.build();
     }
 
     public MetadataImage withTopics(TopicsImage newTopics) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                revision,
-                featureLevel,
-                brokers,
-                newTopics,
-                brokerConfigs,
-                nextProducerId,
-                requests,
-                security,
-                groupConfigs,
-                mirrors,
-                remote);
+        var next = new Builder();
+        next.topics = newTopics;
+        return next.build();
     }
 
     /** Whether the name is reserved for an internal topic at this image's feature level. */
@@ -177,124 +125,49 @@ public record MetadataImage(
     }
 
     public MetadataImage withNextProducerId(long id) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                revision,
-                featureLevel,
-                brokers,
-                topics,
-                brokerConfigs,
-                id,
-                requests,
-                security,
-                groupConfigs,
-                mirrors,
-                remote);
+        var next = new Builder();
+        next.nextProducerId = id;
+        return next.build();
     }
 
     public MetadataImage withRequests(RequestsImage newRequests) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                revision,
-                featureLevel,
-                brokers,
-                topics,
-                brokerConfigs,
-                nextProducerId,
-                newRequests.trimmedFor(featureLevel),
-                security,
-                groupConfigs,
-                mirrors,
-                remote);
+        var next = new Builder();
+        next.requests = newRequests.trimmedFor(featureLevel);
+        return next.build();
     }
 
     public MetadataImage withSecurity(SecurityImage newSecurity) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                revision,
-                featureLevel,
-                brokers,
-                topics,
-                brokerConfigs,
-                nextProducerId,
-                requests,
-                newSecurity,
-                groupConfigs,
-                mirrors,
-                remote);
+        var next = new Builder();
+        next.security = newSecurity;
+        return next.build();
     }
 
     public MetadataImage withBrokerConfigs(BrokerConfigsImage newConfigs) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                revision,
-                featureLevel,
-                brokers,
-                topicsUnder(featureLevel, newConfigs),
-                newConfigs,
-                nextProducerId,
-                requests,
-                security,
-                groupConfigs,
-                mirrors,
-                remote);
+        var next = new Builder();
+        next.topics = topicsUnder(featureLevel, newConfigs);
+        next.brokerConfigs = newConfigs;
+        return next.build();
     }
 
     /** Replaces all overrides of the group. */
     public MetadataImage withGroupConfigs(String group, Map<String, String> overrides) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                revision,
-                featureLevel,
-                brokers,
-                topics,
-                brokerConfigs,
-                nextProducerId,
-                requests,
-                security,
-                overrides.isEmpty() ? groupConfigs.minus(group) : groupConfigs.plus(group, TreePMap.from(overrides)),
-                mirrors,
-                remote);
+        var next = new Builder();
+        next.groupConfigs =
+                overrides.isEmpty() ? groupConfigs.minus(group) : groupConfigs.plus(group, TreePMap.from(overrides));
+        return next.build();
     }
 
     /** Sets the mirror, or removes it if empty. */
     public MetadataImage withMirror(String name, Optional<Mirror> mirror) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                revision,
-                featureLevel,
-                brokers,
-                topics,
-                brokerConfigs,
-                nextProducerId,
-                requests,
-                security,
-                groupConfigs,
-                mirror.map(set -> mirrors.plus(name, set)).orElseGet(() -> mirrors.minus(name)),
-                remote);
+        var next = new Builder();
+        next.mirrors = mirror.map(set -> mirrors.plus(name, set)).orElseGet(() -> mirrors.minus(name));
+        return next.build();
     }
 
     public MetadataImage withRemote(RemoteGenerations generations) {
-        return new MetadataImage(
-                clusterId,
-                historyId,
-                revision,
-                featureLevel,
-                brokers,
-                topics,
-                brokerConfigs,
-                nextProducerId,
-                requests,
-                security,
-                groupConfigs,
-                mirrors,
-                generations);
+        var next = new Builder();
+        next.remote = generations;
+        return next.build();
     }
 
     /** The configs that are set on the group, sorted by key. */
@@ -399,5 +272,39 @@ public record MetadataImage(
                 .filter(broker -> partition.replica(broker.brokerId()).isEmpty())
                 .limit(missing)
                 .count();
+    }
+
+    /** A mutable copy of this image, from which the next one is built. */
+    private final class Builder {
+        String clusterId = MetadataImage.this.clusterId;
+        String historyId = MetadataImage.this.historyId;
+        long revision = MetadataImage.this.revision;
+        int featureLevel = MetadataImage.this.featureLevel;
+        BrokersImage brokers = MetadataImage.this.brokers;
+        TopicsImage topics = MetadataImage.this.topics;
+        BrokerConfigsImage brokerConfigs = MetadataImage.this.brokerConfigs;
+        long nextProducerId = MetadataImage.this.nextProducerId;
+        RequestsImage requests = MetadataImage.this.requests;
+        SecurityImage security = MetadataImage.this.security;
+        PMap<String, PMap<String, String>> groupConfigs = MetadataImage.this.groupConfigs;
+        PMap<String, Mirror> mirrors = MetadataImage.this.mirrors;
+        RemoteGenerations remote = MetadataImage.this.remote;
+
+        MetadataImage build() {
+            return new MetadataImage(
+                    clusterId,
+                    historyId,
+                    revision,
+                    featureLevel,
+                    brokers,
+                    topics,
+                    brokerConfigs,
+                    nextProducerId,
+                    requests,
+                    security,
+                    groupConfigs,
+                    mirrors,
+                    remote);
+        }
     }
 }
