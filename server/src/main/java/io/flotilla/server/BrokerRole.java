@@ -123,7 +123,14 @@ final class BrokerRole implements AutoCloseable {
             FatalFaultHandler faultHandler,
             long stopMsMax)
             throws StartupException {
-        LogDirectories directories = LogDirectories.open(base, disks, threads, faultHandler);
+        LogDirectories directories = LogDirectories.open(
+                base.config,
+                base.clock,
+                disks,
+                base.traffic.ofDisks(),
+                threads,
+                faultHandler,
+                base.incarnation::onLogsLost);
         LogManager logs = new LogManager(directories.all());
         long beganNanos = base.clock.nanos();
         CompletionStage<Void> recovered = logs.recover(directories::threadsOf)

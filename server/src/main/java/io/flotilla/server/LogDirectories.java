@@ -108,28 +108,23 @@ final class LogDirectories implements AutoCloseable {
     /**
      * Opens every directory. Throws StartupException if one belongs to another node, is locked or is not writable.
      *
-     * @param base provides the config and clock, and reports a failed directory to the controller
+     * @param onLogsLost reports a failed directory to the controller
      */
     static LogDirectories open(
-            BrokerContext base, UnaryOperator<Disk> disks, NodeThreads threads, FatalFaultHandler faultHandler)
+            NodeConfig config,
+            Clock clock,
+            UnaryOperator<Disk> disks,
+            SyncWatch syncs,
+            NodeThreads threads,
+            FatalFaultHandler faultHandler,
+            Runnable onLogsLost)
             throws StartupException {
-        NodeConfig config = base.config;
-        Clock clock = base.clock;
         int openFilesMax = FileDescriptors.forLogFiles(config.storage().openFilesMax(), FileDescriptors.limit());
         LogDirectories opened = new LogDirectories(
-                disks,
-                base.traffic.ofDisks(),
-                new OpenFileCache(openFilesMax),
-                config.storage().memory(),
-                clock,
-                threads);
+                disks, syncs, new OpenFileCache(openFilesMax), config.storage().memory(), clock, threads);
         try {
             for (Path path : config.storage().logDirs()) {
-                opened.add(
-                        path,
-                        config,
-                        threads,
-                        cause -> opened.onFailure(path, cause, faultHandler, base.incarnation::onLogsLost));
+                opened.add(path, config, threads, cause -> opened.onFailure(path, cause, faultHandler, onLogsLost));
             }
         } catch (InvalidLogDirectoryException | DiskException e) {
             opened.close();
