@@ -13,6 +13,7 @@ import io.flotilla.broker.request.rpc.LeaderHintInterceptor;
 import io.flotilla.broker.storage.disk.DiskProbe;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.kafka.api.KafkaSessions;
 import io.flotilla.kafka.api.ShareSessionCache;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.id.ClientListener;
@@ -70,9 +71,7 @@ final class BrokerRole implements AutoCloseable {
     private static final int VOTERS_TICK_MS = 200;
 
     private final BrokerContext base;
-    private final FetchSessionCache fetchSessions;
-    private final MemoryPool fetchRotations;
-    private final ShareSessionCache shareSessions = new ShareSessionCache();
+    private final KafkaSessions sessions;
     private final LogDirectories directories;
     private final Recovery recovery;
     private final NodeThreads threads;
@@ -161,11 +160,13 @@ final class BrokerRole implements AutoCloseable {
         this.recovery = recovery;
         this.threads = threads;
         NodeConfig config = base.config;
-        this.fetchSessions = new FetchSessionCache(
-                config.kafka().fetchSessionSlots(),
-                FetchSessionCache.partitionsFor(base.budget.limitBytes()),
-                base.clock);
-        this.fetchRotations = new MemoryPool(base.budget.limitBytes() / 16, bytes -> {});
+        this.sessions = new KafkaSessions(
+                new FetchSessionCache(
+                        config.kafka().fetchSessionSlots(),
+                        FetchSessionCache.partitionsFor(base.budget.limitBytes()),
+                        base.clock),
+                new MemoryPool(base.budget.limitBytes() / 16, bytes -> {}),
+                new ShareSessionCache());
         this.votersFile = new VotersFile(config);
         base.voters.load(votersFile.read());
         this.broker = new Broker(
@@ -248,7 +249,7 @@ final class BrokerRole implements AutoCloseable {
             listeners.put(
                     listener.name(),
                     builder -> network.configure(
-                            builder, withOwnHints(services, listener), kafkaContext(listener, converters)));
+                            builder, withOwnHints(services, listener), kafkaContext(listener, converters), sessions));
         }
         return listeners;
     }
@@ -291,9 +292,6 @@ final class BrokerRole implements AutoCloseable {
                 base.ports.messages(),
                 base.security.clients(listener),
                 converters,
-                fetchSessions,
-                fetchRotations,
-                shareSessions,
                 new ThrottledWarning(KafkaContext.class, base.clock));
     }
 
@@ -336,7 +334,7 @@ final class BrokerRole implements AutoCloseable {
         return List.of(
                 base.traffic,
                 network.metrics(broker.watch),
-                new FetchSessionMetrics(fetchSessions),
+                new FetchSessionMetrics(sessions.fetches()),
                 replicaMetrics(),
                 directories.metrics(),
                 new ClockMetrics(base.clock),
@@ -372,7 +370,7 @@ final class BrokerRole implements AutoCloseable {
                 directories.all(),
                 base.traffic,
                 replicaMetrics(),
-                new FetchSessionMetrics(fetchSessions),
+                new FetchSessionMetrics(sessions.fetches()),
                 new LoadBeans(
                         network.load(),
                         base.config.listeners().clients().stream()

@@ -9,6 +9,7 @@ import io.flotilla.broker.request.rpc.SecurityInterceptor;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.client.internal.rpc.FrameAligner;
 import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.kafka.api.KafkaSessions;
 import io.flotilla.kafka.rpc.CodecPreloader;
 import io.flotilla.kafka.rpc.KafkaAcceptor;
 import io.flotilla.kafka.rpc.ResponseBuffers;
@@ -170,8 +171,12 @@ final class ClientNetwork implements AutoCloseable {
     }
 
     NettyServerBuilder configure(
-            NettyServerBuilder builder, List<ServerServiceDefinition> services, KafkaContext kafka) {
-        KafkaAcceptor kafkaClients = new KafkaAcceptor(kafka, responseBuffers, config.idleMs(), config.reauthMs());
+            NettyServerBuilder builder,
+            List<ServerServiceDefinition> services,
+            KafkaContext kafka,
+            KafkaSessions sessions) {
+        KafkaAcceptor kafkaClients =
+                new KafkaAcceptor(kafka, sessions, responseBuffers, config.idleMs(), config.reauthMs());
         kafkaAcceptors.add(kafkaClients);
         kafka.converters().execute(CodecPreloader::run);
         if (Epoll.isAvailable()) {

@@ -40,6 +40,7 @@ public final class KafkaApis {
     private final ProduceHandler produce;
     private final FetchApi fetch;
     private final Supplier<StoredRecords.Factory> records;
+    private final FetchSessionCache fetchSessions;
     private final FetchRotation rotation;
     private final StaleMetadataFilter staleMetadata;
     private final ShareFetchHandler shares;
@@ -54,6 +55,7 @@ public final class KafkaApis {
      */
     public KafkaApis(
             KafkaContext context,
+            KafkaSessions sessions,
             ScheduledExecutorService loop,
             CallMemory memory,
             Supplier<StoredRecords.Factory> records,
@@ -63,10 +65,11 @@ public final class KafkaApis {
         this.memory = memory;
         this.produce = new ProduceHandler(context, memory);
         this.fetch = new FetchApi(context.data());
-        this.rotation = new FetchRotation(context.fetchRotations());
+        this.fetchSessions = sessions.fetches();
+        this.rotation = new FetchRotation(sessions.fetchRotations());
         this.records = records;
         this.staleMetadata = new StaleMetadataFilter(context);
-        this.shares = new ShareFetchHandler(context, loop, memory, credentialsExpired);
+        this.shares = new ShareFetchHandler(context, sessions.shares(), loop, memory, credentialsExpired);
     }
 
     /** Makes a waiting ShareFetch respond now. Cancelling it would drop the results of its acknowledgements. */
@@ -93,7 +96,8 @@ public final class KafkaApis {
                 yield produce.handle(request, caller);
             }
             case FETCH ->
-                PendingResponse.of(PendingFetch.start(context, fetch, rotation, records.get(), loop, request, caller));
+                PendingResponse.of(PendingFetch.start(
+                        context, fetch, fetchSessions, rotation, records.get(), loop, request, caller));
             case LIST_OFFSETS ->
                 PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller, encoder(request)));
             case OFFSET_FOR_LEADER_EPOCH ->

@@ -14,7 +14,6 @@ import io.flotilla.broker.request.api.share.ShareAdminApi;
 import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.request.network.ClientSecurity;
 import io.flotilla.broker.request.network.MemoryBudget;
-import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.broker.request.network.ThrottledWarning;
 import io.flotilla.broker.request.security.Authorizer;
@@ -37,7 +36,6 @@ import java.util.function.Function;
  *
  * @param messages holds produced batches until they are appended
  * @param converters runs work that is too slow for an event loop, such as converting batches; not owned
- * @param fetchRotations bounds the {@link FetchRotation}s of all listeners
  * @param warning for failures that a response cannot explain
  */
 public record KafkaContext(
@@ -50,9 +48,6 @@ public record KafkaContext(
         MessagePool messages,
         ClientSecurity security,
         Executor converters,
-        FetchSessionCache fetchSessions,
-        MemoryPool fetchRotations,
-        ShareSessionCache shareSessions,
         ThrottledWarning warning) {
     private static final int WARNING_CHARS_MAX = 700;
 

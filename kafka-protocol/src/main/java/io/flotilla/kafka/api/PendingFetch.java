@@ -62,6 +62,7 @@ final class PendingFetch {
 
     private final KafkaContext context;
     private final FetchApi api;
+    private final FetchSessionCache sessions;
     private final FetchRotation rotation;
     private final StoredRecords.Factory records;
     private final ScheduledExecutorService loop;
@@ -97,6 +98,7 @@ final class PendingFetch {
     private PendingFetch(
             KafkaContext context,
             FetchApi api,
+            FetchSessionCache sessions,
             FetchRotation rotation,
             StoredRecords.Factory records,
             ScheduledExecutorService loop,
@@ -105,6 +107,7 @@ final class PendingFetch {
             FetchSession session) {
         this.context = context;
         this.api = api;
+        this.sessions = sessions;
         this.rotation = rotation;
         this.records = records;
         this.loop = loop;
@@ -119,6 +122,7 @@ final class PendingFetch {
     static CompletableFuture<FetchResponseData> start(
             KafkaContext context,
             FetchApi api,
+            FetchSessionCache sessions,
             FetchRotation rotation,
             StoredRecords.Factory records,
             ScheduledExecutorService loop,
@@ -128,14 +132,13 @@ final class PendingFetch {
         if (body.replicaId() >= 0 || body.replicaState().replicaId() >= 0) {
             throw new InvalidFrameException("Kafka brokers cannot replicate from Flotilla");
         }
-        FetchSessionCache.Opened opened =
-                context.fetchSessions().open(body, request.version() >= TOPIC_ID_VERSION, caller.principal());
+        FetchSessionCache.Opened opened = sessions.open(body, request.version() >= TOPIC_ID_VERSION, caller.principal());
         FetchSession session = opened.session();
         if (session == null) {
             return CompletableFuture.completedFuture(
                     new FetchResponseData().setErrorCode(opened.error().code()));
         }
-        var fetch = new PendingFetch(context, api, rotation, records, loop, request, caller, session);
+        var fetch = new PendingFetch(context, api, sessions, rotation, records, loop, request, caller, session);
         var unused = fetch.result.whenComplete((done, failure) -> {
             fetch.wakeUp.complete(null);
             fetch.diskRead.cancel(false);
@@ -304,7 +307,7 @@ final class PendingFetch {
     private void respond() {
         addPartitions();
         if (body.sessionEpoch() == FetchSessionCache.INITIAL_EPOCH && !result.isDone()) {
-            context.fetchSessions().add(session);
+            sessions.add(session);
         }
         complete();
     }
@@ -346,7 +349,7 @@ final class PendingFetch {
                                 .setRack(broker.rack())));
         context.data().events().onFetched(context.nowNanos() - arrivedNanos);
         response.setSessionId(session.id);
-        context.fetchSessions().release(session); // before responding: the client's next request needs it
+        sessions.release(session); // before responding: the client's next request needs it
         result.complete(response);
     }
 
@@ -379,7 +382,7 @@ final class PendingFetch {
     private void abort() {
         release();
         dropRecords();
-        context.fetchSessions().discard(session);
+        sessions.discard(session);
     }
 
     private void dropRecords() {

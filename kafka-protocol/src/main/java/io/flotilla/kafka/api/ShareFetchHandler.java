@@ -57,6 +57,7 @@ final class ShareFetchHandler {
 
     ShareFetchHandler(
             KafkaContext context,
+            ShareSessionCache sessions,
             ScheduledExecutorService loop,
             CallMemory memory,
             BooleanSupplier credentialsExpired) {
@@ -64,7 +65,7 @@ final class ShareFetchHandler {
         this.loop = loop;
         this.memory = memory;
         this.credentialsExpired = credentialsExpired;
-        this.sessions = context.shareSessions();
+        this.sessions = sessions;
         this.connection = new ShareSessionCache.Connection(memory);
     }
 

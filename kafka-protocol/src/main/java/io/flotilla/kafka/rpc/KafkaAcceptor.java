@@ -2,6 +2,7 @@ package io.flotilla.kafka.rpc;
 
 import io.flotilla.broker.request.network.FileRegionGate;
 import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.kafka.api.KafkaSessions;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
@@ -15,6 +16,7 @@ import java.util.function.Consumer;
 /** Takes over the connections of a client listener that speak Kafka's protocol. Thread-safe. */
 public final class KafkaAcceptor implements Consumer<Channel> {
     private final KafkaContext context;
+    private final KafkaSessions sessions;
     private final ResponseBuffers buffers;
     private final long idleMs;
     private final long reauthMs;
@@ -25,8 +27,10 @@ public final class KafkaAcceptor implements Consumer<Channel> {
      * @param idleMs a connection without a request for this long is closed; negative for never
      * @param reauthMs the longest lifetime of a SASL session; with 0, only token expiry ends one
      */
-    public KafkaAcceptor(KafkaContext context, ResponseBuffers buffers, long idleMs, long reauthMs) {
+    public KafkaAcceptor(
+            KafkaContext context, KafkaSessions sessions, ResponseBuffers buffers, long idleMs, long reauthMs) {
         this.context = context;
+        this.sessions = sessions;
         this.buffers = buffers;
         this.idleMs = idleMs;
         this.reauthMs = reauthMs;
@@ -39,7 +43,7 @@ public final class KafkaAcceptor implements Consumer<Channel> {
             channel.pipeline().addLast(new IdleStateHandler(true, 0, 0, idleMs, TimeUnit.MILLISECONDS));
         }
         channel.pipeline().addLast(new FileRegionGate(context.data().readers()));
-        channel.pipeline().addLast(new KafkaConnection(context, channel, buffers, reauthMs));
+        channel.pipeline().addLast(new KafkaConnection(context, sessions, channel, buffers, reauthMs));
         channels.add(channel);
         if (draining) {
             var unused = channel.close();

@@ -9,6 +9,7 @@ import io.flotilla.broker.request.network.SliceFileRegion;
 import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.kafka.api.KafkaApis;
 import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.kafka.api.KafkaSessions;
 import io.flotilla.kafka.api.PendingResponse;
 import io.flotilla.kafka.protocol.EncodedResponse;
 import io.flotilla.kafka.protocol.InvalidFrameException;
@@ -122,7 +123,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
             int chargedBytes,
             CompletableFuture<Optional<ApiMessage>> response) {}
 
-    KafkaConnection(KafkaContext context, Channel channel, ResponseBuffers buffers, long reauthMs) {
+    KafkaConnection(
+            KafkaContext context, KafkaSessions sessions, Channel channel, ResponseBuffers buffers, long reauthMs) {
         this.channel = channel;
         this.closer = new LingeringClose(channel, context.data().clock());
         this.broker = context;
@@ -135,6 +137,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
                 new SaslSession(context.security(), channel, context.data().clock(), reauthMs);
         this.apis = new KafkaApis(
                 context,
+                sessions,
                 channel.eventLoop(),
                 account,
                 () -> new StoredRecords.Factory(

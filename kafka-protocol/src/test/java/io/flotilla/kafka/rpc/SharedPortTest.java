@@ -14,6 +14,7 @@ import io.flotilla.broker.request.network.ThrottledWarning;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;
+import io.flotilla.kafka.api.KafkaSessions;
 import io.flotilla.kafka.api.ShareSessionCache;
 import io.flotilla.model.time.SystemClock;
 import io.grpc.Server;
@@ -80,16 +81,15 @@ class SharedPortTest {
                 MessagePool.NONE,
                 ClientSecurity.none(new SystemClock()),
                 Runnable::run,
-                new FetchSessionCache(0, 0, clock),
-                new MemoryPool(0, bytes -> {}),
-                new ShareSessionCache(),
                 new ThrottledWarning(KafkaContext.class, data.clock()));
+        var sessions = new KafkaSessions(
+                new FetchSessionCache(0, 0, clock), new MemoryPool(0, bytes -> {}), new ShareSessionCache());
         server = new ClientTransport(budget, 1 << 20, data.readers(), Runnable::run, clock)
                 .configure(
                         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0)),
                         List.of(),
                         List.of(),
-                        new KafkaAcceptor(context, new ResponseBuffers(0), idleMs, 0))
+                        new KafkaAcceptor(context, sessions, new ResponseBuffers(0), idleMs, 0))
                 .handshakeTimeout(3, TimeUnit.SECONDS)
                 .build()
                 .start();
