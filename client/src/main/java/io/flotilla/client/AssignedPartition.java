@@ -8,7 +8,7 @@ import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;

@@ -1,7 +1,7 @@
 package io.flotilla.client;
 
-import io.flotilla.model.record.RecordDelay;
 import io.flotilla.model.record.RecordHeader;
+import io.flotilla.model.record.payload.RecordDelay;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.flotilla.client;
 import io.flotilla.client.internal.config.ConfigValues;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.model.image.ShareGroupConfig;
-import io.flotilla.model.record.FailureReasons;
+import io.flotilla.model.record.share.FailureReasons;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.QueueSubscription;
 import java.time.Duration;

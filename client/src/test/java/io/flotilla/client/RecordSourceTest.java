@@ -7,7 +7,7 @@ import io.flotilla.client.internal.group.GroupPartition;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -4,8 +4,8 @@ import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.record.BatchPatch;
-import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
+import io.flotilla.model.record.payload.BatchRewrite;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,11 +1,11 @@
 package io.flotilla.broker.storage;
 
-import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.KafkaBatch;
-import io.flotilla.model.record.KafkaBatchBuilder;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.BatchRewrite;
+import io.flotilla.model.record.payload.KafkaBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

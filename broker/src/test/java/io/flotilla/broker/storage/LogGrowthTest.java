@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.storage.producer.ProducerLimits;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.model.time.SystemClock;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -6,7 +6,7 @@ import io.flotilla.cli.common.ToolProperties;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerConfig;
 import io.flotilla.client.ProducerRecord;
-import io.flotilla.model.record.RecordDelay;
+import io.flotilla.model.record.payload.RecordDelay;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -11,7 +11,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.TopicImage;
-import io.flotilla.model.record.DeadLetterHeaders;
+import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AcquireRecords;
 import io.flotilla.proto.internal.v1.AcquiredRecords;

@@ -4,7 +4,7 @@ import com.google.common.base.Utf8;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.FlotillaException;
-import io.flotilla.model.record.Crc32c;
+import io.flotilla.model.record.bytes.Crc32c;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.OffsetToCommit;
 import java.nio.ByteBuffer;

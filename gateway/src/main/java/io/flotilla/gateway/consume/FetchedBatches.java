@@ -10,9 +10,9 @@ import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.ConsumedRecordWriter;
 import io.flotilla.model.record.CorruptBatchException;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.ConsumedRecordWriter;
+import io.flotilla.model.record.payload.RecordReader;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

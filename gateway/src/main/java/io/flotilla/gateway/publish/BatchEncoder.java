@@ -2,9 +2,9 @@ package io.flotilla.gateway.publish;
 
 import com.google.common.primitives.ImmutableIntArray;
 import io.flotilla.model.record.BatchLayout;
-import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.KafkaBatchBuilder;
+import io.flotilla.model.record.payload.BatchRewrite;
+import io.flotilla.model.record.payload.KafkaBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

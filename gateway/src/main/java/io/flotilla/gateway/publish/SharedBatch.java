@@ -1,8 +1,8 @@
 package io.flotilla.gateway.publish;
 
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.KafkaBatchBuilder;
 import io.flotilla.model.record.SparseSequence;
+import io.flotilla.model.record.payload.KafkaBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.queue;
 
 import io.flotilla.broker.coordinator.share.core.Receipt;
-import io.flotilla.model.record.FailureReasons;
+import io.flotilla.model.record.share.FailureReasons;
 import io.flotilla.proto.v1.Acknowledgement;
 import java.util.ArrayList;
 import java.util.List;

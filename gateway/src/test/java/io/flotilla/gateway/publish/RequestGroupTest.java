@@ -7,7 +7,7 @@ import com.google.protobuf.TextFormat;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.RecordDelay;
+import io.flotilla.model.record.payload.RecordDelay;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;

@@ -49,7 +49,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

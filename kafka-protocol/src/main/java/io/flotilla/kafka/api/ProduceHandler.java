@@ -18,7 +18,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.KafkaBatch;
-import io.flotilla.model.record.KafkaBatchValidator;
+import io.flotilla.model.record.payload.KafkaBatchValidator;
 import io.flotilla.proto.v1.Acks;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.TopicRef;

@@ -2,10 +2,10 @@ package io.flotilla.kafka.record;
 
 import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.model.record.BatchLayout;
-import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.BatchRewrite;
+import io.flotilla.model.record.payload.RecordReader;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

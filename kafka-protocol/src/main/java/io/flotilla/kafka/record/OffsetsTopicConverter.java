@@ -7,7 +7,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.proto.internal.v1.ClassicGroupValue;
 import io.flotilla.proto.internal.v1.ClassicMemberValue;
 import io.flotilla.proto.internal.v1.GroupKey;

@@ -1,6 +1,6 @@
 package io.flotilla.kafka.record;
 
-import io.flotilla.model.record.KafkaBatchValidator;
+import io.flotilla.model.record.payload.KafkaBatchValidator;
 import java.nio.ByteBuffer;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchPatch;
-import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.KafkaBatch;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.BatchRewrite;
+import io.flotilla.model.record.payload.RecordReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

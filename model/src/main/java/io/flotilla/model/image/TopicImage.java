@@ -5,7 +5,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.CodecLevel;
+import io.flotilla.model.record.compress.CodecLevel;
 import java.util.Map;
 import java.util.Optional;
 import org.pcollections.PMap;

@@ -1,5 +1,7 @@
 package io.flotilla.model.record;
 
+import io.flotilla.model.record.bytes.LittleEndian;
+import io.flotilla.model.record.bytes.Varint;
 import java.nio.ByteBuffer;
 
 /**

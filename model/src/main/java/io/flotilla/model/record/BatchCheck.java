@@ -1,5 +1,6 @@
 package io.flotilla.model.record;
 
+import io.flotilla.model.record.bytes.Varint;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -72,7 +73,7 @@ public final class BatchCheck {
      * As {@link #producedRegion}, for a gateway, whose uncompressed entries may also be Kafka-encoded. Those need no
      * {@code crc}: Kafka's own covers the records, and a copy of every field.
      */
-    static @Nullable BatchDefect publishedRegion(ByteBuffer region) {
+    public static @Nullable BatchDefect publishedRegion(ByteBuffer region) {
         return region(region, BatchCheck::published);
     }
 

@@ -1,9 +1,11 @@
 package io.flotilla.model.record;
 
+import io.flotilla.model.record.bytes.LittleEndian;
+import io.flotilla.model.record.bytes.Varint;
 import java.nio.ByteBuffer;
 
 /** Collects a batch's header fields 6 to 14, and writes the header in front of a payload that is already in place. */
-final class BatchFields {
+public final class BatchFields {
     private int attributes;
     private int lastOffsetDelta;
     private int recordCount;
@@ -14,26 +16,26 @@ final class BatchFields {
     private long baseTimestampMs;
     private long maxTimestampMs;
 
-    BatchFields attributes(int value) {
+    public BatchFields attributes(int value) {
         attributes = value;
         return this;
     }
 
-    BatchFields counts(int offsetDelta, int records, int uncompressed) {
+    public BatchFields counts(int offsetDelta, int records, int uncompressed) {
         lastOffsetDelta = offsetDelta;
         recordCount = records;
         uncompressedSize = uncompressed;
         return this;
     }
 
-    BatchFields producer(long id, int epoch, int sequence) {
+    public BatchFields producer(long id, int epoch, int sequence) {
         producerId = id;
         producerEpoch = epoch;
         baseSequence = sequence;
         return this;
     }
 
-    BatchFields timestamps(long baseMs, long maxMs) {
+    public BatchFields timestamps(long baseMs, long maxMs) {
         baseTimestampMs = baseMs;
         maxTimestampMs = maxMs;
         return this;
@@ -43,7 +45,7 @@ final class BatchFields {
      * Writes the whole header at {@code start}, with both checksums and with fields 1 to 3 set to 0. The payload must
      * already be in place right after the header.
      */
-    void writeAround(byte[] bytes, int start, int payloadLength) {
+    public void writeAround(byte[] bytes, int start, int payloadLength) {
         var buffer = ByteBuffer.wrap(bytes);
         writePrefix(buffer, start, payloadLength);
         var batch = BatchView.at(buffer, start);

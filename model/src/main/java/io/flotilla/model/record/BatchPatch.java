@@ -1,5 +1,7 @@
 package io.flotilla.model.record;
 
+import io.flotilla.model.record.bytes.Crc32c;
+import io.flotilla.model.record.bytes.LittleEndian;
 import java.nio.ByteBuffer;
 
 /** Rewrites header fields of a batch in place, such as its base offset or producer id, and updates the checksums. */
@@ -19,7 +21,7 @@ public final class BatchPatch {
     }
 
     /** Sets only fields 1 to 4. It does not touch the payload, which therefore need not be validated yet. */
-    static void assignFields(BatchView batch, long baseOffset, int leaderEpoch, long appendTimeMs) {
+    public static void assignFields(BatchView batch, long baseOffset, int leaderEpoch, long appendTimeMs) {
         var buffer = batch.buffer();
         int body = batch.bodyPosition();
         LittleEndian.writeLong(buffer, body + BatchLayout.BASE_OFFSET, baseOffset);
@@ -68,7 +70,7 @@ public final class BatchPatch {
     }
 
     /** As {@link #producer}, for a Kafka-encoded batch, but leaves {@code crc} to {@link #assign}. */
-    static void kafkaProducer(BatchView batch, long producerId, int producerEpoch, int baseSequence) {
+    public static void kafkaProducer(BatchView batch, long producerId, int producerEpoch, int baseSequence) {
         producerFields(batch, producerId, producerEpoch, baseSequence);
         KafkaBatch.updateCrc(batch.payload()
                 .putLong(KafkaBatch.PRODUCER_ID, producerId)
@@ -122,12 +124,12 @@ public final class BatchPatch {
     }
 
     /** Sets {@code max_timestamp_ms} and recomputes {@code crc}, which the caller has checked. */
-    static void maxTimestamp(BatchView batch, long timestampMs) {
+    public static void maxTimestamp(BatchView batch, long timestampMs) {
         LittleEndian.writeLong(batch.buffer(), batch.bodyPosition() + BatchLayout.MAX_TIMESTAMP_MS, timestampMs);
         updateCrc(batch);
     }
 
-    static void updateCrc(BatchView batch) {
+    public static void updateCrc(BatchView batch) {
         int body = batch.bodyPosition();
         LittleEndian.writeInt(
                 batch.buffer(),

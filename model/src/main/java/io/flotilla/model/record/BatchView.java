@@ -1,5 +1,8 @@
 package io.flotilla.model.record;
 
+import io.flotilla.model.record.bytes.Crc32c;
+import io.flotilla.model.record.bytes.LittleEndian;
+import io.flotilla.model.record.bytes.Varint;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
@@ -217,7 +220,7 @@ public final class BatchView {
     }
 
     /** Absolute position of the records, which may be compressed: the payload without Kafka's header, if it has one. */
-    int recordsPosition() {
+    public int recordsPosition() {
         return payloadPosition() + (isKafkaEncoded() ? KafkaBatch.HEADER_BYTES : 0);
     }
 

@@ -11,7 +11,7 @@ public final class CorruptBatchException extends RuntimeException {
         this.defect = defect;
     }
 
-    static CorruptBatchException records(String message) {
+    public static CorruptBatchException records(String message) {
         return new CorruptBatchException(new BatchDefect(BatchDefect.Kind.BAD_RECORDS, message));
     }
 

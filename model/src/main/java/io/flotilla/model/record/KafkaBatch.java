@@ -1,5 +1,7 @@
 package io.flotilla.model.record;
 
+import io.flotilla.model.record.bytes.Crc32c;
+import io.flotilla.model.record.bytes.Varint;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
@@ -89,7 +91,7 @@ public final class KafkaBatch {
         updateCrc(batch);
     }
 
-    static void updateCrc(ByteBuffer batch) {
+    public static void updateCrc(ByteBuffer batch) {
         batch.putInt(CRC, Crc32c.of(batch, ATTRIBUTES, batch.limit()));
     }
 
@@ -113,7 +115,7 @@ public final class KafkaBatch {
     }
 
     /** Whether both headers have the same producer id, epoch and sequence. {@link #matchesFields} must hold. */
-    static boolean matchesProducer(BatchView entry) {
+    public static boolean matchesProducer(BatchView entry) {
         ByteBuffer batch = entry.payload();
         return batch.getLong(PRODUCER_ID) == entry.producerId()
                 && batch.getShort(PRODUCER_EPOCH) == entry.producerEpoch()

@@ -1,47 +1,48 @@
 package io.flotilla.model.record;
 
+import io.flotilla.model.record.bytes.LittleEndian;
 import java.nio.ByteBuffer;
 
 /**
  * Walks protobuf fields in a buffer, whatever the order and the width of their varints. Throws
  * {@link CorruptBatchException} if the bytes are not valid protobuf; never reads outside its bounds.
  */
-final class ProtoCursor {
-    static final int WIRE_VARINT = 0;
+public final class ProtoCursor {
+    public static final int WIRE_VARINT = 0;
     static final int WIRE_FIXED64 = 1;
-    static final int WIRE_BYTES = 2;
+    public static final int WIRE_BYTES = 2;
     static final int WIRE_FIXED32 = 5;
 
     private final ByteBuffer buffer;
     private int position;
     private int limit;
 
-    ProtoCursor(ByteBuffer buffer, int position, int limit) {
+    public ProtoCursor(ByteBuffer buffer, int position, int limit) {
         this.buffer = buffer;
         this.position = position;
         this.limit = limit;
     }
 
-    int position() {
+    public int position() {
         return position;
     }
 
-    int remaining() {
+    public int remaining() {
         return limit - position;
     }
 
-    boolean hasMore() {
+    public boolean hasMore() {
         return position < limit;
     }
 
     /** Moves to {@code newPosition}, bounded by {@code newLimit}. */
-    void move(int newPosition, int newLimit) {
+    public void move(int newPosition, int newLimit) {
         position = newPosition;
         limit = newLimit;
     }
 
     /** Field number in the upper bits, wire type in the lowest three. */
-    int readTag() {
+    public int readTag() {
         long tag = readVarint();
         if (tag >>> 32 != 0 || tag >>> 3 == 0) {
             throw malformed("tag " + Long.toUnsignedString(tag) + " is not a valid field tag");
@@ -49,7 +50,7 @@ final class ProtoCursor {
         return (int) tag;
     }
 
-    long readVarint() {
+    public long readVarint() {
         if (position < limit) {
             byte first = buffer.get(position);
             if (first >= 0) {
@@ -81,7 +82,7 @@ final class ProtoCursor {
     }
 
     /** Length of a length-delimited field, checked to lie within the bounds. */
-    int readLength() {
+    public int readLength() {
         long length = readVarint();
         if (length < 0 || length > limit - position) {
             throw malformed("a field of " + Long.toUnsignedString(length) + " bytes does not fit the remaining "
@@ -101,7 +102,7 @@ final class ProtoCursor {
     }
 
     /** Skips {@code count} bytes and returns their start position. */
-    int advance(int count) {
+    public int advance(int count) {
         if (count > limit - position) {
             throw malformed("a field of " + count + " bytes does not fit the remaining " + (limit - position));
         }
@@ -111,7 +112,7 @@ final class ProtoCursor {
     }
 
     /** Skips the value of an unknown field. */
-    void skip(int tag) {
+    public void skip(int tag) {
         switch (tag & 7) {
             case WIRE_VARINT -> readVarint();
             case WIRE_FIXED64 -> advance(Long.BYTES);

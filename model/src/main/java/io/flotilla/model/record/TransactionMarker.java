@@ -1,5 +1,6 @@
 package io.flotilla.model.record;
 
+import io.flotilla.model.record.bytes.Varint;
 import java.nio.ByteBuffer;
 
 /**

@@ -1,11 +1,13 @@
 package io.flotilla.model.record;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.UnknownFieldSet;
 import io.flotilla.model.record.BatchCanonicalizer.Outcome;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordBatches;
 import java.io.ByteArrayOutputStream;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class BatchCanonicalizerTest {
     private final ByteBuffer canonical = new RecordBatchBuilder(Codec.NONE, 0)
             .producer(7, 1, 5)
-            .add(10, RecordBatchBuilderTest.bytes("k"), RecordBatchBuilderTest.bytes("v"))
+            .add(10, "k".getBytes(UTF_8), "v".getBytes(UTF_8))
             .build();
     private final RecordBatch message = parse(canonical);
 

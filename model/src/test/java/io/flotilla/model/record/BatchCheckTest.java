@@ -3,6 +3,10 @@ package io.flotilla.model.record;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.record.BatchDefect.Kind;
+import io.flotilla.model.record.bytes.Crc32c;
+import io.flotilla.model.record.bytes.LittleEndian;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordReader;
 import java.nio.ByteBuffer;
 import java.util.Random;
 import java.util.function.Consumer;

@@ -16,7 +16,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.model.time.SystemClock;
 import java.nio.file.Path;
 import java.util.List;

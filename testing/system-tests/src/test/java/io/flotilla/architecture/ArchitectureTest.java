@@ -19,6 +19,7 @@ class ArchitectureTest {
             "io.flotilla.proto.internal.v1",
             "io.flotilla.model.id",
             "io.flotilla.model.record",
+            "io.flotilla.model.record.payload",
             "io.flotilla.model.image",
             "io.flotilla.model.delta",
             "io.flotilla.model.error",

@@ -6,7 +6,7 @@ import com.google.common.collect.Lists;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;

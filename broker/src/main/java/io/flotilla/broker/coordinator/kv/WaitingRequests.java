@@ -1,8 +1,8 @@
 package io.flotilla.broker.coordinator.kv;
 
 import io.flotilla.broker.coordinator.kv.core.KeyRange;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.record.QuotaUsage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

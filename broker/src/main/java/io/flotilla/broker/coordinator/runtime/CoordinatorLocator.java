@@ -2,6 +2,7 @@ package io.flotilla.broker.coordinator.runtime;
 
 import io.flotilla.broker.replication.partition.context.BrokerEndpoints;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
@@ -11,7 +12,6 @@ import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
-import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.model.security.Acl;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.flotilla.broker.coordinator.runtime;
 
 import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.record.CoordinatorRecord;
 import java.util.List;
 import java.util.function.Consumer;
 

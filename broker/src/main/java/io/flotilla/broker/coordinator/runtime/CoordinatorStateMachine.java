@@ -1,8 +1,8 @@
 package io.flotilla.broker.coordinator.runtime;
 
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.record.CoordinatorRecord;
 
 /**
  * The in-memory state of one shard, for a single load of its log. The runtime calls {@link #replay} for each stored

@@ -1,9 +1,9 @@
 package io.flotilla.broker.coordinator.runtime;
 
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.CoordinatorRecord;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import java.util.Iterator;
 
 /**

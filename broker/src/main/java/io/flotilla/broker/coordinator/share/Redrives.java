@@ -12,7 +12,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
-import io.flotilla.model.record.DeadLetterHeaders;
+import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.proto.internal.v1.AcquiredRecords;
 import io.flotilla.proto.internal.v1.DeadLetterSource;
 import io.flotilla.proto.internal.v1.DeadLetterSources;

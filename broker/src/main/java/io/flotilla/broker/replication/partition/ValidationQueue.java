@@ -9,11 +9,11 @@ import io.flotilla.broker.replication.partition.request.ForwardingAppendCallback
 import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchLayout;
-import io.flotilla.model.record.BatchValidator;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.CodecLevel;
-import io.flotilla.model.record.KafkaBatchValidator;
-import io.flotilla.model.record.Recompression;
+import io.flotilla.model.record.compress.CodecLevel;
+import io.flotilla.model.record.payload.BatchValidator;
+import io.flotilla.model.record.payload.KafkaBatchValidator;
+import io.flotilla.model.record.payload.Recompression;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

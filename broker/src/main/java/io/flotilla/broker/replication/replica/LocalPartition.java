@@ -11,7 +11,7 @@ import io.flotilla.model.image.BrokersImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicSettings;
-import io.flotilla.model.record.CodecLevel;
+import io.flotilla.model.record.compress.CodecLevel;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -24,7 +24,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicSettings;
-import io.flotilla.model.record.CodecLevel;
+import io.flotilla.model.record.compress.CodecLevel;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;

@@ -22,7 +22,7 @@ import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.proto.internal.v1.DigestReplicaResponse;
 import io.flotilla.proto.internal.v1.FinishedShareOffsets;
 import java.nio.ByteBuffer;

@@ -20,7 +20,7 @@ import io.flotilla.broker.storage.segment.SegmentScan;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.model.time.Clock;
 import java.util.ArrayList;
 import java.util.Arrays;

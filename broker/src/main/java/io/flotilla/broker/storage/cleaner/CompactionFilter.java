@@ -2,10 +2,10 @@ package io.flotilla.broker.storage.cleaner;
 
 import io.flotilla.broker.storage.segment.AbortedTransactions;
 import io.flotilla.model.record.BatchPatch;
-import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.BatchRewrite;
+import io.flotilla.model.record.payload.RecordReader;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.function.LongPredicate;

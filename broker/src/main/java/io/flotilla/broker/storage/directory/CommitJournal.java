@@ -7,7 +7,7 @@ import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.record.Crc32c;
+import io.flotilla.model.record.bytes.Crc32c;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.flotilla.broker.storage.directory;
 
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.record.Crc32c;
+import io.flotilla.model.record.bytes.Crc32c;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -4,7 +4,7 @@ import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
-import io.flotilla.model.record.Crc32c;
+import io.flotilla.model.record.bytes.Crc32c;
 import java.nio.ByteBuffer;
 
 /**

@@ -2,7 +2,7 @@ package io.flotilla.broker.storage.file;
 
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
-import io.flotilla.model.record.Crc32c;
+import io.flotilla.model.record.bytes.Crc32c;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

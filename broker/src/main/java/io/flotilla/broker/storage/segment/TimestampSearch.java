@@ -2,7 +2,7 @@ package io.flotilla.broker.storage.segment;
 
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import java.util.Optional;
 
 /**

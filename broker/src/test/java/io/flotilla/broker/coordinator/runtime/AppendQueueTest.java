@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.loop.LoopSettings;
 import io.flotilla.broker.loop.PartitionLoop;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.record.CoordinatorRecord;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -3,13 +3,13 @@ package io.flotilla.broker.coordinator.runtime;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.record.CoordinatorRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -25,7 +25,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.Checkpoint;
 import io.flotilla.proto.internal.v1.ObjectRange;
 import io.flotilla.proto.internal.v1.SavedLog;

@@ -2,7 +2,7 @@ package io.flotilla.broker.remote.backup;
 
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.Locale;
 import java.util.Map;

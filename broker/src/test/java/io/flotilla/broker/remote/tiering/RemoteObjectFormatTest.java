@@ -9,7 +9,7 @@ import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.RemoteFooter;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.io.IOException;

@@ -9,7 +9,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.FindObjects;
 import io.flotilla.proto.internal.v1.ManifestId;
 import io.flotilla.proto.internal.v1.ManifestRequest;

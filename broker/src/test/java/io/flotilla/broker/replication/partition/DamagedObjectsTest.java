@@ -9,7 +9,7 @@ import io.flotilla.broker.replication.partition.request.Acks;
 import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.image.TopicTiering;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.RemoteChunk;
 import io.flotilla.proto.internal.v1.RemoteFooter;
 import io.flotilla.proto.internal.v1.RemoteObject;

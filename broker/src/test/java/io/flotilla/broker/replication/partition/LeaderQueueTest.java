@@ -31,7 +31,7 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.CancelRecord;
 import io.flotilla.proto.internal.v1.CancelledRecord;
 import io.flotilla.proto.internal.v1.DeadLetterSource;

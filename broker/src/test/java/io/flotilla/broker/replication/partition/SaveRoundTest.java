@@ -21,7 +21,7 @@ import io.flotilla.model.image.TopicTiering;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.Checkpoint;
 import io.flotilla.proto.internal.v1.SavedLog;
 import io.flotilla.proto.internal.v1.ScrubPosition;

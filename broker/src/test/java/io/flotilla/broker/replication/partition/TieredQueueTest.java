@@ -11,7 +11,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.RemoteGenerations;
 import io.flotilla.model.image.TopicTiering;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import java.nio.ByteBuffer;

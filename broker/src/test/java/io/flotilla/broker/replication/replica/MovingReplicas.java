@@ -41,7 +41,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

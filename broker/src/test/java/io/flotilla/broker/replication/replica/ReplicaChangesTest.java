@@ -32,7 +32,7 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.image.TopicSettings;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.CodecLevel;
+import io.flotilla.model.record.compress.CodecLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;

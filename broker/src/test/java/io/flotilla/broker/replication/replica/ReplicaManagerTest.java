@@ -60,7 +60,7 @@ import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -21,7 +21,7 @@ import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.nio.ByteBuffer;

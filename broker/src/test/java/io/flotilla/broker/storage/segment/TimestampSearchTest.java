@@ -11,7 +11,7 @@ import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;

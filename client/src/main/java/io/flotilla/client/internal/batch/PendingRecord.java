@@ -1,9 +1,9 @@
 package io.flotilla.client.internal.batch;
 
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.RecordHeader;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordReader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

@@ -15,7 +15,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.internal.rpc.HotMethods.FetchFrame;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.v1.FetchResponse;
 import java.io.ByteArrayInputStream;
 import java.nio.ByteBuffer;

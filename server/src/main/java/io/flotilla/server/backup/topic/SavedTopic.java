@@ -10,7 +10,7 @@ import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.proto.internal.v1.SavedBatches;
 import io.flotilla.proto.internal.v1.SavedLog;
 import io.flotilla.proto.internal.v1.StoredEndedTransaction;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.gateway.publish.PublishValidator;
-import io.flotilla.model.record.RecordDelay;
+import io.flotilla.model.record.payload.RecordDelay;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;

@@ -1,8 +1,8 @@
 package io.flotilla.sim.check;
 
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.RecordReader;
 import io.flotilla.model.record.TransactionMarker;
+import io.flotilla.model.record.payload.RecordReader;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

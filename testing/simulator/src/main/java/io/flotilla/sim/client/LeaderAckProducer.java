@@ -6,7 +6,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.Acks;
 import io.flotilla.proto.v1.LogServiceGrpc;

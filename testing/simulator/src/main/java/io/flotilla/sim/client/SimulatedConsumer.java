@@ -17,7 +17,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.sim.check.PartitionHistory;
 import io.flotilla.sim.world.Delays;
 import io.flotilla.sim.world.OsProcess;

@@ -4,7 +4,7 @@ import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.Election;
 import io.flotilla.sim.check.ReplicaView;

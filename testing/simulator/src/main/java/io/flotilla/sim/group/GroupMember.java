@@ -18,7 +18,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.client.ClientWiring;
 import io.flotilla.sim.world.Delays;

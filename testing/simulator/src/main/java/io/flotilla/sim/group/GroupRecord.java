@@ -2,7 +2,7 @@ package io.flotilla.sim.group;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.GroupMemberValue;
 import io.flotilla.proto.internal.v1.GroupRecordKey;

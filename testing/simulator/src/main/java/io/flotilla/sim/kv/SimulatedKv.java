@@ -6,7 +6,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.InternalTopics;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.proto.internal.v1.KvChange;
 import io.flotilla.proto.internal.v1.KvRecord;
 import io.flotilla.proto.v1.InitTransactionsRequest;

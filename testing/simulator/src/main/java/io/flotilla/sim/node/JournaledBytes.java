@@ -3,7 +3,7 @@ package io.flotilla.sim.node;
 import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
-import io.flotilla.model.record.Crc32c;
+import io.flotilla.model.record.bytes.Crc32c;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -2,7 +2,7 @@ package io.flotilla.sim.queue;
 
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.RecordHeader;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.sim.check.PartitionHistory;
 import io.flotilla.sim.check.StoredBatch;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.RecordHeader;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.GroupRecordKey;
 import io.flotilla.proto.internal.v1.GroupRecordValue;

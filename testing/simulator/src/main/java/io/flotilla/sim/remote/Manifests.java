@@ -4,7 +4,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ManifestId;
 import io.flotilla.proto.internal.v1.ManifestKey;

@@ -13,7 +13,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.KafkaBatch;
-import io.flotilla.model.record.KafkaBatchValidator;
+import io.flotilla.model.record.payload.KafkaBatchValidator;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.v1.LogServiceGrpc;
 import io.flotilla.proto.v1.ProduceRequest;

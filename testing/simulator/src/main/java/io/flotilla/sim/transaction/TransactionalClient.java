@@ -16,7 +16,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.LogServiceGrpc;

@@ -12,7 +12,7 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.model.security.SecurityImage;
 import io.flotilla.proto.internal.v1.GroupRecordKey;
 import io.flotilla.proto.internal.v1.GroupRecordValue;

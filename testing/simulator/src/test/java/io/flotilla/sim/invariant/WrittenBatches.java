@@ -1,11 +1,11 @@
 package io.flotilla.sim.invariant;
 
 import io.flotilla.model.record.BatchPatch;
-import io.flotilla.model.record.BatchRewrite;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.TransactionMarker;
+import io.flotilla.model.record.payload.BatchRewrite;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.sim.check.StoredLog;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;

@@ -2,7 +2,7 @@ package io.flotilla.sim.mirror;
 
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.record.RecordReader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.CommittedLogs;
 import io.flotilla.sim.check.EventChanges;

@@ -12,7 +12,7 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.sim.check.StoredBatch;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.nio.ByteBuffer;

@@ -22,7 +22,7 @@ import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.Durability;
-import io.flotilla.model.record.DeadLetterHeaders;
+import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.DeleteQueueRequest;
 import io.flotilla.proto.v1.DeleteShareGroupOffsetsRequest;

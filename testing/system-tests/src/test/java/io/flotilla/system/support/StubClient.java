@@ -2,7 +2,7 @@ package io.flotilla.system.support;
 
 import com.github.luben.zstd.ZstdInputStream;
 import com.google.protobuf.ByteString;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;

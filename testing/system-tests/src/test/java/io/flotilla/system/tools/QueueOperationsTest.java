@@ -14,7 +14,7 @@ import io.flotilla.client.DeadLetterId;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.QueueAdmin;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.model.record.DeadLetterHeaders;
+import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResult;
 import io.flotilla.proto.v1.AcknowledgeType;

@@ -20,7 +20,7 @@ import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.RedriveResult;
 import io.flotilla.client.ShareGroupAdmin;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.model.record.DeadLetterHeaders;
+import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.ReceivedRecord;

@@ -2,8 +2,8 @@ package io.flotilla.broker.coordinator.group.core;
 
 import io.flotilla.broker.coordinator.group.core.Decision.Nothing;
 import io.flotilla.broker.coordinator.group.core.request.MemberNotification;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.record.CoordinatorRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,11 +1,11 @@
 package io.flotilla.broker.coordinator.group.core;
 
-import static io.flotilla.model.record.QuotaUsage.NO_OWNER;
+import static io.flotilla.model.coordinator.QuotaUsage.NO_OWNER;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.GroupKey;
 import io.flotilla.proto.internal.v1.GroupRecordKey;
 import io.flotilla.proto.internal.v1.GroupRecordValue;

@@ -1,9 +1,9 @@
 package io.flotilla.broker.coordinator.group.core;
 
+import io.flotilla.model.coordinator.QuotaCounter;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.record.QuotaCounter;
-import io.flotilla.model.record.QuotaUsage;
 import java.util.Optional;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;

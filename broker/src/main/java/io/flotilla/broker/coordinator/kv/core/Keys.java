@@ -1,6 +1,6 @@
 package io.flotilla.broker.coordinator.kv.core;
 
-import io.flotilla.model.record.QuotaUsage;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.proto.v1.KeyEvent;
 import io.flotilla.proto.v1.KeyValue;
 import java.util.Collections;

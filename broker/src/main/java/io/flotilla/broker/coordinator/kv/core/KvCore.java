@@ -2,11 +2,11 @@ package io.flotilla.broker.coordinator.kv.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
+import io.flotilla.model.coordinator.CoordinatorRecord;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.IdRange;
-import io.flotilla.model.record.CoordinatorRecord;
-import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.AcquireLock;
 import io.flotilla.proto.internal.v1.KvChange;
 import io.flotilla.proto.internal.v1.KvRecord;

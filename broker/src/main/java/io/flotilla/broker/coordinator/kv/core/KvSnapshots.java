@@ -1,6 +1,6 @@
 package io.flotilla.broker.coordinator.kv.core;
 
-import io.flotilla.model.record.QuotaUsage;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.proto.internal.v1.KvRecord;
 import io.flotilla.proto.internal.v1.KvSnapshotChunk;
 import io.flotilla.proto.internal.v1.StoredLease;

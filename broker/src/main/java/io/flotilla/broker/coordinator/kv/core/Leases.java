@@ -1,7 +1,7 @@
 package io.flotilla.broker.coordinator.kv.core;
 
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
-import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.StoredLease;
 import java.util.Comparator;
 import java.util.Map;

@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.manifest.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
@@ -9,7 +10,6 @@ import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ManifestHeader;
 import io.flotilla.proto.internal.v1.ManifestId;

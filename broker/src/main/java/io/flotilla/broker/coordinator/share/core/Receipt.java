@@ -2,7 +2,7 @@ package io.flotilla.broker.coordinator.share.core;
 
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
-import io.flotilla.model.record.Crc32c;
+import io.flotilla.model.record.bytes.Crc32c;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;

@@ -3,7 +3,7 @@ package io.flotilla.broker.coordinator.share.core;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
-import io.flotilla.model.record.FailureReasons;
+import io.flotilla.model.record.share.FailureReasons;
 import java.util.Optional;
 
 /** The errors of share groups. All have the outcome NOT_APPLIED. */

@@ -2,8 +2,8 @@ package io.flotilla.broker.coordinator.share.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.coordinator.group.core.GroupAccounts;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.GroupKey;
 import io.flotilla.proto.internal.v1.GroupRecordKey;

@@ -1,11 +1,11 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
 import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.model.coordinator.CoordinatorRecord;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.IdRange;
-import io.flotilla.model.record.CoordinatorRecord;
-import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.record.QuotaUsage;
 
 /**
  * Bounds the heap of the transactional ids that one broker coordinates. New ids are rejected at the limit. Existing ids

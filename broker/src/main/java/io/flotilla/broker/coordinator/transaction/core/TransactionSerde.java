@@ -1,9 +1,9 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
-import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.StoredEndedTransaction;
 import io.flotilla.proto.internal.v1.StoredPartitions;

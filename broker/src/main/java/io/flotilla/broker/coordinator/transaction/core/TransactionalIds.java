@@ -1,7 +1,7 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.record.CoordinatorRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

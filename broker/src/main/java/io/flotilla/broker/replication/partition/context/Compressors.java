@@ -1,7 +1,7 @@
 package io.flotilla.broker.replication.partition.context;
 
 import io.flotilla.model.id.TopicId;
-import io.flotilla.model.record.Compressor;
+import io.flotilla.model.record.compress.Compressor;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashMap;

@@ -2,7 +2,7 @@ package io.flotilla.broker.replication.partition.context;
 
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.LogSettings;
-import io.flotilla.model.record.CodecLevel;
+import io.flotilla.model.record.compress.CodecLevel;
 import org.jspecify.annotations.Nullable;
 
 /**

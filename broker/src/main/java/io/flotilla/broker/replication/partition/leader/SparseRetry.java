@@ -22,8 +22,8 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.CorruptBatchException;
-import io.flotilla.model.record.RecordReader;
 import io.flotilla.model.record.SparseSequence;
+import io.flotilla.model.record.payload.RecordReader;
 import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 

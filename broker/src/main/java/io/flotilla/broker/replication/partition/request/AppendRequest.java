@@ -3,7 +3,7 @@ package io.flotilla.broker.replication.partition.request;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerRegistration;
-import io.flotilla.model.record.KafkaBatchValidator;
+import io.flotilla.model.record.payload.KafkaBatchValidator;
 import java.nio.ByteBuffer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;

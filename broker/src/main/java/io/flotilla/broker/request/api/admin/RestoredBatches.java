@@ -12,7 +12,7 @@ import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.model.record.MirrorBatchWriter;
+import io.flotilla.model.record.mirror.MirrorBatchWriter;
 import io.flotilla.proto.v1.RestoreBatchesRequest;
 import io.flotilla.proto.v1.RestoreBatchesResponse;
 import java.nio.ByteBuffer;

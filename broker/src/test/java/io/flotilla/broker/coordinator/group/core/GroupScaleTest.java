@@ -8,7 +8,7 @@ import io.flotilla.broker.coordinator.group.core.request.Heartbeat;
 import io.flotilla.broker.coordinator.group.core.request.JoinParams;
 import io.flotilla.broker.coordinator.group.core.request.ListedGroup;
 import io.flotilla.broker.coordinator.group.core.request.MemberStreamId;
-import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -3,7 +3,7 @@ package io.flotilla.broker.coordinator.group.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.group.core.request.MemberNotification;
-import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

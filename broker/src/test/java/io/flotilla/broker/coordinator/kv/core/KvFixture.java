@@ -3,7 +3,7 @@ package io.flotilla.broker.coordinator.kv.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.AcquireLock;
 import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.KvResponse;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
@@ -15,7 +16,6 @@ import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
-import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.LoadedShareState;
 import io.flotilla.proto.internal.v1.WriteShareState;

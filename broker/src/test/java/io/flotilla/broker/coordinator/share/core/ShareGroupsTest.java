@@ -4,14 +4,14 @@ import static io.flotilla.broker.coordinator.share.core.ShareFixture.GROUP;
 import static io.flotilla.broker.coordinator.share.core.ShareFixture.offsets;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.coordinator.CoordinatorRecord;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.image.TopicsImage;
-import io.flotilla.model.record.CoordinatorRecord;
-import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.CopiedOffset;
 import io.flotilla.proto.internal.v1.LoadShareState;

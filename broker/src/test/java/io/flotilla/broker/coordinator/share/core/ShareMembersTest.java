@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
+import io.flotilla.model.coordinator.CoordinatorRecord;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
-import io.flotilla.model.record.CoordinatorRecord;
-import io.flotilla.model.record.QuotaUsage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
+import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicMirror;
 import io.flotilla.model.image.TopicsImage;
-import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.proto.internal.v1.ExportShareState;
 import io.flotilla.proto.internal.v1.ImportShareState;
 import io.flotilla.proto.internal.v1.LoadShareState;

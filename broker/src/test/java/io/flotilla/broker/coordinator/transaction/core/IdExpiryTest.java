@@ -3,10 +3,10 @@ package io.flotilla.broker.coordinator.transaction.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.model.coordinator.CoordinatorRecord;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.InternalTopic;
-import io.flotilla.model.record.CoordinatorRecord;
-import io.flotilla.model.record.QuotaUsage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;

@@ -1,18 +1,18 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
-import static io.flotilla.model.record.QuotaUsage.NO_OWNER;
+import static io.flotilla.model.coordinator.QuotaUsage.NO_OWNER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.model.coordinator.CoordinatorRecord;
+import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.record.CoordinatorRecord;
-import io.flotilla.model.record.QuotaUsage;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.flotilla.broker.request.rpc.StubStream;
 import io.flotilla.broker.request.rpc.TwoBrokers;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.Codec;
-import io.flotilla.model.record.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.v1.Acks;
 import io.flotilla.proto.v1.Error;
 import io.flotilla.proto.v1.FetchRequest;
