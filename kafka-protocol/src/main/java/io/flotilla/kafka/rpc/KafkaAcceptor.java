@@ -1,8 +1,8 @@
 package io.flotilla.kafka.rpc;
 
 import io.flotilla.broker.request.network.FileRegionGate;
-import io.flotilla.kafka.api.KafkaContext;
 import io.flotilla.kafka.api.KafkaSessions;
+import io.flotilla.kafka.api.handler.KafkaContext;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;

@@ -1,6 +1,6 @@
 package io.flotilla.server.metrics;
 
-import io.flotilla.kafka.api.FetchSessionCache;
+import io.flotilla.kafka.api.fetch.FetchSessionCache;
 
 /** The fetch sessions of a broker's Kafka consumers. Thread-safe. */
 public record FetchSessionMetrics(FetchSessionCache cache) implements MetricGroup {
