@@ -144,7 +144,7 @@ contains manifests 'values: [node, guard]' 'app.kubernetes.io/component: guard' 
 respond '200 safe to stop' '503 not safe to stop: waiting does not help'
 ./node guard
 for cause in 'wait for the replicas' 'would be up and in sync' 'no active controller'; do
-  grep -qF "$cause" "$FLOTILLA_ROOT"/server/src/main/java/io/flotilla/server/Stop*.java || die "a node no longer reports '$cause'"
+  grep -qF "$cause" "$FLOTILLA_ROOT"/server/src/main/java/io/flotilla/server/health/Stop*.java || die "a node no longer reports '$cause'"
   respond '200 safe to stop' "503 not safe to stop: $cause"
   fails "$cause" ./node guard
 done

@@ -2,6 +2,8 @@ package io.flotilla.server;
 
 import io.flotilla.model.disk.Disk;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.runtime.FatalFaultHandler;
+import io.flotilla.server.runtime.StartupException;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;

@@ -2,6 +2,8 @@ package io.flotilla.server;
 
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.runtime.FatalFaultHandler;
+import io.flotilla.server.runtime.StartupException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;

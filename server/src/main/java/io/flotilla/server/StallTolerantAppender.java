@@ -6,6 +6,7 @@ import ch.qos.logback.core.ConsoleAppender;
 import ch.qos.logback.core.util.FileSize;
 import com.google.common.util.concurrent.Uninterruptibles;
 import io.flotilla.broker.request.security.AuditLog;
+import io.flotilla.server.runtime.FatalFaultHandler;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 /**
- * The server process: threads, listeners and roles, built in dependency order and closed in reverse. Contains no
- * protocol logic.
+ * The server process: a node with its roles, built in dependency order and closed in reverse. Contains no protocol
+ * logic. The Logback components are here because users' Logback files name them.
  */
 @NullMarked
 package io.flotilla.server;

@@ -5,7 +5,7 @@ import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.server.Broker;
+import io.flotilla.server.broker.Broker;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import io.grpc.CallOptions;

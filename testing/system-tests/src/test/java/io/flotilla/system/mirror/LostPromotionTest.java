@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
-import io.flotilla.server.MetadataRecovery;
+import io.flotilla.server.controller.MetadataRecovery;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

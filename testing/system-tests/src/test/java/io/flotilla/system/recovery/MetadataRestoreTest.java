@@ -13,7 +13,7 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
-import io.flotilla.server.MetadataRecovery;
+import io.flotilla.server.controller.MetadataRecovery;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;

@@ -7,7 +7,7 @@ import com.google.common.io.RecursiveDeleteOption;
 import io.flotilla.client.NewTopic;
 import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
 import io.flotilla.proto.internal.v1.HeartbeatRequest;
-import io.flotilla.server.MetadataRecovery;
+import io.flotilla.server.controller.MetadataRecovery;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;

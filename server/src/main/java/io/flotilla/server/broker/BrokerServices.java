@@ -1,0 +1,294 @@
+package io.flotilla.server.broker;
+
+import io.flotilla.broker.peer.GrpcChannels;
+import io.flotilla.broker.request.api.admin.AdminApi;
+import io.flotilla.broker.request.api.admin.LogLevels;
+import io.flotilla.broker.request.api.admin.RestoreApi;
+import io.flotilla.broker.request.api.admin.StaticBrokerConfig;
+import io.flotilla.broker.request.api.data.ControllerRevision;
+import io.flotilla.broker.request.api.data.DataPath;
+import io.flotilla.broker.request.api.data.MetadataPartitionResolver;
+import io.flotilla.broker.request.api.data.MirrorLogs;
+import io.flotilla.broker.request.api.data.PartitionLookup;
+import io.flotilla.broker.request.api.data.ProducerIdSource;
+import io.flotilla.broker.request.api.data.RackAwareReplicaSelector;
+import io.flotilla.broker.request.api.data.RequestEvents;
+import io.flotilla.broker.request.api.data.StreamLimits;
+import io.flotilla.broker.request.api.group.GroupApi;
+import io.flotilla.broker.request.api.kv.KvStoreClient;
+import io.flotilla.broker.request.api.metadata.CutOffDetector;
+import io.flotilla.broker.request.api.metadata.IsolationDetector;
+import io.flotilla.broker.request.api.metadata.MetadataApi;
+import io.flotilla.broker.request.api.metadata.WatchManager;
+import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
+import io.flotilla.broker.request.api.transaction.TransactionAdminApi;
+import io.flotilla.broker.request.api.transaction.TransactionApi;
+import io.flotilla.broker.request.network.ForwardedProduceCall;
+import io.flotilla.broker.request.network.LargeResponses;
+import io.flotilla.broker.request.rpc.admin.AdminService;
+import io.flotilla.broker.request.rpc.admin.MetadataService;
+import io.flotilla.broker.request.rpc.admin.RestoreService;
+import io.flotilla.broker.request.rpc.data.LogService;
+import io.flotilla.broker.request.rpc.group.GroupsService;
+import io.flotilla.broker.request.rpc.replication.ProbeService;
+import io.flotilla.broker.request.rpc.replication.ReplicationService;
+import io.flotilla.broker.request.rpc.share.ShareServices;
+import io.flotilla.broker.request.rpc.transaction.TransactionServices;
+import io.flotilla.gateway.admin.QueueAdminApi;
+import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.cluster.TopicResolver;
+import io.flotilla.gateway.consume.ConsumeApi;
+import io.flotilla.gateway.kv.KvApi;
+import io.flotilla.gateway.publish.PublishApi;
+import io.flotilla.gateway.publish.TransactApi;
+import io.flotilla.gateway.queue.QueueApi;
+import io.flotilla.gateway.rpc.GrpcTransports;
+import io.flotilla.gateway.rpc.KvServices;
+import io.flotilla.gateway.rpc.QueuesService;
+import io.flotilla.gateway.rpc.StreamService;
+import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
+import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
+import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.ServerKey;
+import io.grpc.ServerServiceDefinition;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.LoggerFactory;
+
+/** A broker's request layer, and its gRPC services by listener. */
+final class BrokerServices {
+    private static final String CLIENT = BrokerRegistration.CLIENT_LISTENER;
+    private static final String INTERNAL = BrokerRegistration.INTERNAL_LISTENER;
+
+    final MetadataApi metadata;
+    final IsolationDetector isolation;
+    final CutOffDetector cutOff;
+    final AdminApi admin;
+    final GroupApi groups;
+    final TransactionApi transactions;
+    final KafkaTransactionApi kafkaTransactions;
+    final TransactionAdminApi transactionAdmin;
+    final TopicResolver topics;
+    final ProducerIdSource ids;
+    final DataPath clientPath;
+    final PublishApi publish;
+    final TransactApi transact;
+    final ConsumeApi consume;
+    final ShareEngine shares;
+    final QueueApi queues;
+    final QueueAdminApi queueAdmin;
+    final KvApi kv;
+    final List<ServerServiceDefinition> client;
+    final List<ServerServiceDefinition> internal;
+
+    /** Separate from the broker's other channels, so that client traffic does not delay heartbeats and replication. */
+    final GrpcChannels gatewayChannels;
+
+    BrokerServices(
+            BrokerContext base,
+            ReplicaEngine engine,
+            GroupEngine coordinator,
+            TransactionEngine transactionEngine,
+            KvStoreClient kvStore,
+            WatchManager watch,
+            StreamLimits rpc,
+            Optional<RemoteEngine> remote) {
+        this.ids = base.producerIds::next;
+        var lookups =
+                new PartitionLookup.Ports(base.ports.lookups(), new ControllerRevision(base.forwarder, base.clock));
+        this.metadata = new MetadataApi(
+                base.applied,
+                base.revisions,
+                watch,
+                base.forwarder,
+                base.security.authorizer(),
+                new LargeResponses(base.ports.largeResponses(), base.budget));
+        this.groups = coordinator.api();
+        this.isolation = isolationDetector(base);
+        this.cutOff = cutOffDetector(base);
+        this.transactions =
+                new TransactionApi(transactionEngine.router, kvStore, isolation, base.security.authorizer());
+        this.transactionAdmin = transactionEngine.adminApi();
+        this.kafkaTransactions = transactionEngine.kafkaApi(coordinator.hosted.topicCreator);
+
+        DataPath gatewayPath = path(base, lookups, rpc, INTERNAL, base.traffic.ofClients());
+        var forwardedLogs = new LogService(gatewayPath, ids, base.ports.messages()).definition();
+        var forwardedGroups = GroupsService.definition(groups, INTERNAL, base.clock);
+        Endpoint self =
+                Objects.requireNonNull(base.config.listeners().advertised().get(INTERNAL));
+        this.gatewayChannels = base.newChannels(() -> List.of(forwardedLogs, forwardedGroups));
+        this.topics = new TopicResolver(
+                base.applied::image, lookups.controllerRevision(), base.revisions::await, base.security.authorizer());
+        GatewayContext gateway = gateway(base, self, gatewayPath, engine, coordinator);
+        this.publish = new PublishApi(gateway);
+        this.transact = new TransactApi(gateway, transactions);
+        this.consume = new ConsumeApi(gateway);
+        this.shares = new ShareEngine(base, coordinator, publish);
+        this.admin = adminApi(base, remote);
+        this.queues = new QueueApi(gateway, shares.router, base.security.authorizer());
+
+        this.queueAdmin = new QueueAdminApi(gateway, admin, groups, shares.admin, queues, publish);
+        this.kv = new KvApi(gateway, kvStore, base.security.authorizer());
+        this.clientPath = path(base, lookups, rpc, CLIENT, base.traffic.ofClients());
+        this.client = clientServices(base);
+        this.internal = List.of(
+                replication(base, engine, path(base, lookups, rpc, INTERNAL, base.traffic.ofFollowers())),
+                new ProbeService(base.config.nodeId(), base.ports.incarnation(), base.ports.clock(), cutOff::onContact)
+                        .bindService(),
+                ForwardedProduceCall.intercept(forwardedLogs, base.budget),
+                forwardedGroups);
+    }
+
+    private AdminApi adminApi(BrokerContext base, Optional<RemoteEngine> remote) {
+        return new AdminApi(
+                base.forwarder,
+                base.revisions,
+                base.peers,
+                base.calls,
+                base.image,
+                configs(base.config),
+                logLevels(),
+                base.clock,
+                base.ports.lookups(),
+                base.security.authorizer(),
+                shares.admin::topicsOf,
+                shares::toCoordinator,
+                remote.map(RemoteEngine::generationPorts));
+    }
+
+    private RestoreApi restoreApi(BrokerContext base) {
+        var coordinators = shares.admin.router().with(base.peers.method(CoordinationServiceGrpc.getCoordinateMethod()));
+        return new RestoreApi(
+                admin,
+                new RestoreApi.Ports(
+                        base.forwarder,
+                        base.revisions,
+                        base.applied::image,
+                        base.security.authorizer(),
+                        new MirrorLogs(clientPath),
+                        coordinators::toCoordinator,
+                        base.ports.uuids(),
+                        base.ports.mirrorConverters(),
+                        base.config
+                                .remote()
+                                .map(remote -> remote.settings().objectBytes())
+                                .orElse(0)));
+    }
+
+    private static IsolationDetector isolationDetector(BrokerContext base) {
+        long sessionNanos =
+                TimeUnit.MILLISECONDS.toNanos(base.config.replication().sessionTimeoutMs());
+        return new IsolationDetector(base.config.nodeId(), sessionNanos, base.incarnation, base.clock);
+    }
+
+    private CutOffDetector cutOffDetector(BrokerContext base) {
+        return new CutOffDetector(
+                isolation,
+                base.applied,
+                base.peers.method(ProbeServiceGrpc.getWhoAreYouMethod()),
+                base.ports.metadataLoop(),
+                base.config.replication().probeTimeoutMs());
+    }
+
+    private GatewayContext gateway(
+            BrokerContext base, Endpoint self, DataPath path, ReplicaEngine engine, GroupEngine coordinator) {
+        return new GatewayContext(
+                self,
+                base.applied::image, // not base.image, which is updated separately and can lag behind this one
+                () -> cutOff.isCutOff() || isolation.isControllerLost(),
+                cutOff::isCutOff,
+                () -> engine.fetcher().unreachableBrokers(2 * isolation.sessionNanos()),
+                name -> isolation.isIsolatedLeader(base.applied.image(), name.topic(), name.partition()),
+                topics,
+                ids,
+                new GrpcTransports(
+                        self,
+                        path,
+                        base.ports.messages(),
+                        base.ports.fetched(),
+                        gatewayChannels,
+                        metadata,
+                        base.image,
+                        coordinator.hosted.locator),
+                base.ports.gatewayLoops(),
+                base.ports.publishLoops(),
+                base.budget,
+                base.clock,
+                base.ports.uuids());
+    }
+
+    private List<ServerServiceDefinition> clientServices(BrokerContext base) {
+        return List.of(
+                StreamService.definition(publish, transact, consume, queues, CLIENT, base.clock),
+                new LogService(clientPath, ids, base.ports.messages()).definition(),
+                AdminService.definition(admin, CLIENT, base.clock),
+                AdminService.quorumDefinition(admin, CLIENT, base.clock),
+                AdminService.securityDefinition(admin.security(), CLIENT, base.clock),
+                RestoreService.definition(restoreApi(base), CLIENT, base.clock),
+                MetadataService.definition(metadata, CLIENT, base.clock),
+                GroupsService.definition(groups, CLIENT, base.clock),
+                KvServices.forClients(kv, consume, CLIENT, base.clock),
+                QueuesService.definition(queueAdmin, CLIENT, base.clock),
+                ShareServices.forClients(shares.admin, CLIENT, base.clock),
+                TransactionServices.forClients(transactions, transactionAdmin, CLIENT, base.clock));
+    }
+
+    private static ServerServiceDefinition replication(BrokerContext base, ReplicaEngine engine, DataPath path) {
+        var logDirs = new ReplicationService.LogDirAccess(
+                engine::directories,
+                engine.moves()::move,
+                base.image,
+                base.ports.readers().newQueue());
+        return new ReplicationService(
+                        path, base.admission, engine.streams(), logDirs, base.comparator, base.traffic::totals)
+                .definition();
+    }
+
+    /** An application that embeds the test kit may not have Logback. */
+    private static LogLevels logLevels() {
+        return LoggerFactory.getILoggerFactory().getClass().getName().startsWith("ch.qos.logback.")
+                ? new LogbackLevels()
+                : LogLevels.NONE;
+    }
+
+    private static StaticBrokerConfig configs(NodeConfig config) {
+        return new StaticBrokerConfig(
+                config.nodeId(),
+                settings(config.settings()),
+                settings(config.storage().logs().ofTopics()));
+    }
+
+    private static List<StaticBrokerConfig.Setting> settings(List<NodeConfig.Setting> settings) {
+        return settings.stream()
+                .map(one -> new StaticBrokerConfig.Setting(
+                        one.key(),
+                        one.value(),
+                        one.given(),
+                        ServerKey.named(one.key())
+                                .flatMap(ServerKey::defaultValue)
+                                .orElse("")))
+                .toList();
+    }
+
+    private static DataPath path(
+            BrokerContext base,
+            PartitionLookup.Ports lookups,
+            StreamLimits rpc,
+            String listener,
+            RequestEvents events) {
+        return new DataPath(
+                new MetadataPartitionResolver(base.config.nodeId(), base.image, base.registry::find, base.image),
+                lookups,
+                base.clock,
+                base.ports.readers(),
+                rpc,
+                listener,
+                events,
+                base.security.authorizer(),
+                new RackAwareReplicaSelector(base.config.replication().followerFetching(), isolationDetector(base)));
+    }
+}
