@@ -57,7 +57,8 @@ public record LogOffsetsHandler(KafkaContext context) {
     private static final short LEADER_EPOCH_VERSION = 4;
     private static final short OFFSET_NOT_AVAILABLE_VERSION = 5;
 
-    public CompletableFuture<ApiMessage> listOffsets(KafkaRequest request, CallContext caller, ResponseEncoder encoder) {
+    public CompletableFuture<ApiMessage> listOffsets(
+            KafkaRequest request, CallContext caller, ResponseEncoder encoder) {
         int partitions = request.body(ListOffsetsRequestData.class).topics().stream()
                 .mapToInt(topic -> topic.partitions().size())
                 .sum();

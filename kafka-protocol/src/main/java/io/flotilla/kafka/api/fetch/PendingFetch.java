@@ -134,7 +134,8 @@ public final class PendingFetch {
         if (body.replicaId() >= 0 || body.replicaState().replicaId() >= 0) {
             throw new InvalidFrameException("Kafka brokers cannot replicate from Flotilla");
         }
-        FetchSessionCache.Opened opened = sessions.open(body, request.version() >= TOPIC_ID_VERSION, caller.principal());
+        FetchSessionCache.Opened opened =
+                sessions.open(body, request.version() >= TOPIC_ID_VERSION, caller.principal());
         FetchSession session = opened.session();
         if (session == null) {
             return CompletableFuture.completedFuture(

@@ -32,7 +32,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Handles DescribeTopicPartitions (KIP-966): partitions with their ELR, in pages ordered by topic name. */
-public record TopicPartitionsHandler(KafkaContext context, KafkaRequest request, CallContext caller, ResponseEncoder encoder) {
+public record TopicPartitionsHandler(
+        KafkaContext context, KafkaRequest request, CallContext caller, ResponseEncoder encoder) {
     /** The most partitions in one response; the default of Kafka's max.request.partition.size.limit. */
     private static final int PARTITIONS_MAX = 2_000;
 

@@ -104,7 +104,8 @@ public final class ShareFetchHandler {
         return response;
     }
 
-    public CompletableFuture<ShareAcknowledgeResponseData> acknowledge(ShareAcknowledgeRequestData body, CallContext caller) {
+    public CompletableFuture<ShareAcknowledgeResponseData> acknowledge(
+            ShareAcknowledgeRequestData body, CallContext caller) {
         var key = new Key(caller.principal(), body.groupId(), body.memberId());
         Lookup found = check(key, caller)
                 .map(ShareFetchHandler::asKafka)
