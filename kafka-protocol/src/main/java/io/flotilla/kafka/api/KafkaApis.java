@@ -3,6 +3,34 @@ package io.flotilla.kafka.api;
 import io.flotilla.broker.request.api.data.FetchApi;
 import io.flotilla.broker.request.api.data.ProduceApi;
 import io.flotilla.broker.request.network.CallMemory;
+import io.flotilla.kafka.api.admin.AclsHandler;
+import io.flotilla.kafka.api.admin.ConfigsHandler;
+import io.flotilla.kafka.api.admin.LogDirsHandler;
+import io.flotilla.kafka.api.admin.QuorumHandler;
+import io.flotilla.kafka.api.admin.QuotasHandler;
+import io.flotilla.kafka.api.admin.ReplicasHandler;
+import io.flotilla.kafka.api.admin.TopicsHandler;
+import io.flotilla.kafka.api.admin.UsersHandler;
+import io.flotilla.kafka.api.fetch.FetchRotation;
+import io.flotilla.kafka.api.fetch.FetchSessionCache;
+import io.flotilla.kafka.api.fetch.LogOffsetsHandler;
+import io.flotilla.kafka.api.fetch.PendingFetch;
+import io.flotilla.kafka.api.group.GroupAdminHandler;
+import io.flotilla.kafka.api.group.GroupOffsetsHandler;
+import io.flotilla.kafka.api.group.MembershipHandler;
+import io.flotilla.kafka.api.handler.KafkaContext;
+import io.flotilla.kafka.api.handler.PendingResponse;
+import io.flotilla.kafka.api.handler.ResponseEncoder;
+import io.flotilla.kafka.api.metadata.FindCoordinatorHandler;
+import io.flotilla.kafka.api.metadata.MetadataHandler;
+import io.flotilla.kafka.api.metadata.StaleMetadataFilter;
+import io.flotilla.kafka.api.metadata.TopicPartitionsHandler;
+import io.flotilla.kafka.api.produce.ProduceHandler;
+import io.flotilla.kafka.api.share.ShareFetchHandler;
+import io.flotilla.kafka.api.share.ShareMembershipHandler;
+import io.flotilla.kafka.api.share.ShareOffsetsHandler;
+import io.flotilla.kafka.api.transaction.TransactionAdminHandler;
+import io.flotilla.kafka.api.transaction.TransactionsHandler;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.SupportedApi;
@@ -40,6 +68,7 @@ public final class KafkaApis {
     private final ProduceHandler produce;
     private final FetchApi fetch;
     private final Supplier<StoredRecords.Factory> records;
+    private final FetchSessionCache fetchSessions;
     private final FetchRotation rotation;
     private final StaleMetadataFilter staleMetadata;
     private final ShareFetchHandler shares;
@@ -54,6 +83,7 @@ public final class KafkaApis {
      */
     public KafkaApis(
             KafkaContext context,
+            KafkaSessions sessions,
             ScheduledExecutorService loop,
             CallMemory memory,
             Supplier<StoredRecords.Factory> records,
@@ -63,10 +93,11 @@ public final class KafkaApis {
         this.memory = memory;
         this.produce = new ProduceHandler(context, memory);
         this.fetch = new FetchApi(context.data());
-        this.rotation = new FetchRotation(context.fetchRotations());
+        this.fetchSessions = sessions.fetches();
+        this.rotation = new FetchRotation(sessions.fetchRotations());
         this.records = records;
         this.staleMetadata = new StaleMetadataFilter(context);
-        this.shares = new ShareFetchHandler(context, loop, memory, credentialsExpired);
+        this.shares = new ShareFetchHandler(context, sessions.shares(), loop, memory, credentialsExpired);
     }
 
     /** Makes a waiting ShareFetch respond now. Cancelling it would drop the results of its acknowledgements. */
@@ -93,7 +124,8 @@ public final class KafkaApis {
                 yield produce.handle(request, caller);
             }
             case FETCH ->
-                PendingResponse.of(PendingFetch.start(context, fetch, rotation, records.get(), loop, request, caller));
+                PendingResponse.of(PendingFetch.start(
+                        context, fetch, fetchSessions, rotation, records.get(), loop, request, caller));
             case LIST_OFFSETS ->
                 PendingResponse.of(new LogOffsetsHandler(context).listOffsets(request, caller, encoder(request)));
             case OFFSET_FOR_LEADER_EPOCH ->
