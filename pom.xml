@@ -16,7 +16,7 @@
   <modules>
     <module>proto</module>
     <module>model</module>
-    <module>testing/simulated-disk</module>
+    <module>testing/test-support</module>
     <module>metadata-quorum</module>
     <module>broker</module>
     <module>client</module>
@@ -141,7 +141,7 @@
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-test-kit</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-cli</artifactId><version>${project.version}</version></dependency>
-      <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-simulated-disk</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-test-support</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-simulator</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-bom</artifactId><version>${grpc.version}</version><type>pom</type><scope>import</scope></dependency>

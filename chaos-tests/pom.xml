@@ -54,7 +54,7 @@
             <phase>package</phase>
             <goals><goal>copy-dependencies</goal></goals>
             <configuration>
-              <includeArtifactIds>flotilla-simulator,flotilla-simulated-disk,flotilla-examples</includeArtifactIds>
+              <includeArtifactIds>flotilla-simulator,flotilla-test-support,flotilla-examples</includeArtifactIds>
               <overWriteSnapshots>true</overWriteSnapshots>
               <outputDirectory>${chaos.lib}</outputDirectory>
             </configuration>

@@ -20,7 +20,7 @@
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-client</artifactId></dependency>
-    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-simulated-disk</artifactId></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-test-support</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>net.bytebuddy</groupId><artifactId>byte-buddy-agent</artifactId></dependency>
     <dependency><groupId>org.ow2.asm</groupId><artifactId>asm</artifactId></dependency>

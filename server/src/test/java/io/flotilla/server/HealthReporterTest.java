@@ -4,37 +4,26 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.replication.replica.LogManager;
 import io.flotilla.broker.storage.disk.DiskProbe;
-import io.flotilla.model.time.Clock;
+import io.flotilla.testsupport.ManualClock;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-class HealthReporterTest implements Clock {
+class HealthReporterTest {
     private static final long STALL_MS = 5_000;
 
-    private long nowMs;
+    private final ManualClock clock = new ManualClock();
 
     @Test
     void oneStalledDiskOfTwoIsReported() {
-        var healthy = new DiskProbe("/a", () -> {}, Runnable::run, this, STALL_MS);
-        var hung = new DiskProbe("/b", () -> {}, neverRun -> {}, this, STALL_MS);
+        var healthy = new DiskProbe("/a", () -> {}, Runnable::run, clock, STALL_MS);
+        var hung = new DiskProbe("/b", () -> {}, neverRun -> {}, clock, STALL_MS);
         var reporter = new HealthReporter(List.of(healthy, hung), new LogManager(List.of()), List::of);
         healthy.poll();
         hung.poll();
         assertThat(reporter.get().getDiskStalled()).isFalse();
 
-        nowMs += STALL_MS;
+        clock.passMs(STALL_MS);
 
         assertThat(reporter.get().getDiskStalled()).isTrue();
-    }
-
-    @Override
-    public long nanos() {
-        return TimeUnit.MILLISECONDS.toNanos(nowMs);
-    }
-
-    @Override
-    public long wallMs() {
-        return nowMs;
     }
 }

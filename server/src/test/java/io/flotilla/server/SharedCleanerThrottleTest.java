@@ -3,7 +3,7 @@ package io.flotilla.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
-import io.flotilla.model.time.Clock;
+import io.flotilla.testsupport.ManualClock;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -16,21 +16,7 @@ class SharedCleanerThrottleTest {
     /** Half an hour of quota, so that a caller that waits for it would time the test out. */
     private static final int HALF_AN_HOUR = 1_800 * RATE;
 
-    private final StoppedClock clock = new StoppedClock();
-
-    private static final class StoppedClock implements Clock {
-        private long nanos = Long.MAX_VALUE / 4;
-
-        @Override
-        public long nanos() {
-            return nanos;
-        }
-
-        @Override
-        public long wallMs() {
-            return nanos / MS;
-        }
-    }
+    private final ManualClock clock = new ManualClock(Long.MAX_VALUE / 4, 0);
 
     private static boolean waits(CompletableFuture<Boolean> acquisition) {
         return !acquisition.isDone();
@@ -50,16 +36,16 @@ class SharedCleanerThrottleTest {
     @Test
     void accumulatedQuotaIsGranted() {
         var throttle = new SharedCleanerThrottle(RATE, clock);
-        clock.nanos += 50 * MS;
+        clock.passMs(50);
         assertThat(throttle.acquire(RATE / 20)).isTrue();
-        clock.nanos += 20 * MS;
+        clock.passMs(20);
         assertThat(throttle.acquire(RATE / 50)).isTrue();
     }
 
     @Test
     void idleTimeAccumulatesAtMost100MsOfQuota() {
         var throttle = new SharedCleanerThrottle(RATE, clock);
-        clock.nanos += 3_600_000 * MS;
+        clock.passMs(3_600_000);
         assertThat(throttle.reserve(RATE) / (double) MS).isCloseTo(900, within(1.0));
     }
 
@@ -77,14 +63,14 @@ class SharedCleanerThrottleTest {
     void quotaRefillsAtTheConfiguredRate() {
         var throttle = new SharedCleanerThrottle(RATE, clock);
         assertThat(throttle.acquire(RATE / 100)).isTrue(); // waits for 10 ms of real time
-        clock.nanos += 10 * MS;
+        clock.passMs(10);
         assertThat(throttle.acquire(0)).isTrue();
     }
 
     @Test
     void acquireFailsAfterStop() {
         var throttle = new SharedCleanerThrottle(RATE, clock);
-        clock.nanos += 50 * MS;
+        clock.passMs(50);
         throttle.stop();
         assertThat(throttle.acquire(0)).isFalse();
         assertThat(throttle.acquire(HALF_AN_HOUR)).isFalse();

@@ -2,28 +2,17 @@ package io.flotilla.bench.drive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.time.Clock;
+import io.flotilla.testsupport.ManualClock;
 import org.junit.jupiter.api.Test;
 
 class AckGapsTest {
     private static final long MS = 1_000_000;
 
-    private long nowMs = 1_000;
-
-    private final AckGaps gaps = new AckGaps(new Clock() {
-        @Override
-        public long nanos() {
-            return nowMs * MS;
-        }
-
-        @Override
-        public long wallMs() {
-            return nowMs;
-        }
-    });
+    private final ManualClock clock = new ManualClock(1_000 * MS, 1_000);
+    private final AckGaps gaps = new AckGaps(clock);
 
     private void ackAt(long ms) {
-        nowMs = ms;
+        clock.passMs(ms - clock.wallMs());
         gaps.ended(null);
     }
 
@@ -39,14 +28,14 @@ class AckGapsTest {
     @Test
     void gapInProgressCounts() {
         ackAt(1_010);
-        nowMs = 1_500;
+        clock.passMs(490);
         assertThat(gaps.longestNanos()).isEqualTo(490 * MS);
     }
 
     @Test
     void watchResetsLongestGapButKeepsGapInProgress() {
         ackAt(1_900);
-        nowMs = 1_950;
+        clock.passMs(50);
         gaps.watch();
         ackAt(2_000);
         assertThat(gaps.longestNanos()).isEqualTo(100 * MS);

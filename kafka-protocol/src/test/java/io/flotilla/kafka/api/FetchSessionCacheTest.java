@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.request.api.metadata.PartitionChanges;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.security.AclsImage;
-import io.flotilla.model.time.Clock;
+import io.flotilla.testsupport.ManualClock;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -26,7 +26,7 @@ class FetchSessionCacheTest {
     private static final String BOB = "User:bob";
     private static final long PAST_EVICTION_NANOS = FetchSessionCache.EVICTION_NANOS + 1;
 
-    private long nowNanos;
+    private final ManualClock clock = new ManualClock(0, 0);
     private FetchSessionCache cache = cache(2, 100);
 
     @Test
@@ -44,7 +44,7 @@ class FetchSessionCacheTest {
     void aFullCacheDeclinesSessionsWhileAllAreRecent() {
         int first = create(1);
         create(1);
-        nowNanos += FetchSessionCache.EVICTION_NANOS;
+        clock.passNanos(FetchSessionCache.EVICTION_NANOS);
 
         assertThat(create(50)).isZero();
         assertThat(resume(first, 1)).isEqualTo(Errors.NONE);
@@ -56,7 +56,7 @@ class FetchSessionCacheTest {
         int used = create(5);
         int stale = create(10);
         resume(used, 1);
-        nowNanos += PAST_EVICTION_NANOS;
+        clock.passNanos(PAST_EVICTION_NANOS);
 
         assertThat(create(1)).isPositive();
         assertThat(resume(stale, 1)).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND);
@@ -69,7 +69,7 @@ class FetchSessionCacheTest {
     void anOldButActiveSessionIsEvictedOnlyForALargerOne() {
         int large = create(5);
         int small = create(3);
-        nowNanos += PAST_EVICTION_NANOS;
+        clock.passNanos(PAST_EVICTION_NANOS);
         resume(large, 1);
         resume(small, 1);
 
@@ -84,7 +84,7 @@ class FetchSessionCacheTest {
         cache = cache(10, 100);
         IntStream.range(0, 3).forEach(i -> create(30));
         assertThat(create(11)).isZero();
-        nowNanos += PAST_EVICTION_NANOS;
+        clock.passNanos(PAST_EVICTION_NANOS);
 
         assertThat(create(101)).isZero();
         assertThat(cache.evictions()).isZero();
@@ -156,7 +156,7 @@ class FetchSessionCacheTest {
         cache = cache(1, 100);
         int id = create(3);
         FetchSession waiting = open(id, 1);
-        nowNanos += PAST_EVICTION_NANOS;
+        clock.passNanos(PAST_EVICTION_NANOS);
         create(2);
 
         cache.release(waiting);
@@ -212,17 +212,7 @@ class FetchSessionCacheTest {
     }
 
     private FetchSessionCache cache(int slots, int partitions) {
-        return new FetchSessionCache(slots, partitions, new Clock() {
-            @Override
-            public long nanos() {
-                return nowNanos;
-            }
-
-            @Override
-            public long wallMs() {
-                return 0;
-            }
-        });
+        return new FetchSessionCache(slots, partitions, clock);
     }
 
     /** Returns the session id, which is 0 if the cache declines. */

@@ -17,14 +17,13 @@ import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.ScramMechanism;
 import io.flotilla.model.security.ScramUser;
-import io.flotilla.model.time.Clock;
+import io.flotilla.testsupport.ManualClock;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.handler.ssl.SslHandler;
 import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.security.auth.callback.Callback;
@@ -48,7 +47,7 @@ class SaslSessionTest {
     private static final ScramMechanism SCRAM = ScramMechanism.SCRAM_SHA_256;
 
     private final EmbeddedChannel channel = new EmbeddedChannel();
-    private long nowMs = 1_000;
+    private final ManualClock clock = new ManualClock(0, 1_000);
     private MetadataImage image = MetadataImage.EMPTY;
 
     @AfterEach
@@ -61,7 +60,7 @@ class SaslSessionTest {
         SaslSession session = session(0);
         assertThat(logIn(session, "alice.5000").sessionLifetimeMs()).isEqualTo(4_000);
 
-        nowMs = 5_000;
+        clock.passMs(4_000);
         assertThatThrownBy(session::principal).hasMessageContaining(Identity.EXPIRED);
     }
 
@@ -70,9 +69,9 @@ class SaslSessionTest {
         SaslSession session = session(500);
         assertThat(logIn(session, "alice.5000").sessionLifetimeMs()).isEqualTo(500);
 
-        nowMs += 500;
+        clock.passMs(500);
         assertThat(session.principal()).isEqualTo("User:alice");
-        nowMs++;
+        clock.passMs(1);
         assertThatThrownBy(session::principal).hasMessageContaining(Identity.EXPIRED);
     }
 
@@ -81,7 +80,7 @@ class SaslSessionTest {
         SaslSession session = session(0);
         logIn(session, "alice.5000");
 
-        nowMs = 6_000;
+        clock.passMs(5_000);
         assertThat(logIn(session, "alice.9000").sessionLifetimeMs()).isEqualTo(3_000);
         assertThat(session.principal()).isEqualTo("User:alice");
     }
@@ -119,10 +118,10 @@ class SaslSessionTest {
         setPassword("first");
         assertThat(logInWithScram(session, "first").sessionLifetimeMs()).isEqualTo(500);
 
-        nowMs += 400;
+        clock.passMs(400);
         setPassword("second");
         assertThat(logInWithScram(session, "second").sessionLifetimeMs()).isEqualTo(500);
-        nowMs += 400;
+        clock.passMs(400);
         assertThat(session.principal()).isEqualTo("User:alice");
 
         assertThat(logInWithScram(session, "first").errorCode()).isEqualTo(Errors.SASL_AUTHENTICATION_FAILED.code());
@@ -155,17 +154,6 @@ class SaslSessionTest {
     }
 
     private SaslSession session(long reauthMs) throws NoSuchAlgorithmException {
-        Clock clock = new Clock() {
-            @Override
-            public long nanos() {
-                return TimeUnit.MILLISECONDS.toNanos(nowMs);
-            }
-
-            @Override
-            public long wallMs() {
-                return nowMs;
-            }
-        };
         TokenVerifier tokens = token -> {
             int dot = token.indexOf('.');
             return new TokenVerifier.Claims(token.substring(0, dot), Long.parseLong(token.substring(dot + 1)));

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.quorum.raft.config.RaftTuning;
 import io.flotilla.quorum.raft.config.Voter;
 import io.flotilla.quorum.raft.storage.StorageSync;
+import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -9,6 +9,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.quorum.raft.config.RaftTuning;
 import io.flotilla.quorum.raft.config.RaftTuning.ElectionTiming;
 import io.flotilla.quorum.raft.config.RaftTuning.SnapshotPolicy;
+import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

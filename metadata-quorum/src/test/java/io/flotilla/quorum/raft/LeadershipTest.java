@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.testsupport.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

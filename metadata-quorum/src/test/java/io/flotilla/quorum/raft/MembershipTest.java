@@ -6,6 +6,7 @@ import io.flotilla.quorum.raft.QuorumChange.Verdict;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.config.RaftTuning;
 import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.testsupport.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

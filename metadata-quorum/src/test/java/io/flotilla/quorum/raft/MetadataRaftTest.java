@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Path;

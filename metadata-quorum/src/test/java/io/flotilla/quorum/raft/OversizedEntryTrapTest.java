@@ -3,6 +3,7 @@ package io.flotilla.quorum.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.testsupport.Await;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.apache.ratis.protocol.ClientId;

@@ -4,6 +4,7 @@ import io.flotilla.quorum.raft.config.NodeIdentity;
 import io.flotilla.quorum.raft.config.RaftConfig;
 import io.flotilla.quorum.raft.config.RaftTuning;
 import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -2,6 +2,7 @@ package io.flotilla.quorum.raft;
 
 import io.flotilla.quorum.raft.config.RaftConfig;
 import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.flotilla.quorum.raft;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.quorum.raft.config.RaftTuning;
+import io.flotilla.testsupport.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.quorum.raft.config.RaftConfig;
 import io.flotilla.quorum.raft.config.RaftTuning.SnapshotPolicy;
+import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,6 +2,7 @@ package io.flotilla.quorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;

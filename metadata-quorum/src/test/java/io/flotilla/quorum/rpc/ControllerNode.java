@@ -5,7 +5,6 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CommandResult;
@@ -21,6 +20,7 @@ import io.flotilla.quorum.liveness.ProbeResult;
 import io.flotilla.quorum.raft.QuorumStatus;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.testsupport.ManualClock;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.inprocess.InProcessChannelBuilder;
@@ -40,7 +40,6 @@ import java.util.concurrent.Executor;
  * commands immediately in place of the quorum.
  */
 final class ControllerNode implements AutoCloseable {
-    static final long MS = 1_000_000;
     static final int NODE = 1;
 
     final List<Command> submitted = new ArrayList<>();
@@ -67,7 +66,7 @@ final class ControllerNode implements AutoCloseable {
     private long term;
     private long index;
     private long ids;
-    private long nowNanos;
+    private final ManualClock clock = new ManualClock(0, 1_700_000_000_000L);
 
     ControllerNode() throws IOException {
         this(LivenessConfig.ofSessionMs(3000));
@@ -77,7 +76,6 @@ final class ControllerNode implements AutoCloseable {
         ControllerHints hints =
                 new ControllerHints(Map.of(2, new Endpoint("two", 9093)), metadata::image, () -> leader);
         TestLoop loop = new TestLoop();
-        Clock clock = clock();
         TopicDefaults defaults = TopicDefaults.newBuilder().setPartitions(2).build();
         active = new ActiveController(
                 new ActiveController.Ports(
@@ -152,28 +150,14 @@ final class ControllerNode implements AutoCloseable {
     /** Time passes, and the process's timer ticks. */
     void after(long ms) {
         for (long passed = 0; passed < ms; passed += 10) {
-            nowNanos += Math.min(10, ms - passed) * MS;
+            clock.passMs(Math.min(10, ms - passed));
             active.tick();
         }
     }
 
     /** Advances the clock without ticks, as in a process pause. */
     void pause(long ms) {
-        nowNanos += ms * MS;
-    }
-
-    private Clock clock() {
-        return new Clock() {
-            @Override
-            public long nanos() {
-                return nowNanos;
-            }
-
-            @Override
-            public long wallMs() {
-                return 1_700_000_000_000L + nowNanos / MS;
-            }
-        };
+        clock.passMs(ms);
     }
 
     private boolean resign() {

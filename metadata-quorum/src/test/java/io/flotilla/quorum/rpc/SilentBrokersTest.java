@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -249,7 +250,7 @@ class SilentBrokersTest {
     }
 
     private long timeoutMs() {
-        return controller.active.probeTimeoutNanos() / ControllerNode.MS;
+        return TimeUnit.NANOSECONDS.toMillis(controller.active.probeTimeoutNanos());
     }
 
     private List<String> fencings() {

@@ -8,8 +8,8 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
-import io.flotilla.model.time.Clock;
 import io.flotilla.server.metrics.Durations;
+import io.flotilla.testsupport.ManualClock;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,28 +38,17 @@ class BeansTest {
 
     @Test
     void aLoopThatIsStuckInATaskIsNotIdle() {
-        var nowNanos = new AtomicLong(Long.MAX_VALUE - 5);
-        var clock = new Clock() {
-            @Override
-            public long nanos() {
-                return nowNanos.get();
-            }
-
-            @Override
-            public long wallMs() {
-                return 0;
-            }
-        };
+        var clock = new ManualClock(Long.MAX_VALUE - 5, 0);
         var stuck = new BusyTime(clock);
         Bean idle = IdleBean.asMeter(List.of(stuck, new BusyTime(clock)));
 
         stuck.start();
-        nowNanos.addAndGet(1_000_000_000);
+        clock.passMs(1_000);
         idle.tick(1);
         assertThat(value(idle, "MeanRate")).isEqualTo(0.5);
 
         stuck.stop();
-        nowNanos.addAndGet(1_000_000_000);
+        clock.passMs(1_000);
         idle.tick(1);
         assertThat(value(idle, "MeanRate")).isEqualTo(0.75);
     }

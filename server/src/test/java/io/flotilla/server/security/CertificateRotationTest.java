@@ -147,7 +147,7 @@ class CertificateRotationTest {
 
     private static void assertUses(SecuredNode node, int days, boolean reloadFails) {
         double expirySeconds = node.metric("tls_certificate_expiry_timestamp_seconds{certificate=\"node\"}");
-        assertThat(Math.round((expirySeconds - node.wallMs() / 1000.0)
+        assertThat(Math.round((expirySeconds - node.clock.wallMs() / 1000.0)
                         / Duration.ofDays(1).toSeconds()))
                 .as("the days until the certificate in use expires")
                 .isEqualTo(days);

@@ -169,7 +169,7 @@ class JwtVerifierTest {
     }
 
     private String logIn(ECKey signer, String type) throws Exception {
-        long expirySeconds = node.wallMs() / 1000 + 3_600;
+        long expirySeconds = node.clock.wallMs() / 1000 + 3_600;
         var token = new SignedJWT(
                 new JWSHeader.Builder(JWSAlgorithm.ES256)
                         .keyID(signer.getKeyID())

@@ -1,11 +1,11 @@
 package io.flotilla.server.security;
 
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.metrics.MetricsPage;
+import io.flotilla.testsupport.ManualClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,13 +15,12 @@ import java.util.Map;
 import java.util.Optional;
 
 /** The security of one node on 127.0.0.1, without its listeners, and with a clock that the test moves. */
-final class SecuredNode implements Clock {
+final class SecuredNode {
     final Path keyStore;
     final Path trustStore;
     final NodeSecurity security;
+    final ManualClock clock = new ManualClock(0, new SystemClock().wallMs());
     private final MetricsPage metrics = new MetricsPage();
-    private final long startMs = new SystemClock().wallMs();
-    private Duration elapsed = Duration.ZERO;
 
     /** @param settings further lines of its server.properties */
     SecuredNode(Path folder, String key, String authorities, String settings) throws IOException, ConfigException {
@@ -41,7 +40,7 @@ final class SecuredNode implements Clock {
                 %s
                 """.formatted(
                         folder.resolve("data"), keyStore, trustStore, settings));
-        security = new NodeSecurity(NodeConfig.load(file, Map.of()).security(), Runnable::run, this);
+        security = new NodeSecurity(NodeConfig.load(file, Map.of()).security(), Runnable::run, clock);
         security.follow(() -> Optional.of(MetadataImage.EMPTY));
         metrics.add(List.of(security));
     }
@@ -56,16 +55,6 @@ final class SecuredNode implements Clock {
     }
 
     void advance(Duration time) {
-        elapsed = elapsed.plus(time);
-    }
-
-    @Override
-    public long nanos() {
-        return elapsed.toNanos();
-    }
-
-    @Override
-    public long wallMs() {
-        return startMs + elapsed.toMillis();
+        clock.passNanos(time.toNanos());
     }
 }

@@ -95,7 +95,7 @@ class ArchitectureTest {
                 .contains(
                         "proto",
                         "model",
-                        "simulated-disk",
+                        "test-support",
                         "metadata-quorum",
                         "broker",
                         "client",

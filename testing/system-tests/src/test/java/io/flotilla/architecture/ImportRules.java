@@ -46,7 +46,8 @@ final class ImportRules {
                     "io.flotilla.chaos..",
                     "io.flotilla.example..",
                     "io.flotilla.bench..",
-                    "io.flotilla.sim..")
+                    "io.flotilla.sim..",
+                    "io.flotilla.testsupport..")
             .because("the layer rule covers only these roots");
 
     static final ArchRule MODULE_LAYERS = layeredArchitecture()
@@ -75,7 +76,12 @@ final class ImportRules {
             .layer("cli")
             .definedBy("io.flotilla.cli..")
             .layer("tests")
-            .definedBy("io.flotilla.chaos..", "io.flotilla.example..", "io.flotilla.bench..", "io.flotilla.sim..")
+            .definedBy(
+                    "io.flotilla.chaos..",
+                    "io.flotilla.example..",
+                    "io.flotilla.bench..",
+                    "io.flotilla.sim..",
+                    "io.flotilla.testsupport..")
             .whereLayer("proto")
             .mayNotAccessAnyLayer()
             .whereLayer("model")

@@ -135,10 +135,10 @@ class GroupCoordinatorServiceTest {
         assertCommitted(groups.commit(7));
 
         groups.broker.clock.jumpMs(2 * settings.offsetsRetentionMs());
-        groups.broker.clock.advanceMs(settings.offsetsRetentionCheckIntervalMs());
+        groups.broker.clock.passMs(settings.offsetsRetentionCheckIntervalMs());
         assertThat(groups.advanceMs(100).fetchOffsets().result()).hasSize(1);
 
-        groups.broker.clock.advanceMs(settings.offsetsRetentionMs());
+        groups.broker.clock.passMs(settings.offsetsRetentionMs());
         assertThat(CapturedLog.during(GroupStateMachine.class, () -> groups.advanceMs(100)))
                 .containsExactly("[INFO] Deleted group 'billing' and its 1 committed offsets: expired");
         assertThat(groups.fetchOffsets().result()).isEmpty();

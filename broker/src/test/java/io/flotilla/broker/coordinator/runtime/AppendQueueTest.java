@@ -8,6 +8,7 @@ import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.testsupport.ManualClock;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -12,6 +12,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.testsupport.ManualClock;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -97,7 +98,7 @@ public final class RuntimeFixture {
 
     public RuntimeFixture advanceMs(long ms) {
         for (long left = ms; left > 0; left -= 50) {
-            clock.advanceMs(Math.min(50, left));
+            clock.passMs(Math.min(50, left));
             runLoop();
         }
         return this;
@@ -118,7 +119,7 @@ public final class RuntimeFixture {
     int wakeUpsInMs(long ms) {
         int count = 0;
         for (long left = ms; left > 0; left--) {
-            clock.advanceMs(1);
+            clock.passMs(1);
             while (!wakeUps.isEmpty() && wakeUps.element().atNanos() <= clock.nanos()) {
                 wakeUps.remove().task().run();
                 count++;

@@ -11,6 +11,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.CoordinatorRecord;
 import io.flotilla.model.record.RecordReader;
+import io.flotilla.testsupport.ManualClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;

@@ -17,6 +17,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.record.QuotaUsage;
+import io.flotilla.testsupport.ManualClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;

@@ -49,6 +49,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.TransactionMarker;
+import io.flotilla.testsupport.ManualClock;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -7,6 +7,7 @@ import io.flotilla.broker.loop.LoopSettings;
 import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.loop.Workers;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.testsupport.ManualClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;

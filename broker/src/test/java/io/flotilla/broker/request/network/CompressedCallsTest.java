@@ -4,11 +4,11 @@ import static io.flotilla.broker.request.network.ClientTransportTest.request;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.broker.request.rpc.Await;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.proto.v1.LogServiceGrpc;
 import io.flotilla.proto.v1.ProduceRequest;
+import io.flotilla.testsupport.Await;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.ClientStreamTracer;
@@ -106,7 +106,7 @@ class CompressedCallsTest {
         unblocked.complete(true);
         channel.shutdownNow();
         server.shutdownNow().awaitTermination();
-        Await.until("all memory is released", () -> budget.usedBytes() == 0);
+        Await.until("all memory is released", Await.LONG, () -> budget.usedBytes() == 0);
         codecs.shutdownNow();
     }
 
@@ -155,7 +155,7 @@ class CompressedCallsTest {
         MemoryBudget.Reservation half = budget.connect(reason -> {}).reserve(6 << 20, () -> {});
         List<ProduceRequest> large = zeros(3_500_000);
         var calls = Stream.generate(() -> echo(STOCK_GZIP, large)).limit(4).toList();
-        Await.until("all requests wait", () -> budget.waitingRequests() == 4);
+        Await.until("all requests wait", Await.LONG, () -> budget.waitingRequests() == 4);
         assertThat(echo(STOCK_GZIP, zeros(100)).get()).hasSize(1);
 
         overdraft.release();
@@ -179,7 +179,7 @@ class CompressedCallsTest {
                     .containsExactly(small, small);
 
             var larger = echo(STOCK_GZIP, zeros(MemoryBudget.GUARANTEED_BYTES));
-            Await.until("a larger request waits", () -> budget.waitingRequests() == 1);
+            Await.until("a larger request waits", Await.LONG, () -> budget.waitingRequests() == 1);
             assertThat(larger).isNotDone();
         } finally {
             held.forEach(MemoryBudget.Reservation::release);
@@ -206,13 +206,13 @@ class CompressedCallsTest {
     void largeRequestLeavesTheEventLoopAndKeepsItsMemoryWhileQueued() throws Exception {
         codecs.execute(unblocked::join);
         var large = echo(STOCK_GZIP, zeros(3 << 20));
-        Await.until("the request is queued", () -> codecs.getQueue().size() == 1);
+        Await.until("the request is queued", Await.LONG, () -> codecs.getQueue().size() == 1);
 
         assertThat(echo(STOCK_GZIP, zeros(100)).get()).hasSize(1);
         assertThat(large).isNotDone();
 
         channel.shutdownNow();
-        Await.until("the stream is closed", () -> transport.openStreams() == 0);
+        Await.until("the stream is closed", Await.LONG, () -> transport.openStreams() == 0);
         assertThat(budget.usedBytes()).isGreaterThan(20_000);
     }
 

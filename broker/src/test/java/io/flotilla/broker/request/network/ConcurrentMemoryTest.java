@@ -2,7 +2,7 @@ package io.flotilla.broker.request.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.time.Clock;
+import io.flotilla.testsupport.ManualClock;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,17 +23,7 @@ class ConcurrentMemoryTest {
     private static final int ROUNDS = 3_000;
 
     private final ExecutorService threads = Executors.newCachedThreadPool();
-    private final MemoryBudget budget = new MemoryBudget(8L * MIB, 10_000, new Clock() {
-        @Override
-        public long nanos() {
-            return 0;
-        }
-
-        @Override
-        public long wallMs() {
-            return 0;
-        }
-    });
+    private final MemoryBudget budget = new MemoryBudget(8L * MIB, 10_000, new ManualClock());
 
     private interface Round {
         void run(Random random) throws InterruptedException;

@@ -2,7 +2,6 @@ package io.flotilla.broker.request.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.replication.partition.ManualClock;
 import io.flotilla.broker.storage.Batches;
 import io.flotilla.broker.storage.FileLog;
 import io.flotilla.broker.storage.LogOnDisk;
@@ -12,6 +11,7 @@ import io.flotilla.broker.storage.disk.OpenFileCache;
 import io.flotilla.broker.storage.disk.SyncWatch;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.broker.storage.segment.ReadClass;
+import io.flotilla.testsupport.ManualClock;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;

@@ -3,7 +3,6 @@ package io.flotilla.broker.request.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.broker.request.rpc.Await;
 import io.flotilla.broker.request.rpc.BatchesResponse;
 import io.flotilla.broker.request.rpc.BatchesResponseMarshaller;
 import io.flotilla.broker.request.rpc.ResponseQueue;
@@ -18,12 +17,13 @@ import io.flotilla.broker.storage.disk.SyncWatch;
 import io.flotilla.broker.storage.producer.ProducerLimits;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.broker.storage.segment.LogSlice;
-import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.RegionBytes;
 import io.flotilla.proto.v1.FetchRequest;
 import io.flotilla.proto.v1.FetchResponse;
 import io.flotilla.proto.v1.LogServiceGrpc;
 import io.flotilla.proto.v1.RecordBatch;
+import io.flotilla.testsupport.Await;
+import io.flotilla.testsupport.ManualClock;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -80,18 +80,7 @@ class FileRegionResponsesTest {
     private static final int DEFAULT_FRAME_BYTES = 16 << 10;
     private static final int LARGE_FRAME_BYTES = 1 << 20;
 
-    private final AtomicLong nowNanos = new AtomicLong();
-    private final Clock clock = new Clock() {
-        @Override
-        public long nanos() {
-            return nowNanos.get();
-        }
-
-        @Override
-        public long wallMs() {
-            return 0;
-        }
-    };
+    private final ManualClock clock = new ManualClock(0, 0);
 
     /** Two files may be pinned. */
     private final OpenFileCache cache = new OpenFileCache(8);
@@ -157,8 +146,8 @@ class FileRegionResponsesTest {
         channel.shutdownNow();
         server.shutdownNow().awaitTermination();
         log.close();
-        Await.until("all files are closed", () -> cache.openFiles() == 0 && cache.pinnedFiles() == 0);
-        Await.until("all memory is released", () -> budget.usedBytes() == 0);
+        Await.until("all files are closed", Await.LONG, () -> cache.openFiles() == 0 && cache.pinnedFiles() == 0);
+        Await.until("all memory is released", Await.LONG, () -> budget.usedBytes() == 0);
         readers.shutdownNow();
         var unused = loops.shutdownGracefully(0, 1, TimeUnit.SECONDS);
     }
@@ -223,7 +212,7 @@ class FileRegionResponsesTest {
         assertThat(cache.pinnedFiles()).isOne();
 
         call.cancel("the test is done", null);
-        Await.until("the file is unpinned", () -> cache.pinnedFiles() == 0);
+        Await.until("the file is unpinned", Await.LONG, () -> cache.pinnedFiles() == 0);
     }
 
     @Test
@@ -234,7 +223,7 @@ class FileRegionResponsesTest {
         deleteFirstSegment();
 
         assertThat(readBatches(call).equals(expected)).isTrue();
-        Await.until("the deleted file is closed", () -> cache.openFiles() == SEGMENTS - 1);
+        Await.until("the deleted file is closed", Await.LONG, () -> cache.openFiles() == SEGMENTS - 1);
     }
 
     @ParameterizedTest
@@ -251,7 +240,7 @@ class FileRegionResponsesTest {
         assertThat(cache.openFiles()).isEqualTo(SEGMENTS);
 
         checkStallsAt(timeoutMs);
-        Await.until("the deleted file is closed", () -> cache.openFiles() == SEGMENTS - 1);
+        Await.until("the deleted file is closed", Await.LONG, () -> cache.openFiles() == SEGMENTS - 1);
         assertThatThrownBy(() -> readBatches(call)).isInstanceOf(StatusException.class);
         assertReads(fetch(1), 1);
     }
@@ -278,8 +267,8 @@ class FileRegionResponsesTest {
         deleteFirstSegment();
         assertThat(cache.openFiles()).isEqualTo(SEGMENTS);
 
-        Await.until("the deleted file is closed", () -> {
-            checkStallsAt(TimeUnit.NANOSECONDS.toMillis(nowNanos.get()) + ResponseWriter.STALL_TIMEOUT_MS);
+        Await.until("the deleted file is closed", Await.LONG, () -> {
+            checkStallsAt(clock.wallMs() + ResponseWriter.STALL_TIMEOUT_MS);
             return cache.openFiles() == SEGMENTS - 1;
         });
     }
@@ -299,8 +288,8 @@ class FileRegionResponsesTest {
         stalledOn(0);
         deleteFirstSegment();
 
-        Await.until("the deleted file is closed", () -> {
-            checkStallsAt(TimeUnit.NANOSECONDS.toMillis(nowNanos.get()) + SliceFileRegion.STALL_TIMEOUT_MS);
+        Await.until("the deleted file is closed", Await.LONG, () -> {
+            checkStallsAt(clock.wallMs() + SliceFileRegion.STALL_TIMEOUT_MS);
             return cache.openFiles() == SEGMENTS - 1;
         });
         assertThat(cache.pinnedFiles()).isZero();
@@ -314,7 +303,7 @@ class FileRegionResponsesTest {
         log.appendAsLeader(Batches.ofBytes(BATCH_BYTES), 1, 0);
 
         assertThatThrownBy(() -> readBatches(call)).isInstanceOf(StatusException.class);
-        Await.until("the file is unpinned", () -> cache.pinnedFiles() == 0);
+        Await.until("the file is unpinned", Await.LONG, () -> cache.pinnedFiles() == 0);
     }
 
     private void connect(int windowBytes, int frameBytes) throws Exception {
@@ -388,7 +377,7 @@ class FileRegionResponsesTest {
     }
 
     private void checkStallsAt(long ms) {
-        nowNanos.set(TimeUnit.MILLISECONDS.toNanos(ms));
+        clock.passMs(ms - clock.wallMs());
         transport.resetStalledStreams();
     }
 

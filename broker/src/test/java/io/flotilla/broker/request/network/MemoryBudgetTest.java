@@ -2,7 +2,7 @@ package io.flotilla.broker.request.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.model.time.Clock;
+import io.flotilla.testsupport.ManualClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,18 +14,8 @@ class MemoryBudgetTest {
     private static final long STALL_MS = 10_000;
 
     private final List<String> evicted = new ArrayList<>();
-    private long nowMs;
-    private final MemoryBudget budget = new MemoryBudget(128L * MIB, STALL_MS, new Clock() {
-        @Override
-        public long nanos() {
-            return nowMs * 1_000_000;
-        }
-
-        @Override
-        public long wallMs() {
-            return nowMs;
-        }
-    });
+    private final ManualClock clock = new ManualClock(0, 0);
+    private final MemoryBudget budget = new MemoryBudget(128L * MIB, STALL_MS, clock);
 
     @Test
     void largeRequestsAreGrantedInOrderOfArrival() {
@@ -93,7 +83,7 @@ class MemoryBudgetTest {
     void aStalledClientIsEvictedOnlyWhenMemoryIsShort() {
         unread("stalled", MIB);
         MemoryBudget.Account slow = unread("slow", MIB);
-        nowMs += STALL_MS;
+        clock.passMs(STALL_MS);
         budget.evictStalled();
         assertThat(evicted).isEmpty();
 
@@ -106,7 +96,7 @@ class MemoryBudgetTest {
     @Test
     void overTheLimitStalledConnectionsAreEvictedFirstAndThenTheLargest() {
         unread("stalled", 10 * MIB);
-        nowMs += 1_000;
+        clock.passMs(1_000);
         unread("largest", 100 * MIB);
         unread("third", 20 * MIB);
         assertThat(evicted).containsExactly("stalled");
@@ -157,7 +147,7 @@ class MemoryBudgetTest {
         unread("stalled", 10 * MIB);
         budget.addPooled(12 * MIB);
         assertThat(budget.makeRoom(MIB)).isFalse();
-        nowMs += 2_000;
+        clock.passMs(2_000);
         busy.resetStallTimer(true);
         assertThat(budget.makeRoom(MIB)).isTrue();
         assertThat(evicted).containsExactly("stalled");
@@ -178,7 +168,7 @@ class MemoryBudgetTest {
     void aBusyConnectionCannotKeepResponsesWaitingForever() {
         MemoryBudget.Account busy = unread("busy", 112 * MIB);
         assertThat(budget.makeRoom(MIB)).isFalse();
-        nowMs += 5_000;
+        clock.passMs(5_000);
         busy.resetStallTimer(true);
         assertThat(budget.makeRoom(MIB)).isTrue();
         assertThat(evicted).containsExactly("busy");
@@ -190,7 +180,7 @@ class MemoryBudgetTest {
         assertThat(budget.usedBytes()).isEqualTo(16L * MIB);
 
         unread("stalled", 34 * MIB);
-        nowMs += STALL_MS;
+        clock.passMs(STALL_MS);
         budget.evictStalled();
         assertThat(budget.responseAllowance()).isEqualTo((48 - 36) * MIB / 16);
 
@@ -202,7 +192,7 @@ class MemoryBudgetTest {
     @Test
     void overTheLimitGrowthIsEvictedAfterStalledClientsAndBeforeTheLargest() {
         unread("stalled", MIB);
-        nowMs += STALL_MS;
+        clock.passMs(STALL_MS);
         MemoryBudget.Response response = grown("grown");
 
         unread("largest", 120 * MIB);

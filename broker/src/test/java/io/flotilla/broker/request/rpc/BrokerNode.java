@@ -47,6 +47,7 @@ import io.flotilla.model.image.Durability;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.proto.internal.v1.GetTrafficResponse;
+import io.flotilla.testsupport.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.NettyChannelBuilder;
@@ -205,7 +206,8 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         CompletableFuture.runAsync(
                         () -> {
                             channels.to(leader.endpoint()).shutdownNow();
-                            Await.until("the leader sees the stream break", () -> leader.suspected.contains(id));
+                            Await.until(
+                                    "the leader sees the stream break", Await.LONG, () -> leader.suspected.contains(id));
                         },
                         control)
                 .join();
@@ -300,10 +302,11 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
         channels.close();
         streams.close();
         loop.close();
-        Await.until("the loop of broker " + id + " ends", this::loopEnded);
+        Await.until("the loop of broker " + id + " ends", Await.LONG, this::loopEnded);
         List.of(workerThreads, timer, readers, diskThreads, control).forEach(ExecutorService::shutdown);
         Await.until(
                 "the threads of broker " + id + " end",
+                Await.LONG,
                 () -> workerThreads.isTerminated() && readers.isTerminated() && server.isTerminated());
         control.shutdownNow();
     }

@@ -2,7 +2,6 @@ package io.flotilla.broker.request.security;
 
 import static io.flotilla.broker.request.security.TestNode.ALICE;
 import static io.flotilla.broker.request.security.TestNode.HOST;
-import static io.flotilla.broker.request.security.TestNode.SECOND_NANOS;
 import static io.flotilla.broker.request.security.TestNode.caller;
 import static io.flotilla.model.security.AclOperation.READ;
 import static java.util.concurrent.CompletableFuture.completedFuture;
@@ -47,7 +46,7 @@ class AuditLogTest {
         }
         assertThat(node.audited).hasSize(AuditLog.DENIALS_PER_SECOND_MAX);
 
-        node.nowNanos += SECOND_NANOS;
+        node.clock.passMs(1_000);
         node.audit.authenticationFailed(HOST, "wrong password");
         assertThat(node.audited).last().asString().endsWith(" suppressed=5");
     }

@@ -1,7 +1,6 @@
 package io.flotilla.broker.request.security;
 
 import static io.flotilla.broker.request.security.TestNode.HOST;
-import static io.flotilla.broker.request.security.TestNode.SECOND_NANOS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -78,7 +77,7 @@ class AuthenticatorTest {
 
         assertThatThrownBy(() -> logIn("alice:open:sesame", HOST)).hasMessageContaining("too many failed logins");
         assertThat(logIn("alice:open:sesame", "192.0.2.2").isValid()).isTrue();
-        node.nowNanos += SECOND_NANOS;
+        node.clock.passMs(1_000);
         assertThat(logIn("alice:open:sesame", HOST).isValid()).isTrue();
     }
 
@@ -135,7 +134,8 @@ class AuthenticatorTest {
 
     private Authenticator create(ScramMechanism enabled, Executor workers) {
         var settings = new Authenticator.Settings(true, List.of(enabled.saslName()));
-        return new Authenticator(settings, node::metadata, node.authorizer(false), Optional.empty(), workers, node);
+        return new Authenticator(
+                settings, node::metadata, node.authorizer(false), Optional.empty(), workers, node.clock);
     }
 
     private void setPassword(String password) {

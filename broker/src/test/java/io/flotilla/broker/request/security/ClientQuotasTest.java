@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Quotas are chosen and shared as in Kafka. */
 class ClientQuotasTest {
     private final TestNode node = new TestNode();
-    private final ClientQuotas quotas = new ClientQuotas(node::metadata, node);
+    private final ClientQuotas quotas = new ClientQuotas(node::metadata, node.clock);
 
     @Test
     void eachQuotaOverridesTheLessSpecificOnes() {
@@ -50,7 +50,7 @@ class ClientQuotasTest {
 
         assertThat(quotas.record(ALICE, PRODUCER_BYTE_RATE, 1_000)).isZero();
         assertThat(quotas.record(ALICE, PRODUCER_BYTE_RATE, 2_000)).isEqualTo(2 * SECOND_NANOS);
-        node.nowNanos += SECOND_NANOS;
+        node.clock.passMs(1_000);
         assertThat(quotas.delayNanos(ALICE, PRODUCER_BYTE_RATE)).isEqualTo(SECOND_NANOS);
     }
 
@@ -82,7 +82,7 @@ class ClientQuotasTest {
         set("", QuotaKey.DEFAULT, PRODUCER_BYTE_RATE, 1_000);
         quotas.record(ALICE, PRODUCER_BYTE_RATE, 100_000);
         WeakReference<String> gone = produceAsNewClient();
-        node.nowNanos += 10 * SECOND_NANOS;
+        node.clock.passMs(10_000);
         produceAsNewClient();
         System.gc();
 
@@ -91,7 +91,7 @@ class ClientQuotasTest {
     }
 
     private WeakReference<String> produceAsNewClient() {
-        String clientId = "client-" + node.nowNanos;
+        String clientId = "client-" + node.clock.nanos();
         quotas.record(caller("bob", clientId, HOST), PRODUCER_BYTE_RATE, 2_000);
         return new WeakReference<>(clientId);
     }

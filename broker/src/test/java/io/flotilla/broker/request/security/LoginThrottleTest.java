@@ -6,11 +6,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.testsupport.ManualClock;
 import org.junit.jupiter.api.Test;
 
 class LoginThrottleTest {
-    private final TestNode node = new TestNode();
-    private final LoginThrottle throttle = new LoginThrottle(node);
+    private final ManualClock clock = new ManualClock(0, 0);
+    private final LoginThrottle throttle = new LoginThrottle(clock);
     private int checks;
 
     @Test
@@ -18,7 +19,7 @@ class LoginThrottleTest {
         failWithManyNames();
         assertThat(checks).isEqualTo(LoginThrottle.ADDRESS_BURST);
 
-        node.nowNanos += TestNode.SECOND_NANOS;
+        clock.passMs(1_000);
         failWithManyNames();
         assertThat(checks).isEqualTo(LoginThrottle.ADDRESS_BURST + 5);
     }

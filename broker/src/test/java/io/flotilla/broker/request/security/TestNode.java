@@ -5,22 +5,22 @@ import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.Replay;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.Acl;
-import io.flotilla.model.time.Clock;
+import io.flotilla.testsupport.ManualClock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
 /** The metadata, the time and the audit log of a broker, as a test sets them. */
-final class TestNode implements Clock {
+final class TestNode {
     static final String HOST = "192.0.2.1";
     static final CallContext ALICE = caller("alice", "app", HOST);
     static final long SECOND_NANOS = 1_000_000_000L;
 
+    final ManualClock clock = new ManualClock(0, 0);
     final List<String> audited = new ArrayList<>();
-    final AuditLog audit = new AuditLog(audited::add, this);
+    final AuditLog audit = new AuditLog(audited::add, clock);
     boolean ready = true;
-    long nowNanos;
     private MetadataImage image = MetadataImage.EMPTY;
 
     static CallContext caller(String user, String clientId, String host) {
@@ -38,15 +38,5 @@ final class TestNode implements Clock {
     Authorizer authorizer(boolean allowsWithoutAcls) {
         return new Authorizer(
                 new Authorizer.Settings(true, Set.of("User:admin"), allowsWithoutAcls), this::metadata, audit);
-    }
-
-    @Override
-    public long nanos() {
-        return nowNanos;
-    }
-
-    @Override
-    public long wallMs() {
-        return nowNanos / 1_000_000;
     }
 }

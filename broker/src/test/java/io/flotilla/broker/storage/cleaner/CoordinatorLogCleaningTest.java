@@ -2,7 +2,6 @@ package io.flotilla.broker.storage.cleaner;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.coordinator.runtime.ManualClock;
 import io.flotilla.broker.storage.Batches;
 import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.LogOnDisk;
@@ -17,6 +16,7 @@ import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
 import io.flotilla.model.record.RecordReader;
 import io.flotilla.sim.disk.SimulatedDisk;
+import io.flotilla.testsupport.ManualClock;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;

@@ -17,22 +17,21 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordBatchBuilder;
-import io.flotilla.model.time.Clock;
 import io.flotilla.sim.disk.SimulatedDisk;
+import io.flotilla.testsupport.ManualClock;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /** A tombstone stays for delete.retention.ms from its first cleaning, whatever an untrusted clock shows. */
-class TombstoneExpiryTest implements Clock {
+class TombstoneExpiryTest {
     private static final PartitionId ID = new PartitionId(new TopicId(new UUID(5, 6)), 0);
     private static final long RETENTION_MS = 10_000;
 
     private final PartitionLog log;
     private final LogCleaner cleaner;
-    private long wallMs = 1_000;
-    private long expiryMs = 1_000;
+    private final ManualClock clock = new ManualClock(0, 1_000);
 
     TombstoneExpiryTest() {
         var config = new LogConfig(
@@ -49,7 +48,7 @@ class TombstoneExpiryTest implements Clock {
                 failure -> {});
         directory.create(Map.of(ID, "orders"));
         log = directory.openLog(ID);
-        cleaner = new LogCleaner(List.of(directory), 1 << 20, CleanerThrottler.UNLIMITED, this);
+        cleaner = new LogCleaner(List.of(directory), 1 << 20, CleanerThrottler.UNLIMITED, clock);
         log.appendAsLeader(
                 new RecordBatchBuilder(Codec.NONE, 0)
                         .add(1_000, new byte[] {0}, null)
@@ -58,40 +57,31 @@ class TombstoneExpiryTest implements Clock {
                 1_000);
     }
 
-    @Override
-    public long nanos() {
-        return 0;
-    }
-
-    @Override
-    public long wallMs() {
-        return wallMs;
-    }
-
-    @Override
-    public long expiryMs() {
-        return expiryMs;
-    }
-
     @Test
     void aClockJumpRemovesNoTombstone() {
         assertThat(tombstoneSurvivesCleaning()).isTrue();
 
-        wallMs += RETENTION_MS;
+        clock.jumpMs(RETENTION_MS);
         assertThat(tombstoneSurvivesCleaning()).isTrue();
 
-        expiryMs = wallMs;
+        trustTheJump();
         assertThat(tombstoneSurvivesCleaning()).isFalse();
     }
 
     @Test
     void aTombstoneFirstCleanedWhileExpiryIsPausedGetsItsWholeRetention() {
-        wallMs += 5 * RETENTION_MS;
+        clock.jumpMs(5 * RETENTION_MS);
         assertThat(tombstoneSurvivesCleaning()).isTrue();
 
-        expiryMs = wallMs;
+        trustTheJump();
 
         assertThat(tombstoneSurvivesCleaning()).isTrue();
+    }
+
+    private void trustTheJump() {
+        long jumpMs = clock.wallMs() - clock.expiryMs();
+        clock.jumpMs(-jumpMs);
+        clock.passMs(jumpMs);
     }
 
     private boolean tombstoneSurvivesCleaning() {

@@ -18,9 +18,9 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
-import io.flotilla.model.time.Clock;
 import io.flotilla.sim.disk.PowerLostError;
 import io.flotilla.sim.disk.SimulatedDisk;
+import io.flotilla.testsupport.ManualClock;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -62,23 +62,12 @@ class LogDirectoryModelTest {
             new ModelledLog(partition(2)),
             compacted(3, "compact,delete"));
     private final List<PartitionLog> logs = new ArrayList<>();
-    private final Clock clock = new Clock() {
-        @Override
-        public long nanos() {
-            return 0;
-        }
-
-        @Override
-        public long wallMs() {
-            return nowMs;
-        }
-    };
+    private final ManualClock clock = new ManualClock(0, 1_000_000);
 
     private LogDirectory directory;
     private LogCleaner cleaner;
     private Random random;
     private int epoch;
-    private long nowMs = 1_000_000;
     private boolean processEnded;
     /** The process has crashed, and must be restarted. */
     private boolean stopped;
@@ -185,10 +174,10 @@ class LogDirectoryModelTest {
         }
         try {
             int which = random.nextInt(models.size());
-            nowMs += random.nextInt(200);
+            clock.passMs(random.nextInt(200));
             act(dice, models.get(which), logs.get(which));
             if (!stopped && dice % 10 == 0) {
-                models.get(which).check(nowMs);
+                models.get(which).check(clock.wallMs());
             }
         } catch (PowerLostError e) {
             assertThat(stopped).isTrue();
@@ -221,7 +210,7 @@ class LogDirectoryModelTest {
         assertThat(logs).extracting(PartitionLog::corruption).containsOnlyNulls();
         assertThat(directory.lost()).isEmpty();
         for (int i = 0; i < models.size(); i++) {
-            models.get(i).checkAfterRestart(processEnded, nowMs);
+            models.get(i).checkAfterRestart(processEnded, clock.wallMs());
             if (disk.isDirectory(logs.get(i).folder())) {
                 assertThat(LogVerification.of(disk, logs.get(i).folder()).findings())
                         .isEmpty();
@@ -234,7 +223,7 @@ class LogDirectoryModelTest {
         if (dice < 2) {
             stop();
         } else if (dice < 42) {
-            model.append(epoch, nowMs, random);
+            model.append(epoch, clock.wallMs(), random);
             if (journaling && dice < 22) {
                 directory.flusher().submit(log.beginCommit(), done::add);
                 settleSyncs();
@@ -252,7 +241,7 @@ class LogDirectoryModelTest {
         } else if (dice < 83) {
             model.restartAt(log.logEnd() + random.nextInt(3));
         } else if (dice < 85) {
-            model.advanceLogStart(nowMs, random);
+            model.advanceLogStart(clock.wallMs(), random);
         } else if (dice < CLEANS_FROM) {
             log.pendingDeletion().markDeleted(0);
             model.onStartCheckpointed(log.pendingDeletion().checkpointedStart());
@@ -260,7 +249,7 @@ class LogDirectoryModelTest {
             clean();
         } else if (dice < 95) {
             log.installCleanedSegments();
-            log.compaction().release(nowMs);
+            log.compaction().release(clock.wallMs());
         } else if (dice < 97) {
             directory.checkpoint();
             if (journaling && !stopped && random.nextBoolean()) {
@@ -339,7 +328,7 @@ class LogDirectoryModelTest {
         directory = open();
         assertThat(directory.hadCleanShutdown()).isTrue();
         createAndOpenAll();
-        models.forEach(model -> model.checkAfterRestart(true, nowMs));
+        models.forEach(model -> model.checkAfterRestart(true, clock.wallMs()));
         assertThat(logs).extracting(LogDirectoryModelTest::content).isEqualTo(before);
     }
 

@@ -17,9 +17,9 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
-import io.flotilla.model.time.Clock;
 import io.flotilla.sim.disk.PowerLostError;
 import io.flotilla.sim.disk.SimulatedDisk;
+import io.flotilla.testsupport.ManualClock;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,21 +52,10 @@ class LogMoveModelTest {
     private final ArrayDeque<Runnable> flushes = new ArrayDeque<>();
     private final ArrayDeque<FlushTask> done = new ArrayDeque<>();
 
-    private final Clock clock = new Clock() {
-        @Override
-        public long nanos() {
-            return 0;
-        }
-
-        @Override
-        public long wallMs() {
-            return nowMs;
-        }
-    };
+    private final ManualClock clock = new ManualClock(0, 1_000_000);
 
     private LogModel model;
     private List<LogDirectory> directories = List.of();
-    private long nowMs = 1_000_000;
     private PartitionLog log;
     private @Nullable LogMove move;
     private Random random;
@@ -153,7 +142,7 @@ class LogMoveModelTest {
         try {
             act(dice);
             if (!stopped && dice % 10 == 0) {
-                model.check(nowMs);
+                model.check(clock.wallMs());
             }
         } catch (PowerLostError e) {
             assertThat(stopped).isTrue();
@@ -189,7 +178,7 @@ class LogMoveModelTest {
         assertThat(failures).isEmpty();
         assertThat(directories)
                 .allSatisfy(directory -> assertThat(directory.lost()).isEmpty());
-        model.checkAfterRestart(processEnded, nowMs);
+        model.checkAfterRestart(processEnded, clock.wallMs());
         epoch++;
         if (!again.isEmpty() && random.nextBoolean()) {
             move = LogMove.begin(holder(), again.get(ID), LOG, model.settings());
@@ -198,13 +187,13 @@ class LogMoveModelTest {
     }
 
     private void act(int dice) {
-        nowMs += random.nextInt(200);
+        clock.passMs(random.nextInt(200));
         if (dice < 2) {
             stop();
         } else if (dice < 6) {
             clean();
         } else if (dice < 36) {
-            model.append(epoch, nowMs, random);
+            model.append(epoch, clock.wallMs(), random);
         } else if (dice < 46) {
             holder().flusher().submit(log.beginCommit(), done::add);
         } else if (dice < 54) {
@@ -220,7 +209,7 @@ class LogMoveModelTest {
             model.restartAt(log.logEnd() + random.nextInt(3));
             epoch++;
         } else if (dice < 70) {
-            model.advanceLogStart(nowMs, random);
+            model.advanceLogStart(clock.wallMs(), random);
         } else if (dice < 72) {
             log.pendingDeletion().markDeleted(0);
             model.onStartCheckpointed(log.pendingDeletion().checkpointedStart());
@@ -288,7 +277,7 @@ class LogMoveModelTest {
         model.beginCleaning();
         new LogCleaner(directories, 24 * (10 + random.nextInt(60)), CleanerThrottler.UNLIMITED, clock).cleanDirtyLogs();
         log.installCleanedSegments();
-        log.compaction().release(nowMs);
+        log.compaction().release(clock.wallMs());
     }
 
     private void flush() {

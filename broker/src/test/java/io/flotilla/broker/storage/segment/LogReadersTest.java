@@ -2,7 +2,6 @@ package io.flotilla.broker.storage.segment;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.replication.partition.ManualClock;
 import io.flotilla.broker.storage.Batches;
 import io.flotilla.broker.storage.FileLog;
 import io.flotilla.broker.storage.LogOnDisk;
@@ -10,6 +9,7 @@ import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.broker.storage.disk.OpenFileCache;
 import io.flotilla.broker.storage.disk.SyncWatch;
+import io.flotilla.testsupport.ManualClock;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

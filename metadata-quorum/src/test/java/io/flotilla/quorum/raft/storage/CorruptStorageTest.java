@@ -3,7 +3,6 @@ package io.flotilla.quorum.raft.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.quorum.raft.Await;
 import io.flotilla.quorum.raft.Directories;
 import io.flotilla.quorum.raft.Member;
 import io.flotilla.quorum.raft.MetadataRaft;
@@ -11,6 +10,7 @@ import io.flotilla.quorum.raft.Quorum;
 import io.flotilla.quorum.raft.QuorumChange;
 import io.flotilla.quorum.raft.config.RaftConfig;
 import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

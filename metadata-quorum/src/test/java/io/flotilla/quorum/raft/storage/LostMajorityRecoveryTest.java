@@ -3,7 +3,6 @@ package io.flotilla.quorum.raft.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.quorum.raft.Await;
 import io.flotilla.quorum.raft.Directories;
 import io.flotilla.quorum.raft.JournalCore;
 import io.flotilla.quorum.raft.Member;
@@ -12,6 +11,7 @@ import io.flotilla.quorum.raft.SubmitOutcome;
 import io.flotilla.quorum.raft.config.RaftTuning;
 import io.flotilla.quorum.raft.config.Voter;
 import io.flotilla.quorum.raft.storage.LostMajorityRecovery.Survivor;
+import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

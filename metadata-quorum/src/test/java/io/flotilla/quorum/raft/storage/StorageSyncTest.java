@@ -2,7 +2,6 @@ package io.flotilla.quorum.raft.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.quorum.raft.Await;
 import io.flotilla.quorum.raft.Directories;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.Quorum;
@@ -10,6 +9,7 @@ import io.flotilla.quorum.raft.QuorumChange;
 import io.flotilla.quorum.raft.config.NodeIdentity;
 import io.flotilla.quorum.raft.config.RaftTuning.SnapshotPolicy;
 import io.flotilla.quorum.raft.config.Voter;
+import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

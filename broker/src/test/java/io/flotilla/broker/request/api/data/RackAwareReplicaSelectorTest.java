@@ -4,7 +4,6 @@ import static io.flotilla.broker.replication.partition.request.FetchParams.LEADE
 import static io.flotilla.broker.replication.partition.request.FetchParams.LOCAL_REPLICA;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.coordinator.runtime.ManualClock;
 import io.flotilla.broker.membership.metadata.Cluster;
 import io.flotilla.broker.replication.isr.LastContactTimes;
 import io.flotilla.broker.request.api.metadata.IsolationDetector;
@@ -14,6 +13,7 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.testsupport.ManualClock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

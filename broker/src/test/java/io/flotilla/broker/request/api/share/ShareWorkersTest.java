@@ -2,8 +2,8 @@ package io.flotilla.broker.request.api.share;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.coordinator.runtime.ManualClock;
 import io.flotilla.proto.v1.QueueWorker;
+import io.flotilla.testsupport.ManualClock;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -15,9 +15,9 @@ class ShareWorkersTest {
     void workerIsForgottenFiveMinutesAfterItsLastRequest() {
         workers.onRequest("jobs", worker("busy", 0));
         workers.onRequest("jobs", worker("gone", 0));
-        clock.advanceMs(299_000);
+        clock.passMs(299_000);
         workers.onRequest("jobs", worker("busy", 0));
-        clock.advanceMs(1_000);
+        clock.passMs(1_000);
         assertThat(workers.list("jobs")).containsExactly(worker("busy", 1_000));
     }
 

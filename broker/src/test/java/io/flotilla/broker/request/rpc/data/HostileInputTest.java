@@ -2,7 +2,6 @@ package io.flotilla.broker.request.rpc.data;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.request.rpc.Await;
 import io.flotilla.broker.request.rpc.BrokerNode;
 import io.flotilla.broker.request.rpc.ListenerOptions;
 import io.flotilla.broker.request.rpc.StubBatches;
@@ -20,6 +19,7 @@ import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testsupport.Await;
 import io.grpc.CallOptions;
 import io.grpc.ManagedChannel;
 import io.grpc.MethodDescriptor;
@@ -144,13 +144,13 @@ class HostileInputTest {
         }
         StubStream<FetchRequest, FetchResponse> other = StubStream.open(stub::fetch);
         FetchRequest brief = poll.toBuilder().setMaxWaitMs(60).build();
-        Await.until("the pending fetch limit is reached", () -> {
+        Await.until("the pending fetch limit is reached", Await.LONG, () -> {
             longPolls.send(poll); // refills a slot that a brief fetch may have taken
             other.send(brief);
             return other.next().getError().getReason().equals("OVERLOADED");
         });
         longPolls.cancel();
-        Await.until("fetches are accepted again", () -> {
+        Await.until("fetches are accepted again", Await.LONG, () -> {
             other.send(brief);
             return !other.next().hasError();
         });

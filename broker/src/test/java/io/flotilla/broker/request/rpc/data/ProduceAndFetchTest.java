@@ -3,7 +3,6 @@ package io.flotilla.broker.request.rpc.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.request.rpc.Await;
 import io.flotilla.broker.request.rpc.BrokerNode;
 import io.flotilla.broker.request.rpc.StubBatches;
 import io.flotilla.broker.request.rpc.StubStream;
@@ -22,6 +21,7 @@ import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatch;
 import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testsupport.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.nio.file.Files;
@@ -231,7 +231,7 @@ class ProduceAndFetchTest {
     @Test
     void followerReturnsALeaderHint() {
         cluster.lead(2, 6, 1, 2);
-        Await.until("broker 1 follows", () -> {
+        Await.until("broker 1 follows", Await.LONG, () -> {
             produce.send(request(1, StubBatches.of("x")));
             return produce.next().getError().getReason().equals("NOT_LEADER_OR_FOLLOWER");
         });
@@ -304,7 +304,7 @@ class ProduceAndFetchTest {
     private void awaitDeadlines(long timeoutMs) {
         assertThat(refusal(request(0).toBuilder().setTimeoutMs(-1).build())).isEqualTo("INVALID_REQUEST");
         long readNanos = System.nanoTime();
-        Await.until("the deadlines pass", () -> System.nanoTime() - readNanos > timeoutMs * 1_000_000);
+        Await.until("the deadlines pass", Await.LONG, () -> System.nanoTime() - readNanos > timeoutMs * 1_000_000);
     }
 
     @Test
@@ -352,6 +352,7 @@ class ProduceAndFetchTest {
 
         Await.until(
                 "the log is marked corrupt",
+                Await.LONG,
                 () -> cluster.node(1).partition.log().isLost());
         cluster.lead(1, 6, 1);
         fetch.send(fetchFrom(0).build());

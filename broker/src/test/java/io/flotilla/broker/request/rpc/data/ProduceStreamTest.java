@@ -8,7 +8,6 @@ import io.flotilla.broker.request.api.data.MetadataPartitionResolver;
 import io.flotilla.broker.request.api.data.PartitionLookup;
 import io.flotilla.broker.request.api.data.StreamLimits;
 import io.flotilla.broker.request.network.MessagePool;
-import io.flotilla.broker.request.rpc.Await;
 import io.flotilla.broker.request.rpc.FakeCall;
 import io.flotilla.broker.request.rpc.StubBatches;
 import io.flotilla.broker.request.rpc.TwoBrokers;
@@ -21,6 +20,7 @@ import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testsupport.Await;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -65,7 +65,7 @@ class ProduceStreamTest {
         stream.onMessage(request(Acks.ACKS_NONE));
         assertThat(call.requested).hasValue(2);
         loopHeld.countDown();
-        Await.until("the stream asks for more", () -> call.requested.get() == 3);
+        Await.until("the stream asks for more", Await.LONG, () -> call.requested.get() == 3);
         assertThat(call.sent).isEmpty();
     }
 
@@ -79,11 +79,11 @@ class ProduceStreamTest {
         assertThat(call.requested).hasValue(1);
         loopHeld.countDown();
         Await.until(
-                "both are appended", () -> cluster.node(1).partition.status().logEnd() == 2);
+                "both are appended", Await.LONG, () -> cluster.node(1).partition.status().logEnd() == 2);
         assertThat(call.requested).hasValue(1);
         call.ready = true;
         stream.onReady();
-        Await.until("the stream asks for more", () -> call.requested.get() == 2);
+        Await.until("the stream asks for more", Await.LONG, () -> call.requested.get() == 2);
         assertThat(call.sent).hasSize(2);
     }
 

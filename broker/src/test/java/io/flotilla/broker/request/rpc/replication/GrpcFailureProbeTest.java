@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.membership.metadata.Cluster;
-import io.flotilla.broker.request.rpc.Await;
 import io.flotilla.broker.request.rpc.BrokerNode;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.id.Endpoint;
@@ -16,6 +15,7 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.proto.internal.v1.WhoAreYouRequest;
 import io.flotilla.proto.internal.v1.WhoAreYouResponse;
+import io.flotilla.testsupport.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
@@ -75,7 +75,7 @@ class GrpcFailureProbeTest {
         probe(EPOCH, PATIENT_MS);
         probesEnd(1);
         server.shutdownNow();
-        Await.until("the server ends", server::isTerminated);
+        Await.until("the server ends", Await.LONG, server::isTerminated);
         loop.pass(250);
         probesEnd(2);
         loop.pass(50);
@@ -123,6 +123,7 @@ class GrpcFailureProbeTest {
     private void probesEnd(int count) {
         Await.until(
                 "probe " + count,
+                Await.LONG,
                 () -> opened.size() == count && opened.get(count - 1).isTerminated());
     }
 

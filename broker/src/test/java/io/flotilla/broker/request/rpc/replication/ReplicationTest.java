@@ -3,7 +3,6 @@ package io.flotilla.broker.request.rpc.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.request.rpc.Await;
 import io.flotilla.broker.request.rpc.BrokerNode;
 import io.flotilla.broker.request.rpc.StubBatches;
 import io.flotilla.broker.request.rpc.StubStream;
@@ -23,6 +22,7 @@ import io.flotilla.proto.v1.LogServiceGrpc;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.TopicRef;
+import io.flotilla.testsupport.Await;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.io.IOException;
@@ -62,7 +62,7 @@ class ReplicationTest {
         assertThat(CompletableFuture.supplyAsync(() -> highWatermark(1), cluster.node(1).loop::execute)
                         .join())
                 .isEqualTo(50);
-        Await.until("the follower has the high watermark", () -> highWatermark(2) == 50);
+        Await.until("the follower has the high watermark", Await.LONG, () -> highWatermark(2) == 50);
         assertReplicasEqual(50);
         assertThat(cluster.node(2).events).isEmpty();
     }
@@ -76,9 +76,9 @@ class ReplicationTest {
         cluster.lead(1, 6, 1);
         produce(1, 20, 20);
         cluster.restart(2);
-        Await.until("the follower is in sync again", () -> cluster.isr().equals(List.of(1, 2)));
+        Await.until("the follower is in sync again", Await.LONG, () -> cluster.isr().equals(List.of(1, 2)));
         produce(1, 40, 20);
-        Await.until("the follower has the high watermark", () -> highWatermark(2) == 60);
+        Await.until("the follower has the high watermark", Await.LONG, () -> highWatermark(2) == 60);
         assertReplicasEqual(60);
     }
 
@@ -88,7 +88,7 @@ class ReplicationTest {
         produce(1, 0, 10);
         cluster.node(2).loseConnectionTo(cluster.node(1));
         produce(1, 10, 10);
-        Await.until("the follower has the high watermark", () -> highWatermark(2) == 20);
+        Await.until("the follower has the high watermark", Await.LONG, () -> highWatermark(2) == 20);
         assertThat(cluster.isr()).containsExactly(1, 2);
         assertThat(cluster.node(1).suspected).containsOnly(2);
         assertReplicasEqual(20);
@@ -102,7 +102,7 @@ class ReplicationTest {
         produce(2, 10, 10);
         cluster.lead(1, 7, 1, 2);
         produce(1, 20, 10);
-        Await.until("the follower has the high watermark", () -> highWatermark(2) == 30);
+        Await.until("the follower has the high watermark", Await.LONG, () -> highWatermark(2) == 30);
         assertReplicasEqual(30);
     }
 
@@ -110,7 +110,7 @@ class ReplicationTest {
     void comparisonDetectsDifferentRecordsWithValidCrcs() throws Exception {
         start(Durability.SYNCED);
         produce(1, 0, 50);
-        Await.until("the follower has the high watermark", () -> highWatermark(2) == 50);
+        Await.until("the follower has the high watermark", Await.LONG, () -> highWatermark(2) == 50);
         assertThat(cluster.node(1).copies.compare(TwoBrokers.PARTITION, 0, 60).join())
                 .matches(found -> found.outcome() == ReplicaComparator.Outcome.ALIKE && found.bytesRead() > 50);
         exchangeLastRecord(directory.resolve("2").resolve("p").resolve("00000000000000000000.log"));
@@ -139,16 +139,19 @@ class ReplicationTest {
         start(Durability.SYNCED);
         produce(1, 0, 10);
         cluster.stop(2);
-        Await.until("the follower left", () -> cluster.isr().equals(List.of(1)));
+        Await.until("the follower left", Await.LONG, () -> cluster.isr().equals(List.of(1)));
         produce(1, 10, 10);
     }
 
     @Test
     void idleStreamCarriesHeartbeats() throws Exception {
         start(Durability.SYNCED);
-        Await.until("the stream is open", () -> cluster.node(1).replicaHeardAtNanos(2) != Long.MIN_VALUE);
+        Await.until("the stream is open", Await.LONG, () -> cluster.node(1).replicaHeardAtNanos(2) != Long.MIN_VALUE);
         long heardAtNanos = cluster.node(1).replicaHeardAtNanos(2);
-        Await.until("a heartbeat came", () -> cluster.node(1).replicaHeardAtNanos(2) > heardAtNanos + 400_000_000L);
+        Await.until(
+                "a heartbeat came",
+                Await.LONG,
+                () -> cluster.node(1).replicaHeardAtNanos(2) > heardAtNanos + 400_000_000L);
         assertThat(cluster.node(1).suspected).isEmpty();
     }
 

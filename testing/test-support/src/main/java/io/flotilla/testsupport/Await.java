@@ -1,15 +1,18 @@
-package io.flotilla.quorum.raft;
+package io.flotilla.testsupport;
 
 import java.time.Duration;
 import java.util.function.BooleanSupplier;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
-/** Awaitility with the settings of the Raft tests. A timeout is an {@link AssertionError}. */
+/** Awaitility that polls at once, often and on the caller's thread. A timeout is an {@link AssertionError}. */
 public final class Await {
+    /** For a condition whose delay is not under test. */
+    public static final Duration LONG = Duration.ofSeconds(30);
 
     private Await() {}
 
+    /** Waits up to ten seconds. */
     public static void until(String what, BooleanSupplier condition) {
         until(what, Duration.ofSeconds(10), condition);
     }

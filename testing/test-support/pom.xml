@@ -9,10 +9,16 @@
     <version>0.5.0-SNAPSHOT</version>
     <relativePath>../../pom.xml</relativePath>
   </parent>
-  <artifactId>flotilla-simulated-disk</artifactId>
-  <description>An in-memory Disk that loses, tears and corrupts writes, for the broker's tests and the simulator.</description>
+  <artifactId>flotilla-test-support</artifactId>
+  <description>What the tests of several modules share: a manual clock, waits, and the simulator's in-memory Disk.</description>
+
+  <properties>
+    <maven.deploy.skip>true</maven.deploy.skip>
+  </properties>
 
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-model</artifactId></dependency>
+    <!-- Every module's tests have it, and the simulator does not need it. -->
+    <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><scope>provided</scope></dependency>
   </dependencies>
 </project>
