@@ -113,11 +113,16 @@ final class Failover implements AutoCloseable {
 
     /** Destroys the source, forces the promotion and repoints the address. Returns what the command printed. */
     String run() {
-        address.cutOff();
-        address.destroy(source);
-        String output = mirror("--promote --force");
+        String output = promote();
         address.pointAt(standby);
         return output;
+    }
+
+    /** As {@link #run}, but applications stay cut off. */
+    String promote() {
+        address.cutOff();
+        address.destroy(source);
+        return mirror("--promote --force");
     }
 
     /** @param more keys and values in turn */

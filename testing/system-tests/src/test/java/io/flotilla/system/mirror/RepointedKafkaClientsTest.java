@@ -14,19 +14,23 @@ import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
+import io.flotilla.system.support.TransactionalRequests;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.apache.kafka.clients.consumer.CommitFailedException;
+import org.apache.kafka.clients.consumer.ConsumerGroupMetadata;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.TimeoutException;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -218,7 +222,7 @@ class RepointedKafkaClientsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"classic", "consumer"})
-    void groupMemberRejoinsAtTheCopiedOffset(String protocol) {
+    void groupMemberRejoinsAtTheCopiedOffset(String protocol) throws IOException {
         try (var failover = new Failover();
                 var member = failover.consumer("group.id", "billing", "group.protocol", protocol)) {
             failover.write("a", "b");
@@ -226,12 +230,34 @@ class RepointedKafkaClientsTest {
             readUntil(member, "b");
             member.commitSync();
             failover.awaitCopiedOffset("billing", 2);
-            failover.run();
+            ConsumerGroupMetadata onSource = member.groupMetadata();
+            failover.promote();
 
-            assertThatThrownBy(() -> member.commitSync(Map.of(PARTITION, new OffsetAndMetadata(9))))
-                    .isInstanceOf(CommitFailedException.class);
+            // Before the repointing: with the consumer protocol, a background thread rejoins and races with any commit.
+            assertThat(commitAs(onSource, failover.standby, 9)).containsExactly(Errors.UNKNOWN_MEMBER_ID);
+            failover.address.pointAt(failover.standby);
+            if (protocol.equals("classic")) { // rejoins only in poll
+                assertThatThrownBy(() -> member.commitSync(Map.of(PARTITION, new OffsetAndMetadata(9))))
+                        .isInstanceOf(CommitFailedException.class);
+            }
+            Await.until("the member rejoins", Failover.TIMEOUT, () -> {
+                assertThat(member.poll(Duration.ofMillis(100))).isEmpty();
+                return failover.standby.admin().groups().describeConsumerGroups(List.of("billing")).stream()
+                        .anyMatch(group -> !group.members().isEmpty());
+            });
             failover.write("c");
             assertThat(readUntil(member, "c")).containsExactly("c");
+        }
+    }
+
+    private static List<Errors> commitAs(ConsumerGroupMetadata member, InProcessCluster cluster, long offset)
+            throws IOException {
+        var request = KafkaRequests.commit(member.groupId(), TOPIC, offset)
+                .setMemberId(member.memberId())
+                .setGenerationIdOrMemberEpoch(member.generationId());
+        try (var socket = cluster.connect(1)) {
+            return TransactionalRequests.errors(
+                    TransactionalRequests.call(socket, request, 9, OffsetCommitResponseData.class));
         }
     }
 
