@@ -48,9 +48,6 @@ public final class ManualClock implements Clock {
     }
 
     public void passNanos(long nanos) {
-        if (nanos < 0) {
-            throw new IllegalArgumentException("time cannot go back: " + nanos + " ns");
-        }
         elapsedNanos.addAndGet(nanos);
     }
 
