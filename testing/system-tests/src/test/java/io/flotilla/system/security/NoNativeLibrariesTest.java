@@ -7,7 +7,6 @@ import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
-import io.flotilla.testkit.internal.LocalCluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -23,14 +22,8 @@ class NoNativeLibrariesTest {
     void votersConnectAndServeClientsWithTheTlsOfTheJdk(@TempDir Path folder) throws Exception {
         var ca = new CertificateAuthority(folder.resolve("secrets"));
         var layout = new ClusterLayout(List.of(1, 2), List.of(1, 2), List.of(1), false);
-        try (var cluster = new LocalCluster<NodeProcess>(layout, folder.resolve("nodes")) {
-            @Override
-            public Map<String, String> config(Map<String, String> more) {
-                Map<String, String> config = super.config(more);
-                config.putAll(new TlsClient(ca.ca(), null).config(layout.bootstrapServers()));
-                return config;
-            }
-        }) {
+        try (var cluster = new TlsCluster(layout, folder.resolve("nodes"))) {
+            cluster.useClientConfig(new TlsClient(ca.ca(), null).config(layout.bootstrapServers()));
             for (int id : layout.ids()) {
                 Map<String, String> keys = layout.properties(id, cluster.home(id), false);
                 keys.put("listener.security.protocol.map", "CLIENT:SSL,INTERNAL:SSL");

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
-import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
@@ -16,10 +15,8 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Scrape;
-import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
-import io.flotilla.testkit.internal.LocalCluster;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -44,7 +41,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -59,7 +55,10 @@ class SecurityRolloutTest {
     private static final int PARTITIONS = 3;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
-    private final Nodes cluster = new Nodes();
+    private final TlsCluster cluster = new TlsCluster(
+            ClusterLayout.combined(IDS.size()),
+            Path.of("target", "process", UUID.randomUUID().toString().substring(0, 8))
+                    .toAbsolutePath());
     private final CertificateAuthority oldCa =
             new CertificateAuthority(cluster.folder().resolve("old"));
     private final CertificateAuthority newCa =
@@ -304,53 +303,6 @@ class SecurityRolloutTest {
             Await.until("the sender stops", TIMEOUT, sender::isTerminated);
             producer.flush();
             producer.close();
-        }
-    }
-
-    /** Three combined nodes. Unlike with {@link TestCluster}, the client settings can change during a test. */
-    private static final class Nodes extends LocalCluster<NodeProcess> {
-        private Map<String, String> clientConfig = Map.of();
-        private @Nullable Admin current;
-
-        Nodes() {
-            super(
-                    ClusterLayout.combined(IDS.size()),
-                    Path.of("target", "process", UUID.randomUUID().toString().substring(0, 8))
-                            .toAbsolutePath());
-            IDS.forEach(id -> put(id, new NodeProcess(home(id), layout.properties(id, home(id), false))));
-        }
-
-        void useClientConfig(Map<String, String> config) {
-            closeAdmin();
-            clientConfig = config;
-        }
-
-        @Override
-        public Map<String, String> config(Map<String, String> more) {
-            Map<String, String> config = super.config(more);
-            config.putAll(clientConfig);
-            return config;
-        }
-
-        @Override
-        public Admin admin() {
-            if (current == null) {
-                current = new Admin(config(Map.of("default.api.timeout.ms", "10000")));
-            }
-            return current;
-        }
-
-        private void closeAdmin() {
-            if (current != null) {
-                current.close();
-                current = null;
-            }
-        }
-
-        @Override
-        public void close() {
-            closeAdmin();
-            super.close();
         }
     }
 }
