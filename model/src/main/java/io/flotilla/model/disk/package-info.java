@@ -1,6 +1,6 @@
 /**
  * The storage interface of logs. Knows no file system API and no log format; the real implementation is in the broker,
- * and the simulated one in the simulated-disk module.
+ * and the simulated one in the test-support module.
  */
 @NullMarked
 package io.flotilla.model.disk;
