@@ -96,7 +96,7 @@ class ArchitectureTest {
                 .contains(
                         "proto",
                         "model",
-                        "simulated-disk",
+                        "test-support",
                         "metadata-quorum",
                         "broker",
                         "client",
