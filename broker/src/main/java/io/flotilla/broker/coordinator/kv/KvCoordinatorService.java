@@ -9,7 +9,6 @@ import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
-import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.storage.directory.SpaceUse;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -38,14 +37,14 @@ public final class KvCoordinatorService implements Coordinator {
 
     private final CoordinatorRuntime.Ports ports;
     private final CoordinatorRuntime<KvStateMachine> runtime;
-    private final Authorizer authorizer;
+    private final KvAuthorizer authorizer;
     private final long waitingMax;
     private final LongAdder expiredLeases = new LongAdder();
 
     /** @param waiting the watches and lock requests that wait for a change */
     public record Usage(DescribeStoreResponse store, int waiting) {}
 
-    public KvCoordinatorService(CoordinatorRuntime.Ports ports, KvSettings settings, Authorizer authorizer) {
+    public KvCoordinatorService(CoordinatorRuntime.Ports ports, KvSettings settings, KvAuthorizer authorizer) {
         this.ports = ports;
         this.authorizer = authorizer;
         this.waitingMax = settings.waitingMax();

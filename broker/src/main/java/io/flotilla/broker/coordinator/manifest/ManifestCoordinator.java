@@ -8,6 +8,7 @@ import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
 import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.broker.remote.backup.CheckpointHandler;
 import io.flotilla.broker.remote.tiering.ManifestClient;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.delta.MetadataRecord;
@@ -33,7 +34,7 @@ import java.util.stream.IntStream;
  * Serves the manifests in the partitions of {@code __flotilla_remote} that this broker leads. Futures fail with a
  * FlotillaException. Thread-safe; never blocks.
  */
-public final class ManifestCoordinator implements Coordinator {
+public final class ManifestCoordinator implements Coordinator, CheckpointHandler.Manifests {
     /** Few, because every checkpoint writes to each one. */
     public static final int SHARDS = 4;
 
@@ -81,7 +82,7 @@ public final class ManifestCoordinator implements Coordinator {
         return submit(shardOf(ManifestCore.partition(request.getId())), core -> core.handle(request));
     }
 
-    /** Makes a shard that this broker leads keep the objects that these checkpoints may name. */
+    @Override
     public CompletableFuture<RetainedCheckpoints> retain(int shard, RetainedCheckpoints checkpoints) {
         return submit(shard, core -> core.retain(checkpoints));
     }

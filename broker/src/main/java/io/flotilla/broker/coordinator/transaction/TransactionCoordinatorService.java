@@ -19,6 +19,7 @@ import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.remote.backup.CheckpointHandler;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -43,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * Coordinates the transactional ids of the __transaction_state partitions that this broker leads, on a
  * {@link CoordinatorRuntime}. Checks no ACLs. Any thread may call it; callbacks run on any thread.
  */
-public final class TransactionCoordinatorService implements Coordinator {
+public final class TransactionCoordinatorService implements Coordinator, CheckpointHandler.Transactions {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionCoordinatorService.class);
 
     private static final long ID_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -194,6 +195,7 @@ public final class TransactionCoordinatorService implements Coordinator {
      * Commits no transaction until {@link #resumeCommits}, or for the given time, also in shards that load meanwhile.
      * Timeouts and new producers still abort, as a restore would. Completes once all earlier decisions are committed.
      */
+    @Override
     public CompletableFuture<?> parkCommits(long nanos) {
         parkedUntilNanos = clock.nanos() + nanos;
         var committed = new CompletableFuture<Boolean>();
@@ -205,7 +207,7 @@ public final class TransactionCoordinatorService implements Coordinator {
         return committed;
     }
 
-    /** Returns whether commits were still parked. */
+    @Override
     public boolean resumeCommits() {
         boolean parked = areCommitsParked();
         parkedUntilNanos = clock.nanos();

@@ -1,7 +1,5 @@
 package io.flotilla.broker.remote.backup;
 
-import io.flotilla.broker.coordinator.manifest.ManifestCoordinator;
-import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.membership.metadata.MetadataListener;
@@ -17,6 +15,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.internal.v1.CheckpointPhase;
 import io.flotilla.proto.internal.v1.CheckpointStepRequest;
 import io.flotilla.proto.internal.v1.CheckpointStepResponse;
+import io.flotilla.proto.internal.v1.RetainedCheckpoints;
 import io.flotilla.proto.internal.v1.ScrubPosition;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -41,8 +40,8 @@ public final class CheckpointHandler implements MetadataListener {
     private final CheckpointPorts ports;
     private final ControlLoop loop;
     private final LogSaver saver;
-    private final TransactionCoordinatorService transactions;
-    private final ManifestCoordinator manifests;
+    private final Transactions transactions;
+    private final Manifests manifests;
     /** The images since PARK, by revision, one of which the round saves. Empty unless this broker is parked. */
     private final Map<Long, MetadataImage> images = new TreeMap<>();
 
@@ -53,12 +52,27 @@ public final class CheckpointHandler implements MetadataListener {
     private volatile long newestMs;
     private volatile int stalePartitions;
 
+    /** This broker's transaction coordinator. Thread-safe. */
+    public interface Transactions {
+        /** Commits no transaction for the given time. Completes once all earlier decisions are committed. */
+        CompletableFuture<?> parkCommits(long nanos);
+
+        /** Ends the parking early. Returns whether commits were still parked. */
+        boolean resumeCommits();
+    }
+
+    /** This broker's manifest coordinator. Thread-safe. */
+    public interface Manifests {
+        /** Makes a shard that this broker leads keep the objects that these checkpoints may name. */
+        CompletableFuture<RetainedCheckpoints> retain(int shard, RetainedCheckpoints checkpoints);
+    }
+
     public CheckpointHandler(
             CheckpointPorts ports,
             ControlLoop metadataLoop,
             LogSaver saver,
-            TransactionCoordinatorService transactions,
-            ManifestCoordinator manifests) {
+            Transactions transactions,
+            Manifests manifests) {
         this.ports = ports;
         this.loop = metadataLoop;
         this.saver = saver;

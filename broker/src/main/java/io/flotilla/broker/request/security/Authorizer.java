@@ -1,6 +1,7 @@
 package io.flotilla.broker.request.security;
 
 import com.google.common.base.Ascii;
+import io.flotilla.broker.coordinator.kv.KvAuthorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -25,7 +26,7 @@ import java.util.function.Supplier;
  * Evaluates ACLs as Kafka's StandardAuthorizer does. The classes of {@code request.api} call it for every request.
  * Thread-safe.
  */
-public final class Authorizer {
+public final class Authorizer implements KvAuthorizer {
     /** Allows everything, and audits nothing. */
     public static final Authorizer DISABLED = new Authorizer(
             new Settings(false, Set.of(), false), Optional::empty, new AuditLog(line -> {}, new SystemClock()));
@@ -71,13 +72,14 @@ public final class Authorizer {
         return audit;
     }
 
+    @Override
     public boolean isUnrestricted(String principal) {
         return !settings.enabled()
                 || principal.equals(CallContext.INTERNAL)
                 || settings.superUsers().contains(principal(principal));
     }
 
-    /** Throws a retriable error while this principal's requests cannot be decided. */
+    @Override
     public void requireReady(String principal) {
         if (!isUnrestricted(principal) && metadata.get().isEmpty()) {
             throw NOT_READY.exception();
@@ -91,7 +93,7 @@ public final class Authorizer {
                 : metadata.get().map(image -> image.security().acls()).orElse(AclsImage.EMPTY);
     }
 
-    /** For filtering a listing; audits nothing. */
+    @Override
     public boolean allows(CallContext caller, AclOperation operation, Resource resource) {
         return isUnrestricted(caller.principal())
                 || metadata.get()
@@ -136,7 +138,7 @@ public final class Authorizer {
                 || (acl.allow() && caller.host().isEmpty());
     }
 
-    /** Returns the error if the operation is not allowed, and audits the denial. */
+    @Override
     public Optional<FlotillaError> check(CallContext caller, AclOperation operation, Resource resource) {
         return allows(caller, operation, resource)
                 ? Optional.empty()
@@ -177,7 +179,7 @@ public final class Authorizer {
                 : check(caller, AclOperation.IDEMPOTENT_WRITE, Resource.CLUSTER);
     }
 
-    /** Whether the operation is allowed on some resource of the type; audits nothing. */
+    @Override
     public boolean allowsAny(CallContext caller, AclOperation operation, Resource.Type type) {
         List<String> principals = List.of(principal(caller.principal()), Acl.ANY_USER);
         return isUnrestricted(caller.principal())
