@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator.share;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.replication.partition.Partition;
+import io.flotilla.broker.replication.verification.FinishedOffsetMessages;
 import io.flotilla.broker.storage.FinishedOffsets;
 import io.flotilla.broker.storage.ShareRetention;
 import io.flotilla.broker.storage.ShareRetention.Progress;
@@ -12,13 +13,10 @@ import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -33,9 +31,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class RetentionPoller {
     public static final long INTERVAL_MS = 1_000;
-
-    /** The most pages with unfinished records in one response. */
-    public static final int PAGES_MAX = 16_384;
 
     private static final Logger LOG = LoggerFactory.getLogger(RetentionPoller.class);
     private static final int IN_FLIGHT_MAX = 32;
@@ -89,14 +84,6 @@ public final class RetentionPoller {
         }
     }
 
-    public static FinishedOffsets decode(FinishedShareOffsets response) {
-        Map<Long, BitSet> pages = new HashMap<>();
-        response.getPagesList()
-                .forEach(page -> pages.put(
-                        page.getBaseOffset(), BitSet.valueOf(page.getBits().toByteArray())));
-        return new FinishedOffsets(response.getEndOffset(), pages);
-    }
-
     private static boolean needsPages(Partition replica) {
         ShareRetention retention = replica.log().shareRetention();
         return retention.excessBytes() > 0 || retention.discountsRemote();
@@ -104,7 +91,7 @@ public final class RetentionPoller {
 
     private void enqueue(List<Partition> due) {
         long sharing = due.stream().filter(RetentionPoller::needsPages).count();
-        int pagesMax = (int) Math.min(PAGES_MAX, pagesTotal / Math.max(1, sharing));
+        int pagesMax = (int) Math.min(FinishedOffsetMessages.PAGES_MAX, pagesTotal / Math.max(1, sharing));
         for (Partition replica : due) {
             if (polled.add(replica)) {
                 queued.add(new Poll(replica, needsPages(replica) ? pagesMax : 0));
@@ -161,7 +148,7 @@ public final class RetentionPoller {
         private FinishedOffsets onResponse(String group, FinishedShareOffsets response) {
             progress.add(new Progress(group, response.getScannedEpoch(), response.getLeaderEpoch()));
             pauseNanos += response.getPagesCount() * PAGE_PAUSE_NANOS;
-            return decode(response);
+            return FinishedOffsetMessages.decode(response);
         }
 
         private void complete(FinishedOffsets finished) {

@@ -1,6 +1,5 @@
 package io.flotilla.broker.replication.verification;
 
-import io.flotilla.broker.coordinator.share.RetentionPoller;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.replication.verification.DigestCollector.BrokerDigest;
 import io.flotilla.broker.storage.FinishedOffsets;
@@ -64,7 +63,8 @@ record ComparableDigests(
         long pages = range.getEndOffset() / FinishedOffsets.PAGE_OFFSETS
                 - range.getStartOffset() / FinishedOffsets.PAGE_OFFSETS
                 + 1;
-        var read = ReadFinishedOffsets.newBuilder().setMaxPages((int) Math.min(pages, RetentionPoller.PAGES_MAX));
+        var read =
+                ReadFinishedOffsets.newBuilder().setMaxPages((int) Math.min(pages, FinishedOffsetMessages.PAGES_MAX));
         read.getFromBuilder()
                 .setTopicId(range.getTopicId())
                 .setPartition(range.getPartition())

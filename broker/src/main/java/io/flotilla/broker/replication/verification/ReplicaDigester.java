@@ -3,7 +3,6 @@ package io.flotilla.broker.replication.verification;
 import com.google.common.collect.Iterables;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.coordinator.share.RetentionPoller;
 import io.flotilla.broker.replication.partition.request.DigestRange;
 import io.flotilla.broker.storage.FinishedOffsets;
 import io.flotilla.broker.storage.cleaner.OffsetMap;
@@ -58,7 +57,7 @@ public final class ReplicaDigester {
      */
     public static DigestReplicaResponse ofUnfinished(DigestRange range, List<FinishedShareOffsets> groups) {
         FinishedOffsets finished = groups.stream()
-                .map(RetentionPoller::decode)
+                .map(FinishedOffsetMessages::decode)
                 .reduce(FinishedOffsets.ALL, (left, right) -> left.intersect(right, Integer.MAX_VALUE));
         return run(range, new Unfinished(range, finished));
     }

@@ -7,10 +7,4 @@ package io.flotilla.broker.coordinator.transaction.core;
  */
 public record OpenWrites(ProducerIdAndEpoch producer, long number, Participants participant) {
     public static final long UNKNOWN_NUMBER = 0;
-
-    boolean belongTo(Transaction transaction) {
-        return producer.equals(transaction.producer())
-                && (number == UNKNOWN_NUMBER || number == transaction.number())
-                && transaction.participants().containsAll(participant);
-    }
 }

@@ -9,7 +9,7 @@ public record ProducerIdAndEpoch(long id, int epoch) {
     public static final ProducerIdAndEpoch NONE = new ProducerIdAndEpoch(-1, -1);
 
     /** The highest epoch that a producer gets. The one above it is left for the marker that fences it. */
-    static final int EPOCH_MAX = Short.MAX_VALUE - 1;
+    public static final int EPOCH_MAX = Short.MAX_VALUE - 1;
 
     /** Whether the producer needs a new id before its next epoch. */
     public boolean isExhausted() {
@@ -25,7 +25,7 @@ public record ProducerIdAndEpoch(long id, int epoch) {
     }
 
     /** Whether another cluster may have given the same id to the same transactional id. */
-    boolean isShared() {
+    public boolean isShared() {
         return IdRange.isShared(TransactionalProducerIds.allocatedId(id));
     }
 

@@ -12,4 +12,10 @@ public record Transaction(
     public Transaction withParticipants(Participants others) {
         return new Transaction(number, producer, startMs, others, revision);
     }
+
+    boolean includes(OpenWrites writes) {
+        return writes.producer().equals(producer)
+                && (writes.number() == OpenWrites.UNKNOWN_NUMBER || writes.number() == number)
+                && participants.containsAll(writes.participant());
+    }
 }

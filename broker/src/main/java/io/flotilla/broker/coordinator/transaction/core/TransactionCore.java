@@ -428,13 +428,13 @@ public final class TransactionCore {
         TransactionalIdState state = ids.withProducerId(writes.producer().id());
         if (state == null) {
             return ids.accept(true);
-        } else if ((state.ongoing() != null && writes.belongTo(state.ongoing()))
-                || (state.ended() != null && writes.belongTo(state.ended().transaction()))) {
+        } else if ((state.ongoing() != null && state.ongoing().includes(writes))
+                || (state.ended() != null && state.ended().transaction().includes(writes))) {
             return ids.accept(false);
         }
         boolean mayJoin = state.isEpochFresh()
                 && checkProducer(state, writes.producer()).isEmpty()
-                && writes.belongTo(current(state, now).withParticipants(writes.participant()));
+                && current(state, now).withParticipants(writes.participant()).includes(writes);
         if (mayJoin) {
             add(state, writes.participant(), revision, now);
         }

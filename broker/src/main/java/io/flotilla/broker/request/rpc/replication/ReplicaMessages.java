@@ -21,12 +21,12 @@ public final class ReplicaMessages {
     private ReplicaMessages() {}
 
     /** Throws IllegalArgumentException for a malformed topic id. */
-    static PartitionId partition(ReplicaPosition position) {
+    public static PartitionId partition(ReplicaPosition position) {
         return new PartitionId(Ids.topic(position.getTopicId()), position.getPartition());
     }
 
     /** Throws IllegalArgumentException for an unknown request type. */
-    static ReplicaRequest request(ReplicaPosition position) {
+    public static ReplicaRequest request(ReplicaPosition position) {
         return new ReplicaRequest(
                 position.getLeaderEpoch(),
                 position.getLogRevision(),
@@ -93,7 +93,7 @@ public final class ReplicaMessages {
         return position.build();
     }
 
-    static ReplicaAnswer response(PartitionId partition, ReplicaResponseHeader header, int batchesBytes) {
+    public static ReplicaAnswer response(PartitionId partition, ReplicaResponseHeader header, int batchesBytes) {
         ReplicaAnswer.Builder response = ReplicaAnswer.newBuilder()
                 .setTopicId(Ids.bytes(partition.topic()))
                 .setPartition(partition.partition())
