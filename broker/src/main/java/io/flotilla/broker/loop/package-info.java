@@ -1,4 +1,4 @@
-/** Event loops, their timers, and the threads that run them. Must not know what they run. */
+/** Event loops, their timers, their threads, and the logging of their failures. Must not know what they run. */
 @NullMarked
 package io.flotilla.broker.loop;
 

@@ -2,11 +2,11 @@ package io.flotilla.gateway.admin;
 
 import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.api.admin.AdminApi;
 import io.flotilla.broker.request.api.group.GroupApi;
 import io.flotilla.broker.request.api.share.ShareAdminApi;
-import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.queue.QueueApi;

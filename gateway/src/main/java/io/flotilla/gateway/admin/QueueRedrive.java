@@ -3,7 +3,7 @@ package io.flotilla.gateway.admin;
 import com.google.common.collect.Lists;
 import com.google.common.primitives.Ints;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;

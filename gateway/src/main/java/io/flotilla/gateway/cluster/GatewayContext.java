@@ -1,9 +1,9 @@
 package io.flotilla.gateway.cluster;
 
 import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.request.api.data.ProducerIdSource;
 import io.flotilla.broker.request.network.MemoryBudget;
-import io.flotilla.broker.request.network.MemoryPool;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

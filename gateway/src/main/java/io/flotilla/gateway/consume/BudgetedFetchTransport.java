@@ -1,6 +1,6 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.request.network.MemoryPool.Lease;
+import io.flotilla.broker.loop.memory.MemoryPool.Lease;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.routing.Location;
 import io.flotilla.gateway.cluster.GatewayContext;

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.consume;
 
-import io.flotilla.broker.request.network.MemoryPool;
-import io.flotilla.broker.request.network.MemoryPool.Lease;
+import io.flotilla.broker.loop.memory.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool.Lease;
 import io.flotilla.client.internal.fetch.FetchEvent;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -3,7 +3,7 @@ package io.flotilla.gateway.kv;
 import com.google.protobuf.UnknownFieldSet;
 import io.flotilla.broker.coordinator.kv.core.KvLimits;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.request.network.MemoryPool.Lease;
+import io.flotilla.broker.loop.memory.MemoryPool.Lease;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.gateway.stream.ConsumeMemory;

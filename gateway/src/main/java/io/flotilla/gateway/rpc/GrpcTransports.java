@@ -1,10 +1,10 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.metadata.MetadataApi;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.group.GroupTransport;

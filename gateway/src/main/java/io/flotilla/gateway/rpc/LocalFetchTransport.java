@@ -1,13 +1,13 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.loop.CallFailures;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.replication.partition.request.Cancellation;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.FetchParams;
 import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.FetchApi;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.broker.storage.segment.AbortedTransactions;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.LogSlice;

@@ -1,11 +1,11 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.loop.CallFailures;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.ProduceApi;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.client.internal.batch.ProduceResult;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.rpc.GrpcProduceTransport;

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.stream;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.request.network.MemoryPool.Lease;
+import io.flotilla.broker.loop.memory.MemoryPool.Lease;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.model.call.CallContext;

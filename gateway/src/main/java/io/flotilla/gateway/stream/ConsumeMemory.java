@@ -1,7 +1,7 @@
 package io.flotilla.gateway.stream;
 
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.request.network.MemoryBudget;
-import io.flotilla.broker.request.network.MemoryPool;
 
 /**
  * The shares of the node's memory budget for all streams that deliver to clients. Thread-safe.

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.request.network.MessagePool;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchCommand;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;

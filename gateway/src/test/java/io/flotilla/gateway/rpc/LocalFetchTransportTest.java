@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.loop.LoopSettings;
 import io.flotilla.broker.loop.PartitionLoop;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.replication.isr.CommittedPartition;
 import io.flotilla.broker.replication.isr.LastContactTimes;
 import io.flotilla.broker.replication.isr.ReplicaView;
@@ -21,7 +22,6 @@ import io.flotilla.broker.request.api.data.MetadataPartitionResolver;
 import io.flotilla.broker.request.api.data.ReplicaSelector;
 import io.flotilla.broker.request.api.data.RequestEvents;
 import io.flotilla.broker.request.api.data.StreamLimits;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.storage.Flusher;
 import io.flotilla.broker.storage.LogConfig;

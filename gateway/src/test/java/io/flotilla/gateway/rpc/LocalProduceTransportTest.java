@@ -2,11 +2,11 @@ package io.flotilla.gateway.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.MetadataPartitionResolver;
 import io.flotilla.broker.request.api.data.PartitionLookup;
 import io.flotilla.broker.request.api.data.StreamLimits;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.client.internal.batch.Acks;
 import io.flotilla.client.internal.batch.ProduceResult;

@@ -1,7 +1,7 @@
 package io.flotilla.kafka.api;
 
 import com.google.common.hash.Hashing;
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,9 @@
 package io.flotilla.kafka.api;
 
 import com.google.common.base.Ascii;
+import io.flotilla.broker.loop.ThrottledWarning;
+import io.flotilla.broker.loop.memory.MemoryPool;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.membership.metadata.TopicNameCache;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.admin.AdminApi;
@@ -14,9 +17,6 @@ import io.flotilla.broker.request.api.share.ShareAdminApi;
 import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
 import io.flotilla.broker.request.network.ClientSecurity;
 import io.flotilla.broker.request.network.MemoryBudget;
-import io.flotilla.broker.request.network.MemoryPool;
-import io.flotilla.broker.request.network.MessagePool;
-import io.flotilla.broker.request.network.ThrottledWarning;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.model.call.CallContext;

@@ -1,12 +1,12 @@
 package io.flotilla.kafka.api;
 
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendRequest;
 import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.broker.replication.partition.request.RecordRules;
 import io.flotilla.broker.request.api.data.ProduceApi;
 import io.flotilla.broker.request.network.CallMemory;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;

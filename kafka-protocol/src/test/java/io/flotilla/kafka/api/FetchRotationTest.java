@@ -2,8 +2,8 @@ package io.flotilla.kafka.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.request.api.TopicReference;
-import io.flotilla.broker.request.network.MemoryPool;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -2,15 +2,15 @@ package io.flotilla.kafka.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.loop.ThrottledWarning;
+import io.flotilla.broker.loop.memory.MemoryPool;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.membership.metadata.TopicNameCache;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.StreamLimits;
 import io.flotilla.broker.request.network.ClientSecurity;
 import io.flotilla.broker.request.network.ClientTransport;
 import io.flotilla.broker.request.network.MemoryBudget;
-import io.flotilla.broker.request.network.MemoryPool;
-import io.flotilla.broker.request.network.MessagePool;
-import io.flotilla.broker.request.network.ThrottledWarning;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.kafka.api.FetchSessionCache;
 import io.flotilla.kafka.api.KafkaContext;

@@ -1,6 +1,6 @@
 package io.flotilla.mirror.admin;
 
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.mirror.source.SourceAdmin;
 import io.flotilla.mirror.source.SourceCluster;
 import io.flotilla.mirror.source.Sources;

@@ -1,7 +1,7 @@
 package io.flotilla.mirror.fetch;
 
 import com.google.common.collect.Lists;
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.kafka.protocol.MirrorTag;
 import io.flotilla.mirror.fetch.PartitionCopy.Phase;
 import io.flotilla.mirror.source.Sources;

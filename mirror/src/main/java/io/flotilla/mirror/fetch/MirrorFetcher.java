@@ -3,7 +3,7 @@ package io.flotilla.mirror.fetch;
 import com.google.common.collect.Iterables;
 import com.google.common.primitives.Longs;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.request.network.ThrottledWarning;
+import io.flotilla.broker.loop.ThrottledWarning;
 import io.flotilla.mirror.fetch.PartitionCopy.Phase;
 import io.flotilla.mirror.source.SourceErrors;
 import io.flotilla.model.call.CallContext;

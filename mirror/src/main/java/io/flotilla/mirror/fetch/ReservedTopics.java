@@ -1,7 +1,7 @@
 package io.flotilla.mirror.fetch;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.request.network.ThrottledWarning;
+import io.flotilla.broker.loop.ThrottledWarning;
 import io.flotilla.mirror.compare.Selection;
 import io.flotilla.mirror.source.Sources;
 import io.flotilla.model.id.Endpoint;

@@ -1,6 +1,6 @@
 package io.flotilla.mirror.source;
 
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import java.nio.ByteBuffer;
 import java.util.IdentityHashMap;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.flotilla.mirror.source;
 
 import com.google.common.base.Preconditions;
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
 import java.io.IOException;

@@ -4,7 +4,7 @@ import com.google.common.base.Strings;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.mirror.compare.Source;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

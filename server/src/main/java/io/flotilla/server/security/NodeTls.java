@@ -1,7 +1,7 @@
 package io.flotilla.server.security;
 
 import com.google.common.base.Throwables;
-import io.flotilla.broker.request.network.ThrottledWarning;
+import io.flotilla.broker.loop.ThrottledWarning;
 import io.flotilla.client.internal.rpc.SecureChannels;
 import io.flotilla.client.internal.security.KeyMaterial;
 import io.flotilla.model.time.Clock;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.common.base.Throwables;
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.mirror.source.Credentials;
 import io.flotilla.mirror.source.NetworkSources;
 import io.flotilla.mirror.source.Sources;

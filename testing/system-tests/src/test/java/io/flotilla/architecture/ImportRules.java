@@ -254,6 +254,8 @@ final class ImportRules {
         return packageName.startsWith("io.flotilla.proto.")
                 || (packageName + ".").contains(".rpc.")
                 || isUnder("io.flotilla.broker.request.network", packageName)
+                || (packageName.equals("io.flotilla.broker.loop.memory")
+                        && outermostName(type).equals("MessagePool"))
                 || isUnder("io.flotilla.model.wire", packageName)
                 || (adapterPackage && outermostName(type).startsWith("Grpc"))
                 || isUnder("io.flotilla.server", packageName)

@@ -4,7 +4,7 @@ import com.google.common.collect.Maps;
 import io.flotilla.broker.coordinator.share.core.DeadLetter;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.v1.ConsumedRecord;
 import java.util.ArrayList;

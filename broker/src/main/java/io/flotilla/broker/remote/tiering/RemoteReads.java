@@ -1,10 +1,10 @@
 package io.flotilla.broker.remote.tiering;
 
 import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.broker.loop.ThrottledWarning;
 import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.replication.partition.request.RemoteReader;
-import io.flotilla.broker.request.network.ThrottledWarning;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.ReadClass;

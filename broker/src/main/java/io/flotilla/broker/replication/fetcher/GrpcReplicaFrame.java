@@ -1,6 +1,6 @@
 package io.flotilla.broker.replication.fetcher;
 
-import io.flotilla.broker.request.network.MessagePool;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.proto.internal.v1.FetchReplicaResponse;
 import java.nio.ByteBuffer;
 

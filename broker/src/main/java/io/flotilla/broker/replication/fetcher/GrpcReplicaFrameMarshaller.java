@@ -1,7 +1,7 @@
 package io.flotilla.broker.replication.fetcher;
 
 import com.google.protobuf.InvalidProtocolBufferException;
-import io.flotilla.broker.request.network.MessagePool;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.model.wire.IncomingMarshaller;
 import io.flotilla.model.wire.SplitMessage;
 import io.flotilla.proto.internal.v1.FetchReplicaResponse;

@@ -1,7 +1,7 @@
 package io.flotilla.broker.replication.fetcher;
 
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.peer.GrpcChannels;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.proto.internal.v1.FetchReplicaRequest;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.grpc.CallOptions;

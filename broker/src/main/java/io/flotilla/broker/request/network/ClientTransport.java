@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.network;
 
+import io.flotilla.broker.loop.ThrottledWarning;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.time.Clock;

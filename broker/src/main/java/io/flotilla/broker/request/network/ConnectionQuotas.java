@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.network;
 
+import io.flotilla.broker.loop.ThrottledWarning;
 import io.flotilla.model.time.Clock;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;

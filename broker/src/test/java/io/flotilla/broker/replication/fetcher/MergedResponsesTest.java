@@ -2,8 +2,8 @@ package io.flotilla.broker.replication.fetcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.replication.partition.replication.ReceivedResponse;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;

@@ -2,6 +2,8 @@ package io.flotilla.broker.request.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.loop.memory.MemoryPool;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.model.time.Clock;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;

@@ -2,6 +2,7 @@ package io.flotilla.sim.node;
 
 import io.flotilla.broker.coordinator.group.core.GroupSettings;
 import io.flotilla.broker.coordinator.group.core.classic.ClassicSettings;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.RetentionSweep;
 import io.flotilla.broker.replication.partition.context.PartitionStatus;
@@ -12,7 +13,6 @@ import io.flotilla.broker.replication.partition.request.DeleteRecordsParams;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.replication.replica.LogManager;
 import io.flotilla.broker.request.network.MemoryBudget;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.broker.request.rpc.CatchUpInterceptor;
 import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.RetentionPolicy;

@@ -1,6 +1,6 @@
 package io.flotilla.sim.source;
 
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.mirror.source.SourceAdmin;
 import io.flotilla.mirror.source.SourceErrors;
 import io.flotilla.mirror.source.Sources;

@@ -4,7 +4,7 @@ import static com.google.common.util.concurrent.Futures.getUnchecked;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.client.MirrorAdmin;
 import io.flotilla.client.NewTopic;
 import io.flotilla.mirror.source.Credentials;

@@ -1,10 +1,10 @@
 package io.flotilla.broker.request.rpc.data;
 
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.OffsetsApi;
 import io.flotilla.broker.request.api.data.ProduceApi;
 import io.flotilla.broker.request.api.data.ProducerIdSource;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.broker.request.rpc.BatchesResponse;
 import io.flotilla.broker.request.rpc.BatchesResponseMarshaller;
 import io.flotilla.broker.request.rpc.ListenerOptions;

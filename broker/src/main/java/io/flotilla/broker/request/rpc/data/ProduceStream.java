@@ -1,11 +1,11 @@
 package io.flotilla.broker.request.rpc.data;
 
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.ProduceApi;
 import io.flotilla.broker.request.network.CallMemory;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.broker.request.rpc.ResponseQueue;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;

@@ -1,6 +1,6 @@
 package io.flotilla.broker.request.rpc.data;
 
-import io.flotilla.broker.request.network.MessagePool;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.proto.v1.ProduceRequest;
 import java.nio.ByteBuffer;
 

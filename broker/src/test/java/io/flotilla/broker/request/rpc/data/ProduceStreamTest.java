@@ -3,11 +3,11 @@ package io.flotilla.broker.request.rpc.data;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.loop.SimulatedLoop;
+import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.MetadataPartitionResolver;
 import io.flotilla.broker.request.api.data.PartitionLookup;
 import io.flotilla.broker.request.api.data.StreamLimits;
-import io.flotilla.broker.request.network.MessagePool;
 import io.flotilla.broker.request.rpc.Await;
 import io.flotilla.broker.request.rpc.FakeCall;
 import io.flotilla.broker.request.rpc.StubBatches;

@@ -1,4 +1,4 @@
-package io.flotilla.broker.request.network;
+package io.flotilla.broker.loop.memory;
 
 import java.util.ArrayDeque;
 import java.util.LinkedHashSet;

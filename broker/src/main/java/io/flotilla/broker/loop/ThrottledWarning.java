@@ -1,4 +1,4 @@
-package io.flotilla.broker.request.network;
+package io.flotilla.broker.loop;
 
 import io.flotilla.model.time.Clock;
 import org.slf4j.Logger;

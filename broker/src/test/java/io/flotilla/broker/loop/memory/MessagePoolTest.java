@@ -1,8 +1,8 @@
-package io.flotilla.broker.request.network;
+package io.flotilla.broker.loop.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.request.network.MessagePool.Lease;
+import io.flotilla.broker.loop.memory.MessagePool.Lease;
 import io.flotilla.model.wire.RegionBytes;
 import io.flotilla.model.wire.SplicedMessage;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package io.flotilla.broker.request.network;
+package io.flotilla.broker.loop.memory;
 
 import io.flotilla.model.wire.MessageBytes;
 import io.grpc.HasByteBuffer;
