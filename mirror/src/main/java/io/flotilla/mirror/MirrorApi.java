@@ -2,8 +2,6 @@ package io.flotilla.mirror;
 
 import com.google.common.collect.Sets;
 import com.google.protobuf.Message;
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.api.data.ControllerRevision;
 import io.flotilla.mirror.admin.AsyncTask;
@@ -25,6 +23,8 @@ import io.flotilla.mirror.compare.Source;
 import io.flotilla.mirror.fetch.MirrorFetchers;
 import io.flotilla.mirror.source.SourceAdmin;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;

@@ -1,9 +1,9 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.replication.isr.Eligibility;
 import io.flotilla.broker.replication.partition.context.BrokerEndpoints;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.MetadataImage;
 import java.util.function.Supplier;

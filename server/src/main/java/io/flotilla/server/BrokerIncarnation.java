@@ -1,10 +1,10 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.membership.registration.BrokerLifecycle;
 import io.flotilla.broker.replication.isr.LastContactTimes;
 import io.flotilla.broker.request.rpc.replication.ReplicaStreams;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 

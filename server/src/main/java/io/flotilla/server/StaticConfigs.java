@@ -1,7 +1,7 @@
 package io.flotilla.server;
 
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;

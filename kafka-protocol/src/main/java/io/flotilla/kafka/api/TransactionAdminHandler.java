@@ -1,6 +1,5 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.broker.coordinator.transaction.core.Transaction;
 import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState.Phase;
@@ -19,6 +18,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import io.flotilla.model.transaction.Participants;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package io.flotilla.broker.coordinator.group;
 
-import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicCreated;

@@ -1,7 +1,7 @@
 package io.flotilla.broker.coordinator.runtime;
 
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 
 /** A feature's service on a {@link CoordinatorRuntime}, as the broker that hosts it sees it. */
 public interface Coordinator extends MetadataListener {

@@ -2,6 +2,7 @@ package io.flotilla.broker.membership.metadata;
 
 import io.flotilla.broker.membership.metadata.FeedMessage.DeltaPart;
 import io.flotilla.broker.membership.metadata.FeedMessage.SnapshotPart;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataDelta;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.Replay;

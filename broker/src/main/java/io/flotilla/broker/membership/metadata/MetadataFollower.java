@@ -6,6 +6,7 @@ import io.flotilla.broker.membership.metadata.FeedMessage.DeltaPart;
 import io.flotilla.broker.membership.metadata.FeedMessage.Progress;
 import io.flotilla.broker.membership.metadata.FeedMessage.SnapshotPart;
 import io.flotilla.broker.membership.metadata.MetadataFeed.ResumePoint;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;

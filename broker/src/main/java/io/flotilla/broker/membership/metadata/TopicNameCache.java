@@ -1,5 +1,7 @@
 package io.flotilla.broker.membership.metadata;
 
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;

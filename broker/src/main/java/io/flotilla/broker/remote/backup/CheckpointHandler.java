@@ -1,9 +1,9 @@
 package io.flotilla.broker.remote.backup;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.remote.store.ObjectKeys;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;

@@ -1,6 +1,5 @@
 package io.flotilla.broker.replication.replica;
 
-import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.replication.partition.context.TieringConfig;
 import io.flotilla.broker.replication.replica.ReplicaChange.Abandon;
 import io.flotilla.broker.replication.replica.ReplicaChange.AwaitLeader;
@@ -9,6 +8,7 @@ import io.flotilla.broker.replication.replica.ReplicaChange.BecomeLeader;
 import io.flotilla.broker.replication.replica.ReplicaChange.Remove;
 import io.flotilla.broker.replication.replica.ReplicaChange.Role;
 import io.flotilla.broker.replication.replica.ReplicaChange.Update;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;

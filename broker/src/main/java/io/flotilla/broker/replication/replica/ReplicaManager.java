@@ -2,8 +2,6 @@ package io.flotilla.broker.replication.replica;
 
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.loop.Loop;
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.context.PartitionConfig;
 import io.flotilla.broker.replication.partition.context.PartitionServices;
@@ -17,6 +15,8 @@ import io.flotilla.broker.replication.replica.ReplicaChange.Role;
 import io.flotilla.broker.replication.replica.ReplicaChange.Update;
 import io.flotilla.broker.storage.directory.MetadataPosition;
 import io.flotilla.broker.storage.directory.OpenLog;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;

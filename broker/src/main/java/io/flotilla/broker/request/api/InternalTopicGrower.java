@@ -1,10 +1,10 @@
 package io.flotilla.broker.request.api;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.peer.controller.ControllerForwarder;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;

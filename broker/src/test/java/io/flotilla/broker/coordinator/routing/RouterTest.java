@@ -4,7 +4,7 @@ import static io.flotilla.model.image.PartitionState.NO_LEADER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
-import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;

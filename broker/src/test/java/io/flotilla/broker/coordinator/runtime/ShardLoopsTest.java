@@ -10,7 +10,7 @@ import io.flotilla.broker.coordinator.group.core.request.GroupDescription;
 import io.flotilla.broker.loop.LoopSettings;
 import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.membership.metadata.Cluster;
-import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

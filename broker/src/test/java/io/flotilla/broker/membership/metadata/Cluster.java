@@ -1,5 +1,6 @@
 package io.flotilla.broker.membership.metadata;
 
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataDelta;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;

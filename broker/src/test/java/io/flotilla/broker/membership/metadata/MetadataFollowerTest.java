@@ -14,6 +14,8 @@ import io.flotilla.broker.membership.metadata.FeedMessage.DeltaPart;
 import io.flotilla.broker.membership.metadata.FeedMessage.Progress;
 import io.flotilla.broker.membership.metadata.FeedMessage.SnapshotPart;
 import io.flotilla.broker.membership.metadata.MetadataFeed.ResumePoint;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;

@@ -1,6 +1,8 @@
 package io.flotilla.broker.membership.metadata;
 
 import io.flotilla.broker.loop.ControlLoop;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.image.MetadataImage;
 import java.util.List;
 import java.util.Optional;

@@ -2,6 +2,7 @@ package io.flotilla.broker.membership.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;

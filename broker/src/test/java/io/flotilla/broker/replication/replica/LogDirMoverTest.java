@@ -9,9 +9,9 @@ import static io.flotilla.broker.membership.metadata.Cluster.threeBrokers;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.context.PartitionStatus.Role;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

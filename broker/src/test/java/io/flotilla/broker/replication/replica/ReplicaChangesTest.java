@@ -11,7 +11,6 @@ import static io.flotilla.broker.membership.metadata.Cluster.run;
 import static io.flotilla.broker.membership.metadata.Cluster.threeBrokers;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.replication.replica.ReplicaChange.Abandon;
 import io.flotilla.broker.replication.replica.ReplicaChange.AwaitLeader;
 import io.flotilla.broker.replication.replica.ReplicaChange.BecomeFollower;
@@ -19,6 +18,7 @@ import io.flotilla.broker.replication.replica.ReplicaChange.BecomeLeader;
 import io.flotilla.broker.replication.replica.ReplicaChange.Remove;
 import io.flotilla.broker.replication.replica.ReplicaChange.Role;
 import io.flotilla.broker.replication.replica.ReplicaChange.Update;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;

@@ -1,7 +1,7 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;

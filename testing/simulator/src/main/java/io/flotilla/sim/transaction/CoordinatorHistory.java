@@ -1,11 +1,11 @@
 package io.flotilla.sim.transaction;
 
 import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
-import io.flotilla.broker.coordinator.transaction.core.Participants;
-import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.coordinator.transaction.core.Transaction;
 import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.transaction.Participants;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.sim.check.CommittedLogs;
 import java.util.Collections;
 import java.util.HashMap;

@@ -1,8 +1,8 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.proto.v1.EndTransactionRequest;
 import io.flotilla.proto.v1.InitTransactionsRequest;
 import io.flotilla.proto.v1.TransactionServiceGrpc;

@@ -1,11 +1,11 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.coordinator.transaction.core.Participants;
-import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.coordinator.transaction.core.TransactionCore;
 import io.flotilla.broker.request.api.transaction.KafkaTransactionApi;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.transaction.Participants;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.sim.rpc.BrokerCalls.Call;

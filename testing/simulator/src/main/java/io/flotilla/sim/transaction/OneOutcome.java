@@ -1,10 +1,10 @@
 package io.flotilla.sim.transaction;
 
 import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
-import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.record.TransactionMarker;
+import io.flotilla.model.transaction.Participants;
 import io.flotilla.sim.check.CommittedLogs;
 import java.util.Map;
 import java.util.Optional;

@@ -1,7 +1,7 @@
 package io.flotilla.sim.transaction;
 
-import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.sim.check.CommittedLogs;
 import java.util.HashMap;
 import java.util.Map;

@@ -2,11 +2,11 @@ package io.flotilla.sim.transaction;
 
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.model.error.Outcome;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.TransactRequest;

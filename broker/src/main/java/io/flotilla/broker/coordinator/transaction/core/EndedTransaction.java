@@ -1,5 +1,7 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
+import io.flotilla.model.transaction.Participants;
+
 /**
  * A transaction whose outcome is decided.
  *

@@ -1,5 +1,9 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
+import io.flotilla.model.transaction.OpenWrites;
+import io.flotilla.model.transaction.Participants;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
+
 /**
  * One transaction of a transactional id.
  *

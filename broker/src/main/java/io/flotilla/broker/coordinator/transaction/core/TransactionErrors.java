@@ -3,6 +3,8 @@ package io.flotilla.broker.coordinator.transaction.core;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.transaction.Participants;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;

@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator.transaction.core;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.QuotaUsage;
+import io.flotilla.model.transaction.Participants;
 
 /**
  * Bounds the heap of the transactional ids that one broker coordinates. New ids are rejected at the limit. Existing ids

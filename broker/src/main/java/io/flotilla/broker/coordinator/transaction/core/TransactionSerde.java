@@ -4,6 +4,8 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.CoordinatorRecord;
+import io.flotilla.model.transaction.Participants;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.StoredEndedTransaction;
 import io.flotilla.proto.internal.v1.StoredPartitions;

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.util.Comparator;
 import java.util.Optional;

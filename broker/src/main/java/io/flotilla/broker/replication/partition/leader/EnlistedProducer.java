@@ -1,12 +1,12 @@
 package io.flotilla.broker.replication.partition.leader;
 
-import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendRequest;
 import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.broker.replication.partition.request.ForwardingAppendCallback;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

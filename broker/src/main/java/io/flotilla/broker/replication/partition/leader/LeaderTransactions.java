@@ -1,9 +1,5 @@
 package io.flotilla.broker.replication.partition.leader;
 
-import io.flotilla.broker.coordinator.transaction.core.Enlistment;
-import io.flotilla.broker.coordinator.transaction.core.OpenWrites;
-import io.flotilla.broker.coordinator.transaction.core.Participants;
-import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.replication.partition.context.PartitionContext;
 import io.flotilla.broker.replication.partition.leader.EnlistedProducer.Append;
 import io.flotilla.broker.replication.partition.request.AppendCallback;
@@ -15,6 +11,10 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.TransactionMarker;
+import io.flotilla.model.transaction.Enlistment;
+import io.flotilla.model.transaction.OpenWrites;
+import io.flotilla.model.transaction.Participants;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;

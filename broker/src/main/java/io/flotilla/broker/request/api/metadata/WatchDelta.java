@@ -4,7 +4,7 @@ import com.google.common.base.Suppliers;
 import com.google.common.collect.ContiguousSet;
 import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
-import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataDelta;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.AclSet;

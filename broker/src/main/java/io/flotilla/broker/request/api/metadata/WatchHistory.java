@@ -1,6 +1,6 @@
 package io.flotilla.broker.request.api.metadata;
 
-import io.flotilla.broker.membership.metadata.MetadataChange;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.image.MetadataImage;
 import java.util.ArrayList;
 import java.util.List;

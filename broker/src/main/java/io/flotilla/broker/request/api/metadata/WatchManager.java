@@ -2,11 +2,11 @@ package io.flotilla.broker.request.api.metadata;
 
 import io.flotilla.broker.loop.CallFailures;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.membership.metadata.MetadataChange;
-import io.flotilla.broker.membership.metadata.MetadataListener;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.network.LargeResponses;
 import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.model.delta.MetadataChange;
+import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import java.util.Iterator;

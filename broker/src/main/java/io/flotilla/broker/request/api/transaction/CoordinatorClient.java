@@ -1,10 +1,6 @@
 package io.flotilla.broker.request.api.transaction;
 
 import io.flotilla.broker.coordinator.routing.Router;
-import io.flotilla.broker.coordinator.transaction.core.Enlistment;
-import io.flotilla.broker.coordinator.transaction.core.OpenWrites;
-import io.flotilla.broker.coordinator.transaction.core.Participants;
-import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.broker.loop.Loop;
 import io.flotilla.broker.loop.LoopMember;
@@ -13,6 +9,10 @@ import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.replication.partition.request.TransactionClient;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.transaction.Enlistment;
+import io.flotilla.model.transaction.OpenWrites;
+import io.flotilla.model.transaction.Participants;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.EnlistRequest;
 import io.flotilla.proto.internal.v1.EnlistResponse;

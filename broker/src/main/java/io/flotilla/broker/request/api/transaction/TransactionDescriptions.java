@@ -1,7 +1,6 @@
 package io.flotilla.broker.request.api.transaction;
 
 import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
-import io.flotilla.broker.coordinator.transaction.core.Participants;
 import io.flotilla.broker.coordinator.transaction.core.Transaction;
 import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
@@ -14,6 +13,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.transaction.Participants;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.proto.internal.v1.ForwardTransactionRequest;
 import io.flotilla.proto.internal.v1.ForwardTransactionResponse;

@@ -1,7 +1,7 @@
 package io.flotilla.broker.replication.partition.request;
 
-import io.flotilla.broker.coordinator.transaction.core.Enlistment;
-import io.flotilla.broker.coordinator.transaction.core.OpenWrites;
+import io.flotilla.model.transaction.Enlistment;
+import io.flotilla.model.transaction.OpenWrites;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.LongConsumer;

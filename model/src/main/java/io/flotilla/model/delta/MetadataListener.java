@@ -1,4 +1,4 @@
-package io.flotilla.broker.membership.metadata;
+package io.flotilla.model.delta;
 
 /** Receives each change of the applied metadata, in order, on the follower's loop. Must not block on other loops. */
 @FunctionalInterface

@@ -1,4 +1,4 @@
-package io.flotilla.broker.coordinator.transaction.core;
+package io.flotilla.model.transaction;
 
 /**
  * Transactional writes that a participant holds, and for which it has no marker.

@@ -1,6 +1,5 @@
-package io.flotilla.broker.membership.metadata;
+package io.flotilla.model.delta;
 
-import io.flotilla.model.delta.MetadataDelta;
 import io.flotilla.model.image.MetadataImage;
 import java.util.Optional;
 

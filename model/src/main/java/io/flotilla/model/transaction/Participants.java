@@ -1,4 +1,4 @@
-package io.flotilla.broker.coordinator.transaction.core;
+package io.flotilla.model.transaction;
 
 import io.flotilla.model.id.PartitionId;
 import java.util.Collection;

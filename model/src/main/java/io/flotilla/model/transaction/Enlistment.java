@@ -1,4 +1,4 @@
-package io.flotilla.broker.coordinator.transaction.core;
+package io.flotilla.model.transaction;
 
 /**
  * A request to add participants to a producer's current transaction, which starts one if necessary.
