@@ -2,6 +2,8 @@ package io.flotilla.server;
 
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.membership.clock.BrokerClock;
+import io.flotilla.broker.membership.controller.GrpcControllerForwarder;
+import io.flotilla.broker.membership.controller.GrpcFeatureCheck;
 import io.flotilla.broker.membership.metadata.AppliedMetadata;
 import io.flotilla.broker.membership.metadata.KnownVoters;
 import io.flotilla.broker.membership.metadata.TopicNameCache;
@@ -11,8 +13,6 @@ import io.flotilla.broker.membership.registration.ProducerIds;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.peer.GrpcRelay;
-import io.flotilla.broker.peer.controller.GrpcControllerForwarder;
-import io.flotilla.broker.peer.controller.GrpcFeatureCheck;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.broker.replication.verification.ScrubVerifier;

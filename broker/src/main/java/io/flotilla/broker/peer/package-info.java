@@ -1,4 +1,4 @@
-/** Requests to other brokers and to the active controller. Must not know the request layer. */
+/** Channels to other nodes, and requests to other brokers. Must not know what the requests mean. */
 @NullMarked
 package io.flotilla.broker.peer;
 

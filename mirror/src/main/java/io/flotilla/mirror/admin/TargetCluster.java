@@ -2,9 +2,9 @@ package io.flotilla.mirror.admin;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.membership.controller.ControllerForwarder;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.peer.GrpcPeerClient;
-import io.flotilla.broker.peer.controller.ControllerForwarder;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.admin.AdminApi;
 import io.flotilla.broker.request.api.group.GroupApi;

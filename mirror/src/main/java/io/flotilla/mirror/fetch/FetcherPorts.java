@@ -2,7 +2,7 @@ package io.flotilla.mirror.fetch;
 
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.loop.memory.MemoryPool;
-import io.flotilla.broker.peer.controller.ControllerForwarder;
+import io.flotilla.broker.membership.controller.ControllerForwarder;
 import io.flotilla.broker.request.api.data.MirrorLogs;
 import io.flotilla.mirror.source.Sources;
 import io.flotilla.model.image.MetadataImage;

@@ -2,10 +2,10 @@ package io.flotilla.server.backup;
 
 import com.google.common.collect.Iterables;
 import io.flotilla.broker.coordinator.manifest.PageStore;
+import io.flotilla.broker.coordinator.manifest.SavedManifests;
 import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.broker.remote.backup.Checkpoints;
 import io.flotilla.broker.remote.backup.SavedLogs;
-import io.flotilla.broker.remote.backup.SavedManifests;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;

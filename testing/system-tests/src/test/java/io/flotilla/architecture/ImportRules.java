@@ -248,6 +248,7 @@ final class ImportRules {
                         "io.flotilla.chaos.workload",
                         "io.flotilla.broker.peer",
                         "io.flotilla.broker.replication.fetcher",
+                        "io.flotilla.broker.membership.controller",
                         "io.flotilla.broker.membership.registration",
                         "io.flotilla.broker.membership.metadata")
                 .anyMatch(root -> isUnder(root, packageName));

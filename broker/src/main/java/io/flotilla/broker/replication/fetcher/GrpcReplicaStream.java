@@ -2,7 +2,6 @@ package io.flotilla.broker.replication.fetcher;
 
 import io.flotilla.broker.replication.partition.replication.ReceivedResponse;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
-import io.flotilla.broker.request.rpc.replication.ReplicaMessages;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;

@@ -1,6 +1,6 @@
 package io.flotilla.broker.request.api;
 
-import io.flotilla.broker.peer.controller.ControllerForwarder;
+import io.flotilla.broker.membership.controller.ControllerForwarder;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;

@@ -1,7 +1,7 @@
 package io.flotilla.broker.request.api;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.peer.controller.ControllerForwarder;
+import io.flotilla.broker.membership.controller.ControllerForwarder;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataListener;

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.broker.coordinator.manifest.core.ManifestCore;
 import io.flotilla.broker.coordinator.manifest.core.PageTask;
 import io.flotilla.broker.remote.backup.SavedLogs;
-import io.flotilla.broker.remote.backup.SavedManifests;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;

@@ -2,8 +2,8 @@ package io.flotilla.server.backup.topic;
 
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.coordinator.manifest.SavedManifests;
 import io.flotilla.broker.remote.backup.SavedLogs;
-import io.flotilla.broker.remote.backup.SavedManifests;
 import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.InternalTopics;

@@ -3,7 +3,7 @@ package io.flotilla.broker.request.api.admin;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import io.flotilla.broker.peer.controller.ControllerForwarder;
+import io.flotilla.broker.membership.controller.ControllerForwarder;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.data.MirrorLogs;
 import io.flotilla.broker.request.security.Authorizer;

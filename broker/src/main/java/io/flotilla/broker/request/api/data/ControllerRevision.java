@@ -1,6 +1,6 @@
 package io.flotilla.broker.request.api.data;
 
-import io.flotilla.broker.peer.controller.ControllerForwarder;
+import io.flotilla.broker.membership.controller.ControllerForwarder;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.DescribeQuorumResponse;

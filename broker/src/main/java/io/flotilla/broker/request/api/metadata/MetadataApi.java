@@ -4,9 +4,9 @@ import static io.flotilla.model.security.AclOperation.DESCRIBE;
 
 import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.membership.controller.ControllerForwarder;
 import io.flotilla.broker.membership.metadata.AppliedMetadata;
 import io.flotilla.broker.peer.CompletableFutures;
-import io.flotilla.broker.peer.controller.ControllerForwarder;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.request.network.LargeResponses;

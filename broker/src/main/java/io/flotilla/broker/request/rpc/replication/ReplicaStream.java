@@ -1,6 +1,7 @@
 package io.flotilla.broker.request.rpc.replication;
 
 import io.flotilla.broker.loop.LoopMember;
+import io.flotilla.broker.replication.fetcher.ReplicaMessages;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.replication.FollowerStream;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.coordinator.manifest.SavedManifests;
 import io.flotilla.broker.remote.backup.SavedLogs;
-import io.flotilla.broker.remote.backup.SavedManifests;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.record.BatchPatch;

@@ -1,4 +1,4 @@
-package io.flotilla.broker.request.rpc.replication;
+package io.flotilla.broker.replication.fetcher;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;

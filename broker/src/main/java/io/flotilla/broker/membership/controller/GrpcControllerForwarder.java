@@ -1,4 +1,4 @@
-package io.flotilla.broker.peer.controller;
+package io.flotilla.broker.membership.controller;
 
 import com.google.common.util.concurrent.ListenableFuture;
 import io.flotilla.broker.loop.CallLoop;

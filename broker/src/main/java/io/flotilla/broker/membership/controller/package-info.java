@@ -1,5 +1,5 @@
 /** Forwards admin requests to the active controller. Must not know the client protocols. */
 @NullMarked
-package io.flotilla.broker.peer.controller;
+package io.flotilla.broker.membership.controller;
 
 import org.jspecify.annotations.NullMarked;

@@ -1,8 +1,7 @@
-package io.flotilla.broker.remote.backup;
+package io.flotilla.broker.coordinator.manifest;
 
-import io.flotilla.broker.coordinator.manifest.Orphans;
-import io.flotilla.broker.coordinator.manifest.PageStore;
 import io.flotilla.broker.coordinator.manifest.core.ManifestCore;
+import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.replication.partition.request.TieredLog;
 import io.flotilla.model.id.PartitionId;

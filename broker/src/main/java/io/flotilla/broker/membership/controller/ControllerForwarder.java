@@ -1,4 +1,4 @@
-package io.flotilla.broker.peer.controller;
+package io.flotilla.broker.membership.controller;
 
 import io.flotilla.model.call.CallContext;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;

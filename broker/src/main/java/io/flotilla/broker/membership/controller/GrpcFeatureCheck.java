@@ -1,4 +1,4 @@
-package io.flotilla.broker.peer.controller;
+package io.flotilla.broker.membership.controller;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.MoreExecutors;

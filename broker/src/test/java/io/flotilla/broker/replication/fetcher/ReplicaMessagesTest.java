@@ -1,4 +1,4 @@
-package io.flotilla.broker.request.rpc.replication;
+package io.flotilla.broker.replication.fetcher;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
