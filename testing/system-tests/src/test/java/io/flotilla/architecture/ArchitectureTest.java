@@ -153,8 +153,8 @@ class ArchitectureTest {
     }
 
     @Test
-    void storageIsIndependentOfTheRestOfTheBroker() {
-        ImportRules.STORAGE_IS_INDEPENDENT.check(classes);
+    void brokerPackagesDependOneWay() {
+        ImportRules.BROKER_LAYERS.check(classes);
     }
 
     @Test

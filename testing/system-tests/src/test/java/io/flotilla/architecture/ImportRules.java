@@ -1,8 +1,6 @@
 package io.flotilla.architecture;
 
 import static com.tngtech.archunit.base.DescribedPredicate.describe;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
-import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideOutsideOfPackages;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
@@ -12,6 +10,8 @@ import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.lang.CompositeArchRule;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
@@ -21,6 +21,10 @@ import java.util.stream.Stream;
 final class ImportRules {
     private static final Set<String> FILE_CLASSES =
             Set.of("File", "FileInputStream", "FileOutputStream", "FileReader", "FileWriter", "RandomAccessFile");
+
+    /** The broker's packages. Each may depend only on those after it. */
+    private static final List<String> BROKER_PACKAGES =
+            List.of("request", "coordinator", "remote", "membership", "replication", "peer", "storage", "loop");
 
     private ImportRules() {}
 
@@ -150,13 +154,8 @@ final class ImportRules {
             .haveFullyQualifiedName("io.flotilla.broker.replication.partition.Partition")
             .because("every client protocol must pass through broker.request.api");
 
-    static final ArchRule STORAGE_IS_INDEPENDENT = noClasses()
-            .that()
-            .resideInAnyPackage("io.flotilla.broker.storage..", "io.flotilla.broker.loop..")
-            .should()
-            .dependOnClassesThat(resideInAPackage("io.flotilla.broker..")
-                    .and(resideOutsideOfPackages("io.flotilla.broker.storage..", "io.flotilla.broker.loop..")))
-            .because("tools open logs without a broker; storage needs only the threads that run its flushers");
+    static final ArchRule BROKER_LAYERS = brokerLayers()
+            .because("a package can be understood without those above it, and tools open logs without a broker");
 
     /** An allowlist, so that the runtime cannot import a coordinator that is added later either. */
     static final ArchRule COORDINATOR_RUNTIME_KNOWS_NO_FEATURE = classes()
@@ -173,7 +172,6 @@ final class ImportRules {
                     "io.flotilla.broker.coordinator.runtime..",
                     "io.flotilla.broker.storage..",
                     "io.flotilla.broker.loop..",
-                    "io.flotilla.broker.membership.metadata..",
                     "io.flotilla.broker.replication.partition..")
             .because("every coordinator shares the runtime, and plugs in through CoordinatorStateMachine");
 
@@ -239,6 +237,28 @@ final class ImportRules {
     static boolean isMember(JavaAccess<?> access, String owner, Set<String> names) {
         return access.getTargetOwner().getName().equals(owner)
                 && names.contains(access.getTarget().getName());
+    }
+
+    /** Also rejects a broker class outside the listed packages, through which a cycle could pass. */
+    private static ArchRule brokerLayers() {
+        List<String> packages = BROKER_PACKAGES.stream()
+                .map(name -> "io.flotilla.broker." + name + "..")
+                .toList();
+        CompositeArchRule rule = CompositeArchRule.of(classes()
+                .that()
+                .resideInAPackage("io.flotilla.broker..")
+                .should()
+                .resideInAnyPackage(packages.toArray(String[]::new)));
+        for (int layer = 1; layer < packages.size(); layer++) {
+            rule = rule.and(noClasses()
+                    .that()
+                    .resideInAPackage(packages.get(layer))
+                    .should()
+                    .dependOnClassesThat()
+                    .resideInAnyPackage(packages.subList(0, layer).toArray(String[]::new))
+                    .allowEmptyShould(true));
+        }
+        return rule;
     }
 
     private static boolean mayUseGrpc(JavaClass type) {

@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Shows that each architecture rule rejects a violation, and that selected exceptions are accepted. */
@@ -62,12 +63,30 @@ class RuleViolationsTest {
                         + " class Shard { io.flotilla.broker.coordinator.share.Queue q; }");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "coordinator, request",
+        "remote, coordinator",
+        "membership, remote",
+        "replication, membership",
+        "replication, request",
+        "peer, replication",
+        "storage, peer",
+        "storage, replication",
+        "loop, storage"
+    })
+    void brokerPackageThatImportsAHigherOneIsRejected(String lower, String higher) throws IOException {
+        assertRejected(ImportRules.BROKER_LAYERS, brokerDependency(lower, higher));
+    }
+
     @Test
-    void storageThatImportsReplicationIsRejected() throws IOException {
-        assertRejected(
-                ImportRules.STORAGE_IS_INDEPENDENT,
-                "package io.flotilla.broker.replication; public class Isr {}",
-                "package io.flotilla.broker.storage.segment; class Log { io.flotilla.broker.replication.Isr isr; }");
+    void brokerPackageThatImportsALowerOneIsAccepted() throws IOException {
+        assertAccepted(ImportRules.BROKER_LAYERS, brokerDependency("coordinator", "replication"));
+    }
+
+    @Test
+    void brokerPackageOutsideTheLayersIsRejected() throws IOException {
+        assertRejected(ImportRules.BROKER_LAYERS, "package io.flotilla.broker.misc; class Thing {}");
     }
 
     @Test
@@ -295,6 +314,13 @@ class RuleViolationsTest {
                 "package io.flotilla.quorum.placement; class Placer { Object[] o = {"
                         + "new java.util.LinkedHashMap<String, String>(), new java.util.TreeSet<String>(),"
                         + "java.util.Set.of(1), java.util.Map.of(1, 2), java.util.List.of(1, 2, 3)}; }");
+    }
+
+    private static String[] brokerDependency(String from, String to) {
+        return new String[] {
+            "package io.flotilla.broker." + to + ".part; public class Used {}",
+            "package io.flotilla.broker." + from + "; class User { io.flotilla.broker." + to + ".part.Used used; }"
+        };
     }
 
     private void assertRejected(ArchRule rule, String... sources) throws IOException {
