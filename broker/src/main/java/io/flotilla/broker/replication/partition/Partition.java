@@ -6,7 +6,6 @@ import io.flotilla.broker.replication.isr.CommittedPartition;
 import io.flotilla.broker.replication.isr.LeaderStart;
 import io.flotilla.broker.replication.isr.LeaderState;
 import io.flotilla.broker.replication.partition.context.CommittedLogPublisher;
-import io.flotilla.broker.replication.partition.context.LogWriter;
 import io.flotilla.broker.replication.partition.context.PartitionConfig;
 import io.flotilla.broker.replication.partition.context.PartitionContext;
 import io.flotilla.broker.replication.partition.context.PartitionStatus;
@@ -44,9 +43,7 @@ import io.flotilla.broker.storage.FinishedOffsets;
 import io.flotilla.broker.storage.FlushTask;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.ShareRetention;
-import io.flotilla.broker.storage.directory.PausedLog;
 import io.flotilla.broker.storage.directory.SpaceUse;
-import io.flotilla.broker.storage.file.LogFolder;
 import io.flotilla.broker.storage.producer.ActiveProducer;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.LogCorruption;
@@ -61,7 +58,6 @@ import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.record.BatchValidator;
 import io.flotilla.model.record.TransactionMarker;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -82,11 +78,9 @@ public final class Partition implements FollowerPartition {
     /** In place of a request's leader epoch, skips the epoch check. */
     public static final int ANY_EPOCH = EpochEnd.NO_EPOCH;
 
-    /** Once a pause has deferred this many tasks, client requests fail with OVERLOADED. */
-    static final int DEFERRED_TASKS_MAX = 10_000;
-
     private final Loop loop;
     private final PartitionContext context;
+    private final PartitionExecutor executor;
     private final ValidationQueue validations;
     private final FlushScheduler syncs;
     private final AsyncSegmentDeletion segmentDeletion;
@@ -107,26 +101,6 @@ public final class Partition implements FollowerPartition {
     private PartitionTopicConfig requestedBounds;
     private boolean drainRequested;
 
-    /** Tasks that reached the loop during a pause, in arrival order. The loop keeps serving other partitions. */
-    private final ArrayDeque<Runnable> deferred = new ArrayDeque<>(0);
-
-    /** The size of the leader's batches in those tasks. */
-    private long deferredBatchBytes;
-
-    private volatile boolean deferredFull;
-    private @Nullable Consumer<LogPause> pauseRequest;
-    private @Nullable LogPause activePause;
-    private long pausedAtNanos;
-
-    /** Another thread is changing the log; see {@link LogWriter}. */
-    private boolean writingOffLoop;
-
-    /** Tasks are deferred behind the first append; see {@link #runOrDeferAppend}. */
-    private boolean yielding;
-
-    /** This leader's task in {@link Loop#firstAppends}, if any. */
-    private @Nullable Runnable firstAppend;
-
     public Partition(PartitionConfig config, PartitionTopicConfig bounds) {
         this.loop = config.loop();
         this.requestedBounds = bounds;
@@ -138,6 +112,7 @@ public final class Partition implements FollowerPartition {
                 task -> execute(() -> guard(task)),
                 this::startCorruptionCheck,
                 this::writeOffLoop);
+        this.executor = new PartitionExecutor(loop, context, this::isLeader, this::publishCommittedLog);
         this.syncs = new FlushScheduler(context, this::onSynced);
         this.segmentDeletion = new AsyncSegmentDeletion(context, this::onSegmentsRenamed);
         this.corruptionChecker = new CorruptionChecker(context);
@@ -145,7 +120,7 @@ public final class Partition implements FollowerPartition {
         long highWatermark = Math.max(log.logStart(), Math.min(log.highWatermark(), log.logEnd()));
         this.role = new InactiveReplica(Role.IDLE, ANY_EPOCH, highWatermark, () -> noLeader(ANY_EPOCH));
         this.status = role.status();
-        this.validations = new ValidationQueue(context, () -> role instanceof LeaderReplica, this::appendInOrder);
+        this.validations = new ValidationQueue(context, this::isLeader, this::appendInOrder);
         registerListeners(log);
     }
 
@@ -417,6 +392,10 @@ public final class Partition implements FollowerPartition {
         publishCommittedLog();
     }
 
+    private boolean isLeader() {
+        return role instanceof LeaderReplica;
+    }
+
     private boolean isTerminated() {
         return status.role() == Role.OFFLINE || status.role() == Role.STOPPED;
     }
@@ -425,7 +404,7 @@ public final class Partition implements FollowerPartition {
 
     /** Appends batches to the leader's log and acknowledges them according to the request's acks. */
     public void append(AppendRequest request, AppendCallback callback) {
-        if (deferredFull || !loop.offer(() -> runOrDeferAppend(() -> validations.add(request, callback)))) {
+        if (!executor.offerAppend(() -> validations.add(request, callback))) {
             context.rejectedProducers().add(request.batches());
             request.reject(callback, overloaded());
         }
@@ -450,7 +429,7 @@ public final class Partition implements FollowerPartition {
                 request.reject(callback, role.unavailableError());
             }
         };
-        if (deferredFull || !loop.offer(() -> runOrDeferAppend(() -> guard(append)))) {
+        if (!executor.offerAppend(() -> guard(append))) {
             request.reject(callback, overloaded());
         }
     }
@@ -584,7 +563,7 @@ public final class Partition implements FollowerPartition {
     /** Handles a follower's request. A fetch may wait for records; the same follower's next fetch replaces it. */
     public void onReplicaRequest(FollowerStream from, ReplicaRequest request, ReplicaResponseCallback callback) {
         if (request.type() instanceof ReplicaRequestType.Report) {
-            loop.executeNonBlocking(() -> runOrDefer(() -> onReport(from, request, callback)));
+            executor.executeNonBlocking(() -> onReport(from, request, callback));
         } else {
             dispatch(current -> current.onReplicaRequest(from, request, callback));
         }
@@ -625,17 +604,13 @@ public final class Partition implements FollowerPartition {
             return;
         }
         loop.execute(() -> {
-            if (isPaused() && deferredBatchBytes >= context.settings().replicaFetchBytesMax()) {
+            if (executor.isFullOfBatches()) {
                 // The leader renews the fetch, which would take the credit of all partitions of its stream.
                 long session = response.header().session();
                 consumed.run();
-                runOrDefer(() -> guard(() -> role.onResponseDropped(leaderId, session)));
+                executor.runOrDefer(() -> guard(() -> role.onResponseDropped(leaderId, session)));
             } else {
-                deferredBatchBytes += bytes;
-                runOrDeferAppend(() -> {
-                    deferredBatchBytes -= bytes;
-                    task.run();
-                });
+                executor.runOrDeferBatches(bytes, task);
             }
         });
     }
@@ -718,9 +693,9 @@ public final class Partition implements FollowerPartition {
     private void publishCommittedLog() {
         maybeEndFirstAppend();
         context.updateTiering(role instanceof LeaderReplica || role instanceof UncleanLeader ? role : null);
-        if (role instanceof LeaderReplica && !isPaused()) {
+        if (role instanceof LeaderReplica && !executor.isPaused()) {
             publisher().publish(log(), role.highWatermark(), role.leaderEpoch());
-        } else if (role instanceof FollowerReplica follower && follower.servesConsumers() && !isPaused()) {
+        } else if (role instanceof FollowerReplica follower && follower.servesConsumers() && !executor.isPaused()) {
             publisher().publishAsFollower(log(), role.highWatermark(), role.leaderEpoch());
         } else {
             publisher().withdraw();
@@ -787,7 +762,7 @@ public final class Partition implements FollowerPartition {
      */
     public void pause(Consumer<LogPause> onPaused) {
         execute(() -> {
-            pauseRequest = onPaused;
+            executor.requestPause(onPaused);
             maybeCompleteStopOrPause();
         });
     }
@@ -799,20 +774,12 @@ public final class Partition implements FollowerPartition {
         List<Runnable> stopped = List.copyOf(stopCallbacks);
         stopCallbacks.clear();
         stopped.forEach(Runnable::run);
-        Consumer<LogPause> onPaused = pauseRequest;
-        if (onPaused != null && !isTerminated() && log().corruption() == null) {
-            pauseRequest = null;
-            pausedAtNanos = context.nowNanos();
-            // Straight to the loop: execute() would defer the task that ends the pause.
-            activePause = new LogPause(PausedLog.of(log()), end -> loop.execute(() -> resume(end)));
-            publishCommittedLog();
-            context.keepTicking();
-            onPaused.accept(activePause);
+        if (executor.isPauseRequested() && !isTerminated() && log().corruption() == null) {
+            executor.beginPause(this::onPauseEnded);
         }
     }
 
-    private void resume(LogPause.End end) {
-        activePause = null;
+    private void onPauseEnded(LogPause.End end) {
         if (end.moved() != null) {
             syncs.beforeMove();
             context.moveTo(end.moved());
@@ -821,32 +788,10 @@ public final class Partition implements FollowerPartition {
         } else if (end.lost() != null) {
             goOffline(end.lost());
         }
-        runDeferred();
     }
 
     private void writeOffLoop(List<Runnable> steps, Consumer<@Nullable RuntimeException> onDone) {
-        writingOffLoop = true;
-        publishCommittedLog();
-        BlockingSteps.run(
-                context.services().readers().truncations(log().view()),
-                steps,
-                failure -> loop.execute(() -> {
-                    writingOffLoop = false;
-                    guard(() -> onDone.accept(failure));
-                    runDeferred();
-                }));
-    }
-
-    private boolean isPaused() {
-        return activePause != null || writingOffLoop;
-    }
-
-    private void runDeferred() {
-        context.markDirty();
-        while (!isDeferring() && !deferred.isEmpty()) { // a deferred task may pause again
-            deferred.remove().run();
-        }
-        deferredFull = deferred.size() >= DEFERRED_TASKS_MAX;
+        executor.writeOffLoop(steps, failure -> guard(() -> onDone.accept(failure)));
     }
 
     // ---- event loop ----------------------------------------------------------------------------------------------
@@ -856,47 +801,17 @@ public final class Partition implements FollowerPartition {
     }
 
     private void execute(Runnable task) {
-        loop.execute(() -> {
-            if (firstAppend != null) { // a role change or a follower must not wait for other partitions to commit
-                loop.firstAppends().start(firstAppend);
-            }
-            runOrDefer(task);
-        });
+        executor.execute(task);
     }
 
     private void submit(ResultCallback<?> callback, Runnable request) {
-        if (!offer(request)) {
+        if (!executor.offer(request)) {
             callback.onFailure(overloaded());
         }
     }
 
-    private boolean offer(Runnable request) {
-        return !deferredFull && loop.offer(() -> runOrDefer(request));
-    }
-
-    /**
-     * A log's first append creates its files. Thousands of those must not delay the loop's other partitions, nor get so
-     * far ahead of the followers that these leave the ISR.
-     */
-    private void runOrDeferAppend(Runnable task) {
-        if (!isDeferring() && log().logEnd() == 0) {
-            yielding = true;
-            Runnable resume = () -> {
-                yielding = false;
-                runDeferred();
-            };
-            if (role instanceof LeaderReplica && firstAppend == null && !LogFolder.isInternal(log().folder())) {
-                firstAppend = resume;
-                loop.firstAppends().add(resume);
-            } else {
-                loop.executeLater(resume);
-            }
-        }
-        runOrDefer(task);
-    }
-
     private void maybeEndFirstAppend() {
-        if (firstAppend == null || yielding) {
+        if (!executor.isInFirstAppend()) {
             return;
         }
         boolean committing = role instanceof LeaderReplica leader
@@ -904,21 +819,7 @@ public final class Partition implements FollowerPartition {
                 && log().logEnd() > 0
                 && !leader.state().committed().belowMinIsr();
         if (!committing) {
-            loop.firstAppends().end(firstAppend);
-            firstAppend = null;
-        }
-    }
-
-    private boolean isDeferring() {
-        return yielding || isPaused();
-    }
-
-    private void runOrDefer(Runnable task) {
-        if (!isDeferring()) {
-            task.run();
-        } else {
-            deferred.add(task);
-            deferredFull = deferred.size() >= DEFERRED_TASKS_MAX;
+            executor.endFirstAppend();
         }
     }
 
@@ -944,7 +845,7 @@ public final class Partition implements FollowerPartition {
     private final class LoopCallbacks implements LoopMember {
         @Override
         public void afterIteration(long nowNanos) {
-            if (isPaused()) { // runDeferred() schedules another call
+            if (executor.isPaused()) { // the end of the pause schedules another call
                 return;
             }
             guard(() -> {
@@ -961,10 +862,8 @@ public final class Partition implements FollowerPartition {
 
         @Override
         public boolean onTick(long nowNanos) {
-            if (activePause != null && nowNanos - pausedAtNanos >= LogPause.TIMEOUT_NANOS && activePause.expire()) {
-                resume(new LogPause.End(null, null));
-            }
-            if (isPaused()) {
+            executor.maybeExpirePause(nowNanos);
+            if (executor.isPaused()) {
                 return true;
             }
             boolean[] again = {false};
