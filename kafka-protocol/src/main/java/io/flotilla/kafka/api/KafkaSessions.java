@@ -1,6 +1,6 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.broker.request.network.MemoryPool;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.kafka.api.fetch.FetchSessionCache;
 import io.flotilla.kafka.api.share.ShareSessionCache;
 

@@ -7,9 +7,6 @@ import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
 import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
-import io.flotilla.broker.coordinator.transaction.core.Enlistment;
-import io.flotilla.broker.coordinator.transaction.core.OpenWrites;
-import io.flotilla.broker.coordinator.transaction.core.ProducerIdAndEpoch;
 import io.flotilla.broker.coordinator.transaction.core.TransactionCore;
 import io.flotilla.broker.coordinator.transaction.core.TransactionDecision;
 import io.flotilla.broker.coordinator.transaction.core.TransactionErrors;
@@ -17,15 +14,19 @@ import io.flotilla.broker.coordinator.transaction.core.TransactionQuota;
 import io.flotilla.broker.coordinator.transaction.core.TransactionSettings;
 import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.membership.metadata.MetadataChange;
 import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.remote.backup.CheckpointHandler;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
+import io.flotilla.model.transaction.Enlistment;
+import io.flotilla.model.transaction.OpenWrites;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +44,7 @@ import org.slf4j.LoggerFactory;
  * Coordinates the transactional ids of the __transaction_state partitions that this broker leads, on a
  * {@link CoordinatorRuntime}. Checks no ACLs. Any thread may call it; callbacks run on any thread.
  */
-public final class TransactionCoordinatorService implements Coordinator {
+public final class TransactionCoordinatorService implements Coordinator, CheckpointHandler.Transactions {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionCoordinatorService.class);
 
     private static final long ID_WAIT_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -194,6 +195,7 @@ public final class TransactionCoordinatorService implements Coordinator {
      * Commits no transaction until {@link #resumeCommits}, or for the given time, also in shards that load meanwhile.
      * Timeouts and new producers still abort, as a restore would. Completes once all earlier decisions are committed.
      */
+    @Override
     public CompletableFuture<?> parkCommits(long nanos) {
         parkedUntilNanos = clock.nanos() + nanos;
         var committed = new CompletableFuture<Boolean>();
@@ -205,7 +207,7 @@ public final class TransactionCoordinatorService implements Coordinator {
         return committed;
     }
 
-    /** Returns whether commits were still parked. */
+    @Override
     public boolean resumeCommits() {
         boolean parked = areCommitsParked();
         parkedUntilNanos = clock.nanos();
