@@ -2,12 +2,14 @@
 # Builds the Flotilla container image without using an image registry.
 #
 # Usage: build-image.sh [--tag IMAGE] [--base IMAGE] [--base-only] [--fresh-base] [--cds]
+#        build-image.sh --context DIR
 #
 #   --tag IMAGE    image tag (default flotilla:latest)
 #   --base IMAGE   use this base image instead of building one; it needs bash, useradd and Java 17 or later
 #   --base-only    build only the base image
 #   --fresh-base   rebuild the base image even if it exists
 #   --cds          add a class data sharing archive (100 MB), so that containers start faster
+#   --context DIR  only copy the files of the image into the new directory DIR, for the Dockerfile in the root
 #
 # The base image is a minimal Debian with a Java runtime, built by debootstrap from this machine's apt mirror. Building it
 # requires root and takes a minute or two. The container engine caches it as flotilla-base:RELEASE.
@@ -15,7 +17,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-tag=flotilla:latest base='' base_only=false fresh_base=false cds=false
+tag=flotilla:latest base='' base_only=false fresh_base=false cds=false context=''
 while [ $# -gt 0 ]; do
   case "$1" in
     --tag) tag=${2:?--tag needs a name}; shift 2 ;;
@@ -23,6 +25,7 @@ while [ $# -gt 0 ]; do
     --base-only) base_only=true; shift ;;
     --fresh-base) fresh_base=true; shift ;;
     --cds) cds=true; shift ;;
+    --context) context=${2:?--context needs a directory}; shift 2 ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     *) die "unknown option '$1'; see --help" ;;
   esac
@@ -65,6 +68,28 @@ make_base() {
   say "base: $1 built in $(seconds_since "$started") s"
 }
 
+# make_context DIR: the folders that the Dockerfiles copy.
+make_context() {
+  local jar
+  mkdir -p "$1/libraries" "$1/jars" "$1/scripts"
+  for jar in "$FLOTILLA_LIB"/*.jar; do
+    case $(basename "$jar") in
+      flotilla-*) cp -L "$jar" "$1/jars" ;;
+      *) cp -Lp "$jar" "$1/libraries" ;;
+    esac
+  done
+  cp "$FLOTILLA_SCRIPTS"/{flotilla,lib.sh,archive-classes.sh} "$FLOTILLA_ROOT/docker/entrypoint.sh" "$1/scripts"
+  cp -RP "$FLOTILLA_SCRIPTS/kafka" "$FLOTILLA_ROOT/docker/Dockerfile" "$1"
+  chmod -R a+rX "$1"
+}
+
+if [ -n "$context" ]; then
+  require_build
+  [ ! -e "$context" ] || die "--context $context exists; name a new directory"
+  make_context "$context"
+  exit 0
+fi
+
 ensure_engine
 if [ -z "$base" ]; then
   # The lock keeps concurrent runs from building the same base image twice.
@@ -82,16 +107,7 @@ $base_only && exit 0
 
 require_build
 started=$(now_ms)
-mkdir -p "$folder/context/libraries" "$folder/context/jars" "$folder/context/scripts"
-for jar in "$FLOTILLA_LIB"/*.jar; do
-  case $(basename "$jar") in
-    flotilla-*) cp -L "$jar" "$folder/context/jars" ;;
-    *) cp -Lp "$jar" "$folder/context/libraries" ;;
-  esac
-done
-cp "$FLOTILLA_SCRIPTS"/{flotilla,lib.sh,archive-classes.sh} "$FLOTILLA_ROOT/docker/entrypoint.sh" "$folder/context/scripts"
-cp -RP "$FLOTILLA_SCRIPTS/kafka" "$FLOTILLA_ROOT/docker/Dockerfile" "$folder/context"
-chmod -R a+rX "$folder/context"
+make_context "$folder/context"
 before=$(docker image inspect --format '{{.Id}}' "$tag" 2>/dev/null || true)
 # Without the buildx plugin only the classic builder is there.
 if docker buildx version >/dev/null 2>&1; then builder=1; else builder=0; fi

@@ -1,6 +1,6 @@
 # The guide is docs/operate/kubernetes.md. Values marked "fixed" cannot change in an upgrade.
 
-# No image is published: build one with scripts/build-image.sh, and push it to your registry.
+# No image is published: build one with docker build or scripts/build-image.sh, and push it to your registry.
 image:
   repository: flotilla
   # Defaults to the chart's appVersion. Use a new tag for each build: pods are replaced only when it changes.

@@ -1,0 +1,38 @@
+# Builds the Flotilla image from the sources: docker build --tag flotilla .
+# BUILD_BASE holds a JDK and Maven. BASE holds bash, coreutils, useradd, openssl and a Java runtime of version 17 or later.
+ARG BUILD_BASE=maven:3.9-eclipse-temurin-17
+ARG BASE=eclipse-temurin:17-jre-noble
+
+FROM ${BUILD_BASE} AS build
+WORKDIR /src
+COPY . .
+RUN scripts/build.sh && scripts/build-image.sh --context /context
+
+# The rest is docker/Dockerfile, which takes a finished build and pulls no image. DockerfileTest keeps the two alike.
+FROM ${BASE}
+
+RUN useradd --system --user-group --uid 9092 --home-dir /var/lib/flotilla --no-create-home --shell /usr/sbin/nologin \
+      flotilla \
+ && install -d -o flotilla -g flotilla /etc/flotilla /var/lib/flotilla \
+ && ln -s /opt/flotilla/scripts/flotilla /usr/local/bin/flotilla \
+ && mkdir -p /opt/kafka && ln -s /usr/local/bin /opt/kafka/bin
+
+# What changes rarely comes first, so that an image of new code adds only the last layers.
+COPY --from=build /context/libraries /opt/flotilla/lib
+COPY --from=build /context/kafka /usr/local/bin
+COPY --from=build /context/jars /opt/flotilla/lib
+COPY --from=build /context/scripts /opt/flotilla/scripts
+
+ENV FLOTILLA_LIB=/opt/flotilla/lib
+# The archive only speeds up startup, so a failure to create it does not fail the build.
+ARG CDS=true
+RUN if [ "$CDS" = true ]; then /opt/flotilla/scripts/archive-classes.sh || true; fi
+USER 9092:9092
+WORKDIR /var/lib/flotilla
+VOLUME /var/lib/flotilla
+# Clients, the other nodes, Raft, and HTTP for metrics and health checks.
+EXPOSE 9092 9093 9094 9095
+STOPSIGNAL SIGTERM
+HEALTHCHECK --interval=10s --timeout=3s --start-period=30s CMD ["/opt/flotilla/scripts/entrypoint.sh", "healthy"]
+ENTRYPOINT ["/opt/flotilla/scripts/entrypoint.sh"]
+CMD ["server"]
