@@ -51,6 +51,8 @@
         <include>LICENSE</include>
         <include>README*.md</include>
         <include>ARCHITECTURE.md</include>
+        <include>CHANGELOG.md</include>
+        <include>SECURITY.md</include>
         <include>docs/**</include>
         <include>monitoring/**</include>
       </includes>
