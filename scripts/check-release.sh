@@ -1,0 +1,101 @@
+#!/usr/bin/env bash
+# Checks release.sh on a copy of the files that name the version. Fails if release.sh would leave one of them out.
+#
+# Usage: check-release.sh
+#
+# Takes seconds, because the copy has stand-ins for the scripts that run Maven.
+set -euo pipefail
+# shellcheck source=scripts/lib.sh
+. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+
+no_options "$@"
+cd "$FLOTILLA_ROOT"
+[ -e .git ] || { say "left out: the check of release.sh, which needs a git checkout" && exit 0; }
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+log=$work/log baseline=testing/system-tests/src/test/resources/released/interfaces/scripts.txt
+
+# Only the files that name the version or that release.sh needs, committed or not.
+number=$(sed -n 's#^  <version>\([0-9.]*\).*#\1#p' pom.xml)
+mkdir "$work/a copy"
+git grep --untracked -lIF "$number" | sort -u - <(printf '%s\n' .gitignore CHANGELOG.md scripts/{lib,release}.sh $baseline) |
+  tar -cf - -T - | tar -xf - -C "$work/a copy"
+cd "$work/a copy"
+export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
+git init --quiet
+git config user.name test
+git config user.email test@localhost
+git config gc.auto 0
+
+save() { git add --all && git commit --quiet --message "$1"; }
+stand_in() { { say '#!/usr/bin/env bash' && cat; } >"scripts/$1" && chmod +x "scripts/$1"; }
+release() { scripts/release.sh "$@" >"$log" 2>&1 || die "release.sh $* failed: $(cat "$log")"; }
+has() { grep -qF -- "$2" "$1" || die "$1 lacks '$2'"; }
+
+# refused MESSAGE ARGUMENT...: release.sh fails with this message, and leaves the checkout as it was.
+refused() {
+  local before
+  before=$(git rev-parse HEAD && git status --porcelain)
+  ! scripts/release.sh "${@:2}" >"$log" 2>&1 || die "release.sh ${*:2} did not fail with '$1'"
+  grep -qF -- "$1" "$log" || die "release.sh ${*:2} did not fail with '$1', but: $(cat "$log")"
+  [ "$(git rev-parse HEAD && git status --porcelain)" = "$before" ] || die "release.sh ${*:2} failed, but changed the checkout"
+}
+
+# has_versions MAVEN NPM PYTHON
+has_versions() {
+  local file
+  for file in $(git grep -l '<artifactId>flotilla-parent<' -- '*pom.xml') docs/develop/{java-client,test-kit}.md; do
+    has "$file" "<version>$1</version>"
+  done
+  has distribution/helm/flotilla/Chart.yaml "appVersion: $1"
+  for file in sdk/node/package{,-lock}.json examples/node/package-lock.json; do has "$file" "\"version\": \"$2\""; done
+  has sdk/python/pyproject.toml "version = \"$3\""
+}
+
+stand_in build.sh </dev/null
+stand_in check-compatibility.sh <<<"grep -qx recorded $baseline || echo recorded >>$baseline"
+stand_in package.sh <<'END'
+[ -z "${FAIL:-}" ] || { echo "$FAIL" && exit 1; }
+name=flotilla-$(sed -n 's/^version: //p' distribution/helm/flotilla/Chart.yaml)
+mkdir -p dist run "target/$name/bin"
+echo "echo '${name/-/ } (commit $(git describe --always --dirty --abbrev=10 '--exclude=*'))'" >"target/$name/bin/flotilla"
+chmod +x "target/$name/bin/flotilla"
+tar -czf "dist/$name.tar.gz" -C target "$name"
+END
+save copy
+
+planned=90.0.0 version=100.0.0 next=100.1.0
+release "$planned-SNAPSHOT"
+refused "is not a version" "v$version"
+refused "is lower than" 9.0.0
+say "image: flotilla:$planned" >new.yaml
+refused "uncommitted changes" "$version"
+save "name the version in a new file"
+refused "new.yaml:1:" --version-only "$version"
+git reset --quiet --hard HEAD~
+FAIL=interrupted refused interrupted "$version"
+
+mkdir -p cli/target/flotilla/lib
+release "$version"
+has_versions "$version" "$version" "$version"
+has CHANGELOG.md "## $version ("
+has docs/operate/upgrading.md "## Version $version"
+has $baseline recorded
+[ -f "dist/flotilla-$version.tar.gz" ] || die "the packages are not in dist/"
+[ ! -e cli/target/flotilla/lib ] || die "the jars of the old version are still there"
+git tag "v$version"
+release "$version"
+[ "$(git describe --tags --dirty)" = "v$version" ] || die "repeating the release changed the checkout"
+refused "is lower than" "$version-SNAPSHOT"
+refused "first start the next one" "$next"
+git commit --quiet --allow-empty --message later
+refused "already released" "$version"
+
+release "$next-SNAPSHOT"
+has_versions "$next-SNAPSHOT" "$next-dev" "$next.dev0"
+release --version-only "$next"
+for number in "$version" "$next"; do
+  has CHANGELOG.md "## $number ("
+  has docs/operate/upgrading.md "## Version $number"
+done
+say "ok: release.sh sets every version, refuses what it should, and can be repeated"
