@@ -1,4 +1,4 @@
-# Three Flotilla nodes on this host. Build the image first: docker build --tag flotilla .
+# Three Flotilla nodes on this host. Build the image first: docker build --tag flotilla:latest .
 #
 #   docker compose -f docker/compose.yaml up -d          (Debian's docker-compose does as well)
 #   docker compose -f docker/compose.yaml exec node-1 flotilla topics --bootstrap-server node-1:9092 --create --topic greetings
