@@ -1,11 +1,11 @@
 package io.flotilla.chaos;
 
-import io.flotilla.chaos.carry.CarryFileCommand;
 import io.flotilla.chaos.report.CheckCommand;
 import io.flotilla.chaos.scenario.ListCommand;
 import io.flotilla.chaos.scenario.RunCommand;
 import io.flotilla.chaos.workload.WorkloadCommand;
 import io.flotilla.cli.CommandErrors;
+import io.flotilla.cli.carry.CarryFileCommand;
 import io.flotilla.example.CopyToDatabaseCommand;
 import io.flotilla.sim.cli.heap.ManifestHeapCommand;
 import io.flotilla.sim.cli.mutant.MutantsCommand;

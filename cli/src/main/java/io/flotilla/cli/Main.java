@@ -1,5 +1,6 @@
 package io.flotilla.cli;
 
+import io.flotilla.cli.carry.CarryFileCommand;
 import io.flotilla.cli.cluster.ClusterCommand;
 import io.flotilla.cli.cluster.ConfigsCommand;
 import io.flotilla.cli.cluster.FeaturesCommand;
@@ -65,6 +66,7 @@ import picocli.CommandLine.HelpCommand;
             ConsumerPerfTestCommand.class,
             VerifiableProducerCommand.class,
             VerifiableConsumerCommand.class,
+            CarryFileCommand.class,
             MetadataQuorumCommand.class,
             ConfigsCommand.class,
             AclsCommand.class,

@@ -113,7 +113,11 @@ final class ImportRules {
     static final ArchRule KAFKA_IN_ITS_MODULES = noClasses()
             .that()
             .resideOutsideOfPackages(
-                    "io.flotilla.kafka..", "io.flotilla.mirror..", "io.flotilla.bench..", "io.flotilla.chaos.workload")
+                    "io.flotilla.kafka..",
+                    "io.flotilla.mirror..",
+                    "io.flotilla.cli.carry", // checks that Kafka's own clients work
+                    "io.flotilla.bench..",
+                    "io.flotilla.chaos.workload")
             .should()
             .dependOnClassesThat()
             .resideInAPackage("org.apache.kafka..")

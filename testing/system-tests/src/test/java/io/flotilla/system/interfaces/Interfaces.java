@@ -32,9 +32,11 @@ import picocli.CommandLine;
 
 /** Lists the interfaces of a built checkout, whose classes must be on the class path. */
 record Interfaces(Path root) {
-    /** The modules to which scripts pass their arguments. */
-    private static final Map<String, String> PROGRAMS =
-            Map.of("bench.sh", "bench", "chaos.sh", "chaos-tests", "simulate.sh", "testing/simulator");
+    /** The sources of the programs to which scripts pass their arguments. */
+    private static final Map<String, List<String>> PROGRAMS = Map.of(
+            "bench.sh", List.of("bench/src/main/java"),
+            "chaos.sh", List.of("chaos-tests/src/main/java", "cli/src/main/java/io/flotilla/cli/carry"),
+            "simulate.sh", List.of("testing/simulator/src/main/java"));
 
     Map<String, List<String>> byKind() throws IOException {
         JsonNode chart = new ObjectMapper().readTree(text("distribution/helm/flotilla/values.schema.json"));
@@ -116,8 +118,8 @@ record Interfaces(Path root) {
             if (code.contains("cluster_option ")) {
                 code += text("scripts/lib/hosts.sh");
             }
-            if (PROGRAMS.containsKey(name)) {
-                String program = text(PROGRAMS.get(name) + "/src/main/java");
+            for (String sources : PROGRAMS.getOrDefault(name, List.of())) {
+                String program = text(sources);
                 find("@Command\\(\\s*name = \"([a-z-]+)\"", program)
                         .forEach(command -> lines.add(name + " " + command.group(1)));
                 code += program;

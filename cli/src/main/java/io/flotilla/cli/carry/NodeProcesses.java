@@ -1,4 +1,4 @@
-package io.flotilla.chaos.carry;
+package io.flotilla.cli.carry;
 
 import java.io.IOException;
 import java.nio.file.Files;

@@ -1,4 +1,4 @@
-package io.flotilla.chaos.carry;
+package io.flotilla.cli.carry;
 
 /** Which node to kill midway. */
 enum KillTarget {

@@ -1,6 +1,5 @@
-package io.flotilla.chaos.carry;
+package io.flotilla.cli.carry;
 
-import io.flotilla.chaos.workload.KafkaTopicClient;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.ClusterDescription.BrokerDescription;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +31,8 @@ import org.jspecify.annotations.Nullable;
 final class Carrier {
     private static final int REPLICAS_MAX = 3;
     private static final double KILL_AT_SHARE = 0.4;
+    private static final double SENT_BEFORE_KILL_SHARE_MAX = 0.75;
+    private static final long ACK_POLL_NANOS = 100_000;
     private static final Duration POLL = Duration.ofMillis(500);
     private static final int EMPTY_POLLS_MAX = 60;
     private static final long FAILOVER_NANOS_MAX = 30_000_000_000L;
@@ -42,7 +44,7 @@ final class Carrier {
     private final NodeProcesses processes;
     private final PrintWriter out;
     private final String topic = "quickstart-" + UUID.randomUUID().toString().substring(0, 8);
-    private final AckTimeline acks;
+    private final AckTimeline acks = new AckTimeline();
 
     Carrier(String bootstrapServer, TextLines text, KillTarget target, NodeProcesses processes, PrintWriter out) {
         this.bootstrapServer = bootstrapServer;
@@ -50,7 +52,6 @@ final class Carrier {
         this.target = target;
         this.processes = processes;
         this.out = out;
-        this.acks = new AckTimeline(text.count());
     }
 
     CarryReport carry(ProducerClient producer, @Nullable String durability) throws IOException, InterruptedException {
@@ -154,20 +155,21 @@ final class Carrier {
         }
     }
 
+    /** Holds back the end of the text until the kill, so that it is acknowledged afterwards however short the text. */
     private Kill send(Roles before, java.util.function.Consumer<NumberedLine> producer) throws IOException {
         Kill kill = new Kill(-1, 0);
         int killAt = (int) (text.count() * KILL_AT_SHARE);
+        int heldBackFrom = (int) (text.count() * SENT_BEFORE_KILL_SHARE_MAX);
         for (int number = 0; number < text.count(); number++) {
+            if (target != KillTarget.NONE && kill.node() < 0) {
+                while (number == heldBackFrom && acks.acknowledged() < killAt && acks.failed() == 0) {
+                    LockSupport.parkNanos(ACK_POLL_NANOS);
+                }
+                if (acks.acknowledged() >= killAt) {
+                    kill = kill(before);
+                }
+            }
             producer.accept(text.line(number));
-            if (target != KillTarget.NONE && kill.node() < 0 && acks.acknowledged() >= killAt) {
-                kill = kill(before);
-            }
-        }
-        while (target != KillTarget.NONE && kill.node() < 0 && acks.share() < 1 && acks.failed() == 0) {
-            Thread.onSpinWait();
-            if (acks.acknowledged() >= killAt) {
-                kill = kill(before);
-            }
         }
         return kill;
     }

@@ -1,4 +1,4 @@
-package io.flotilla.chaos.carry;
+package io.flotilla.cli.carry;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

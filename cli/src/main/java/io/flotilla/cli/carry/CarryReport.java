@@ -1,4 +1,4 @@
-package io.flotilla.chaos.carry;
+package io.flotilla.cli.carry;
 
 import java.io.PrintWriter;
 import java.util.ArrayList;
@@ -50,7 +50,7 @@ record CarryReport(
 
     private void killProblems(List<String> problems) {
         if (roles.killed() < 0) {
-            problems.add("no node was killed: everything was acknowledged too soon; use a longer text");
+            problems.add("no node was killed: too few records were acknowledged");
             return;
         }
         if (roles.target().leadsPartition() && roles.leaderEpochAfter() <= roles.leaderEpochBefore()) {

@@ -1,4 +1,4 @@
-package io.flotilla.chaos.carry;
+package io.flotilla.cli.carry;
 
 import java.util.Map;
 import java.util.TreeMap;
@@ -6,7 +6,6 @@ import java.util.TreeMap;
 /** Counts and times acknowledgements. Thread-safe. */
 final class AckTimeline {
     private final Map<Integer, Long> lastByPartition = new TreeMap<>();
-    private final int expected;
     private long firstNanos;
     private long firstWallMs;
     private long lastNanos;
@@ -14,10 +13,6 @@ final class AckTimeline {
     private int acknowledged;
     private int failed;
     private String firstFailure = "";
-
-    AckTimeline(int expected) {
-        this.expected = expected;
-    }
 
     /** Gaps are measured per partition, so that a working partition does not hide a stalled one. */
     synchronized void acknowledged(int partition, long nowNanos, long wallMs) {
@@ -49,11 +44,6 @@ final class AckTimeline {
 
     synchronized String firstFailure() {
         return firstFailure;
-    }
-
-    /** The fraction of the expected records that have been acknowledged, 0 to 1. */
-    synchronized double share() {
-        return (double) acknowledged / expected;
     }
 
     synchronized long longestGapMs() {

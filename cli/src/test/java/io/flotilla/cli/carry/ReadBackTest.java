@@ -1,4 +1,4 @@
-package io.flotilla.chaos.carry;
+package io.flotilla.cli.carry;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

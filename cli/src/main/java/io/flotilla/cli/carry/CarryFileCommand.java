@@ -1,4 +1,4 @@
-package io.flotilla.chaos.carry;
+package io.flotilla.cli.carry;
 
 import java.io.PrintWriter;
 import java.nio.file.Path;
@@ -49,13 +49,12 @@ public final class CarryFileCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        PrintWriter out = spec.commandLine().getOut();
+        PrintWriter out = new PrintWriter(spec.commandLine().getOut(), true);
         TextLines text = TextLines.read(file, linesMax);
         out.printf("text        %s, %,d lines, %,d bytes%n", file, text.count(), text.bytes());
         Carrier carrier = new Carrier(bootstrapServer, text, kill, new NodeProcesses(clusterDir), out);
         CarryReport report = carrier.carry(producer, durability);
         report.print(out, startedAtMs);
-        out.flush();
         return report.problems().isEmpty() ? 0 : 1;
     }
 }

@@ -1,4 +1,4 @@
-package io.flotilla.chaos.workload;
+package io.flotilla.cli.carry;
 
 import java.time.Duration;
 import java.util.List;
@@ -13,13 +13,13 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
 
 /** Kafka's Java client on a topic with one partition. Used by one thread. */
-public final class KafkaTopicClient implements AutoCloseable {
+final class KafkaTopicClient implements AutoCloseable {
     private static final Duration SILENCE_MAX = Duration.ofSeconds(30);
 
     private final String topic;
     private final KafkaProducer<byte[], byte[]> producer;
 
-    public KafkaTopicClient(String bootstrapServer, String topic, String compression) {
+    KafkaTopicClient(String bootstrapServer, String topic, String compression) {
         this.topic = topic;
         this.producer = new KafkaProducer<>(
                 Map.of("bootstrap.servers", bootstrapServer, "compression.type", compression),
@@ -28,7 +28,7 @@ public final class KafkaTopicClient implements AutoCloseable {
     }
 
     /** The callback receives null when the record is acknowledged. */
-    public void send(byte[] key, byte[] value, Consumer<@Nullable Throwable> callback) {
+    void send(byte[] key, byte[] value, Consumer<@Nullable Throwable> callback) {
         var unused = producer.send(new ProducerRecord<>(topic, key, value), (metadata, e) -> callback.accept(e));
     }
 
@@ -39,7 +39,7 @@ public final class KafkaTopicClient implements AutoCloseable {
     }
 
     /** Reads to the current end of the partition, or until no record has arrived for 30 s. */
-    public static void readAll(String bootstrapServer, String topic, Consumer<byte[]> values) {
+    static void readAll(String bootstrapServer, String topic, Consumer<byte[]> values) {
         TopicPartition partition = new TopicPartition(topic, 0);
         try (var consumer = new KafkaConsumer<>(
                 Map.of("bootstrap.servers", bootstrapServer, "auto.offset.reset", "earliest"),
