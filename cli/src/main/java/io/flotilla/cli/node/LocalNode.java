@@ -18,8 +18,14 @@ final class LocalNode {
         return file(System.getenv());
     }
 
-    /** The file of a process that was started without one; empty if its environment cannot be read. */
+    /**
+     * The file of a process that was started without one; empty if its environment cannot be read. Without /proc, as on
+     * macOS, assumes that it has this process's environment.
+     */
     static Optional<Path> fileOf(ProcessHandle process) {
+        if (!Files.exists(Path.of("/proc/self"))) {
+            return Optional.of(file());
+        }
         try {
             byte[] variables = Files.readAllBytes(Path.of("/proc", Long.toString(process.pid()), "environ"));
             return Optional.of(file(Stream.of(new String(variables, StandardCharsets.UTF_8).split("\0"))
