@@ -26,7 +26,7 @@ inspect_hosts
 open_secrets
 
 healthy=true running=0
-for host in "${!unreachable[@]}"; do
+for host in "${unreachable[@]}"; do
   say "$host  not reachable"
   healthy=false
 done

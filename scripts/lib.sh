@@ -1,8 +1,12 @@
 # Functions that every script sources. lib/hosts.sh also sends this file to remote hosts on standard input.
 # It stays outside lib/, because released versions of upgrade-cluster.sh deploy only this file and the launcher from a --package.
+# It must run on macOS: see check-portability.sh.
 # shellcheck shell=bash
 
-FLOTILLA_SCRIPTS=$(cd "$(dirname "${BASH_SOURCE[0]:-.}")" && pwd)
+# Before 4.4, bash takes an empty array for an unset variable.
+[ $((BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1])) -ge 404 ] || set +u
+
+FLOTILLA_SCRIPTS=$(CDPATH='' cd "$(dirname "${BASH_SOURCE[0]:-.}")" && pwd)
 FLOTILLA_ROOT=$(dirname "$FLOTILLA_SCRIPTS")
 # A package has its jars beside its scripts; in a source tree the build puts them into the distribution.
 if [ -z "${FLOTILLA_LIB:-}" ]; then
@@ -34,7 +38,32 @@ no_options() {
   esac
 }
 
-now_ms() { date +%s%3N; }
+# real_path PATH: absolute, and with every symbolic link resolved. It need not exist.
+real_path() {
+  local rest=$1 resolved='' name links=0
+  [[ $rest == /* ]] || rest=$(pwd -P)/$rest
+  while [ -n "$rest" ]; do
+    name=${rest%%/*}
+    rest=${rest:${#name}+1}
+    if [ "$name" = .. ]; then
+      resolved=${resolved%/*}
+    elif [ "${name:-.}" = . ]; then
+      continue
+    elif [ -L "$resolved/$name" ] && [ $((links += 1)) -le 40 ]; then
+      rest=$(readlink "$resolved/$name")/$rest
+      [[ $rest != /* ]] || resolved=''
+    else
+      resolved+=/$name
+    fi
+  done
+  printf '%s\n' "${resolved:-/}"
+}
+
+# now_ms: since the epoch. Before bash 5, it advances in whole seconds.
+now_ms() {
+  local micros=${EPOCHREALTIME:-$(date +%s)000000}
+  printf '%s\n' $((${micros//[!0-9]/} / 1000))
+}
 # seconds_since START: since a value of now_ms, with one decimal
 seconds_since() { awk -v a="$1" -v b="$(now_ms)" 'BEGIN { printf "%.1f", (b - a) / 1000 }'; }
 
@@ -46,34 +75,55 @@ patience() {
     "-XX:Tier3DelayOn=0" "-XX:Tier3DelayOff=0"
 }
 
+# Linux only: nproc, which unlike getconf honours the CPU affinity.
+core_count() { nproc 2>/dev/null || getconf _NPROCESSORS_ONLN; }
+
 # trial_disables_c2 NODES: whether a local cluster of this size should run without C2. With fewer than two cores per node,
 # compiling slows the first minutes (docs/start/installation.md#jvm-settings). A level set in FLOTILLA_OPTS takes precedence.
 trial_disables_c2() {
-  [ "$1" -gt 1 ] && [ "$(nproc)" -lt $((2 * $1)) ] && [[ ${FLOTILLA_OPTS:-} != *TieredStopAtLevel* ]]
+  [ "$1" -gt 1 ] && [ "$(core_count)" -lt $((2 * $1)) ] && [[ ${FLOTILLA_OPTS:-} != *TieredStopAtLevel* ]]
 }
 
 # read_properties FILE: prints a properties file as KEY=VALUE lines. Accepts the encodings, line endings, separators and
 # continuation lines that the server does (docs/reference/input-files.md); of the escapes, only those of punctuation.
 read_properties() {
-  case $(od -An -tx1 -N2 "$1") in
-    *'ff fe' | *' '??' 00') iconv -f UTF-16LE -t UTF-8 "$1" ;;
-    *'fe ff' | *'00 '??) iconv -f UTF-16BE -t UTF-8 "$1" ;;
+  local start
+  start=$(od -An -tx1 -N2 "$1") || return
+  case ${start//[[:space:]]/} in
+    fffe | ??00) iconv -f UTF-16LE -t UTF-8 "$1" ;;
+    feff | 00??) iconv -f UTF-16BE -t UTF-8 "$1" ;;
     *) cat "$1" ;;
-  esac | LC_ALL=C sed 's/^\xef\xbb\xbf//; s/\r$//; s/\r/\n/g' | LC_ALL=C sed -E '
+  esac | LC_ALL=C sed $'s/^\357\273\277//; s/\r$//' | LC_ALL=C tr '\r' '\n' | LC_ALL=C sed -E '
     s/^[[:space:]]+//
     /^([#!]|$)/d
     :join
-    /(^|[^\\])(\\\\)*\\$/ { N; s/\\\n[[:space:]]*//; b join; }
+    /(^|[^\\])(\\\\)*\\$/ {
+      $! {
+        N
+        s/\\\n[[:space:]]*//
+        b join
+      }
+    }
     s/^([^=:[:space:]]*)[[:space:]]*[=:]?[[:space:]]*/\1=/
     s/\\([[:punct:] ])/\1/g
     s/[[:space:]]+$//'
+}
+
+# java_on_path java|javac: empty if there is none. Those in /usr/bin of macOS are stubs, which exist without a JDK too.
+java_on_path() {
+  local found
+  found=$(command -v "$1") || return 0
+  if [ "$found" = "/usr/bin/$1" ] && [ -x /usr/libexec/java_home ]; then
+    found=$(/usr/libexec/java_home 2>/dev/null)/bin/$1 || return 0
+  fi
+  printf '%s' "$found"
 }
 
 java_command() {
   if [ -n "${JAVA_HOME:-}" ] && [ -x "$JAVA_HOME/bin/java" ]; then
     printf '%s' "$JAVA_HOME/bin/java"
   else
-    command -v java || true
+    java_on_path java
   fi
 }
 
@@ -82,7 +132,7 @@ java_major() {
   local java=${1:-} home version
   [ -n "$java" ] || java=$(java_command)
   [ -n "$java" ] || return 0
-  java=$(readlink -f "$java")
+  java=$(real_path "$java")
   home=${java%/bin/java}
   if [ -r "$home/release" ]; then version=$(sed -n 's/^JAVA_VERSION="\([0-9]*\).*/\1/p' "$home/release"); fi
   [ -n "${version:-}" ] || version=$("$java" -version 2>&1 | sed -n 's/.* version "\([0-9]*\).*/\1/p' | sed -n 1p)
@@ -93,9 +143,9 @@ java_major() {
 # A JRE has java, too, but cannot build.
 jdk_home() {
   local java home major
-  for java in "${JAVA_HOME:+$JAVA_HOME/bin/java}" "$(command -v java || true)" "$(command -v javac || true)"; do
+  for java in "${JAVA_HOME:+$JAVA_HOME/bin/java}" "$(java_on_path java)" "$(java_on_path javac)"; do
     [ -n "$java" ] || continue
-    home=$(dirname "$(dirname "$(readlink -f "$java")")")
+    home=$(dirname "$(dirname "$(real_path "$java")")")
     [ -x "$home/bin/javac" ] || continue
     major=$(java_major "$home/bin/java")
     if [ "${major:-0}" -ge 17 ]; then
@@ -106,8 +156,9 @@ jdk_home() {
 }
 
 # use_utf8_locale: the JVM decodes arguments and file names by the locale, and falls back to ASCII if any category names a
-# locale that is not installed. Switches to C.UTF-8 in those cases, and keeps any other character set.
+# locale that is not installed. Switches to C.UTF-8 in those cases, and keeps any other character set. On macOS it always uses UTF-8.
 use_utf8_locale() {
+  [[ $OSTYPE != darwin* ]] || return 0
   case $(locale charmap 2>&1) in
     *ANSI_X3.4* | *ASCII* | *locale*) { export LC_ALL=C.UTF-8; } 2>/dev/null ;;
   esac
@@ -126,6 +177,11 @@ require_build() {
   [ -d "$FLOTILLA_LIB" ] || die "Flotilla is not built ($FLOTILLA_LIB is missing); run: scripts/build.sh"
 }
 
+# ensure_chaos_build: the chaos harness and the simulator, which a plain build leaves out.
+ensure_chaos_build() {
+  [ -d "$FLOTILLA_ROOT/chaos-tests/target/flotilla/lib" ] || "$FLOTILLA_SCRIPTS/build.sh" --chaos >&2
+}
+
 # ensure_debian_packages PACKAGE...: installs the missing ones as root on Debian; otherwise fails and names them.
 ensure_debian_packages() {
   local missing=() package
@@ -140,14 +196,14 @@ ensure_debian_packages() {
   DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -qq "${missing[@]}" >/dev/null
 }
 
-# ensure_tools: a JDK 17 or later and Maven.
+# ensure_tools: a JDK 17 or later, and Maven if it can be installed. Otherwise mvnw provides Maven.
 ensure_tools() {
   local wanted=()
   if [ -n "${JAVA_HOME:-}" ] && [ ! -x "$JAVA_HOME/bin/javac" ]; then
     die "JAVA_HOME=$JAVA_HOME has no bin/javac: the build needs a JDK, not a JRE; unset JAVA_HOME or set it to a JDK 17 or later"
   fi
   [ -n "$(jdk_home)" ] || wanted+=(default-jdk-headless)
-  command -v mvn >/dev/null || wanted+=(maven)
+  if ! command -v mvn >/dev/null && command -v apt-get >/dev/null && [ "$(id -u)" = 0 ]; then wanted+=(maven); fi
   [ ${#wanted[@]} -eq 0 ] || ensure_debian_packages "${wanted[@]}"
   # Makes Maven and the nodes use this JDK even if the java on the path is a JRE or too old.
   JAVA_HOME=$(jdk_home)
@@ -160,7 +216,7 @@ ensure_tools() {
 class_archive() {
   local archive=${FLOTILLA_LIB%/lib}/classes.jsa
   [ -r "$archive" ] && [ -r "$archive.size" ] || return 0
-  [ "$(stat -c %s "$archive")" != "$(<"$archive.size")" ] || printf '%s' "$archive"
+  find "$archive" -size "$(<"$archive.size")c" 2>/dev/null || true
 }
 
 # The nodes of a cluster on this host: a folder node-N each in FLOTILLA_CLUSTER, with server.properties, data, log and pid.
@@ -168,31 +224,45 @@ node_dir() { printf '%s/node-%s' "$FLOTILLA_CLUSTER" "$1"; }
 node_ids() {
   local dir
   for dir in "$FLOTILLA_CLUSTER"/node-*/; do
-    [ -f "$dir/server.properties" ] && basename "$dir" | sed 's/node-//'
+    if [ -f "$dir/server.properties" ] && [[ $dir =~ /node-(0|[1-9][0-9]*)/$ ]]; then say "${BASH_REMATCH[1]}"; fi
   done | sort -n
-  return 0
 }
 
 # node_pid N: the node's process id, however it was started; empty if it is not running.
+# It looks for the arguments "server FILE", because an editor or a config check names the file too.
+# Linux only: /proc, which is exact, and is there on a host without ps.
 node_pid() {
-  local properties process
+  local properties
   properties=$(node_dir "$1")/server.properties
-  while read -r process; do
-    # Skip other processes that name the file, such as an editor or a config check.
-    if tr '\0' ' ' <"$process" | grep -F " server $properties " >/dev/null; then
-      process=${process#/proc/}
-      printf '%s' "${process%/cmdline}"
-      return 0
-    fi
-  done < <(grep -lszxF -- "$properties" /proc/[0-9]*/cmdline)
+  if [ -d /proc/self ]; then server_pid_from_proc "$properties"; else server_pid_from_ps "$properties"; fi
+}
+
+# Linux only: see node_pid.
+server_pid_from_proc() {
+  local process word previous
+  for process in /proc/[0-9]*/cmdline; do
+    previous=''
+    while IFS= read -r -d '' word; do
+      if [ "$previous" = server ] && [ "$word" = "$1" ]; then
+        printf '%s' "${process//[!0-9]/}"
+        return 0
+      fi
+      previous=$word
+    done <"$process" || true # it may have exited
+  done
 } 2>/dev/null
+
+server_pid_from_ps() {
+  ps -A -ww -o pid= -o args= | WORDS=" server $1 " awk '!found && index($0 " ", ENVIRON["WORDS"]) { found = 1; printf "%s", $1 }'
+}
 
 node_running() { [ -n "$(node_pid "$1")" ]; }
 
+# value_of KEY LINES: the value in the last of the KEY=VALUE lines that has this key; empty if none has.
+value_of() { say "$2" | LC_ALL=C sed -n "s/^${1//./\\.}=//p" | tail -n 1; }
+
 # node_property N KEY: the value in server.properties; empty if it is not set.
-node_property() {
-  read_properties "$(node_dir "$1")/server.properties" | LC_ALL=C sed -n "s/^${2//./\\.}=//p" | tail -n 1
-}
+node_property() { value_of "$2" "$(read_properties "$(node_dir "$1")/server.properties")"; }
 
 # node_endpoint N LISTENER: the advertised HOST:PORT; empty if the node has no such listener.
 node_endpoint() {
@@ -224,6 +294,7 @@ cluster_endpoints() {
 engine_answers() { docker info >/dev/null 2>&1; }
 
 # ensure_engine: checks that a container engine responds. As root on Debian, installs and starts Docker if necessary.
+# Linux only: the container tests.
 ensure_engine() {
   local log=/var/log/flotilla-dockerd.log started
   engine_answers && return 0

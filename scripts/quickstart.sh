@@ -4,7 +4,7 @@
 # Usage: quickstart.sh [FILE] [--kill leader|controller|both|none] [--producer kafka|flotilla] [--nodes N]
 #                      [--dir DIR] [--base-port PORT]
 #
-#   FILE               text file (default: the largest found in standard locations, up to a million lines)
+#   FILE               text file (default: 50,000 lines of Flotilla's source code)
 #   --kill WHAT        node to kill -9 midway: the partition leader (default), the active controller, the node that is
 #                      both, or none
 #   --producer CLIENT  Kafka's Java producer with zstd (default), or Flotilla's without compression
@@ -26,7 +26,7 @@ while [ $# -gt 0 ]; do
     --kill) kill=${2:?--kill needs leader, controller, both or none}; shift 2 ;;
     --producer) producer=${2:?--producer needs kafka or flotilla}; shift 2 ;;
     --nodes) start_options+=(--nodes "${2:?--nodes needs a number}"); shift 2 ;;
-    --dir) FLOTILLA_CLUSTER=$(realpath -m "${2:?--dir needs a directory}"); shift 2 ;;
+    --dir) FLOTILLA_CLUSTER=$(real_path "${2:?--dir needs a directory}"); shift 2 ;;
     --base-port) start_options+=(--base-port "${2:?--base-port needs a port}"); shift 2 ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     -*) die "unknown option '$1'; see --help" ;;
@@ -37,47 +37,31 @@ case $kill in leader | controller | both | none) ;; *) die "--kill $kill: must b
 case $producer in kafka | flotilla) ;; *) die "--producer $producer: must be kafka or flotilla" ;; esac
 [ -z "$file" ] || [ -r "$file" ] || die "cannot read '$file'"
 
-# Up to a million lines of real text: the apt package index, or else the largest text file in the usual places.
+# find_text: writes the default text, and prints its path. It is long enough that several requests are in flight at the kill.
 # awk reads to the end where head would leave the writer with a broken pipe.
 find_text() {
-  local index text=$FLOTILLA_ROOT/run/quickstart.txt
-  index=$({ find /var/lib/apt/lists -name '*_Packages*' -type f -printf '%s %p\n' 2>/dev/null || true; } | largest)
-  if [ -n "$index" ] && [ -x /usr/lib/apt/apt-helper ]; then
-    mkdir -p "$FLOTILLA_ROOT/run"
-    if /usr/lib/apt/apt-helper cat-file "$index" 2>/dev/null | awk 'NR <= 1000000' >"$text" && [ -s "$text" ]; then
-      printf '%s' "$text"
-      return
-    fi
-  fi
-  { find /var/lib/dpkg/status /usr/share/dict /var/log /usr/include /usr/share/doc -type f -readable \
-    \( -name status -o -name words -o -name '*.log' -o -name '*.h' -o -name '*.txt' \) -printf '%s %p\n' 2>/dev/null || true; } |
-    largest
+  local text=$FLOTILLA_ROOT/run/quickstart.txt
+  mkdir -p "$FLOTILLA_ROOT/run"
+  find "$FLOTILLA_ROOT"/*/src/main -name '*.java' -exec cat {} + | awk 'NR <= 50000' >"$text" && printf '%s' "$text"
 }
-
-# largest: reads lines of "SIZE PATH" and prints the path of the largest file, if any.
-largest() { sort -rn | awk 'NR == 1 { sub(/^[0-9]+ /, ""); print }'; }
 
 ensure_tools
 "$FLOTILLA_SCRIPTS/build.sh"
 
-"$FLOTILLA_SCRIPTS/start-cluster.sh" --dir "$FLOTILLA_CLUSTER" ${start_options[@]+"${start_options[@]}"} | sed '/^Try next/,$d'
+"$FLOTILLA_SCRIPTS/start-cluster.sh" --dir "$FLOTILLA_CLUSTER" "${start_options[@]}" | sed '/^Try next/,$d'
 endpoints=$(cluster_endpoints)
 
-if [ -z "$file" ]; then
-  file=$(find_text)
-  [ -n "$file" ] || die "no text file found on this machine; specify one: quickstart.sh FILE"
-fi
+[ -n "$file" ] || file=$(find_text)
 
 status=0
-"$FLOTILLA_SCRIPTS/flotilla" chaos carry-file --bootstrap-server "$endpoints" --file "$file" --kill "$kill" \
+"$FLOTILLA_SCRIPTS/flotilla" carry-file --bootstrap-server "$endpoints" --file "$file" --kill "$kill" \
   --producer "$producer" --cluster-dir "$FLOTILLA_CLUSTER" || status=$?
 
 if [ "$kill" != none ]; then
   say ""
   say "restarting the killed node"
-  "$FLOTILLA_SCRIPTS/start-cluster.sh" --dir "$FLOTILLA_CLUSTER" | sed '/^Try next/,$d'
-  "$FLOTILLA_SCRIPTS/flotilla" cluster ready --bootstrap-server "$endpoints" --brokers "$(node_ids | wc -l)" \
-    --full-isr --timeout-ms 60000 || status=1
+  # It returns when every replica is back in sync.
+  "$FLOTILLA_SCRIPTS/start-cluster.sh" --dir "$FLOTILLA_CLUSTER" | sed '/^Try next/,$d' || status=1
 fi
 [ $status = 0 ] || die "quickstart FAILED; the servers' logs are $FLOTILLA_CLUSTER/node-*/server.log"
 
@@ -88,5 +72,5 @@ say "The cluster is up. Try next:"
 say "  scripts/cluster-status.sh"
 say "  scripts/flotilla topics --bootstrap-server ${endpoints%%,*} --describe"
 say "  scripts/flotilla console-consumer --bootstrap-server ${endpoints%%,*} --topic TOPIC --from-beginning --max-messages 5"
-say "  scripts/quickstart.sh $file --kill both"
+say "  scripts/quickstart.sh FILE --kill both"
 say "  scripts/stop-cluster.sh"

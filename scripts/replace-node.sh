@@ -72,7 +72,7 @@ retry() {
 deploy() {
   $remote || return 0
   { each_host ensure_java "$1" && each_host copy_package "$1"; } || die "fix the error above, and run this again"
-  packages_at[$1]+=" $package_name "
+  found_package "$1" "$package_name"
 }
 
 launch() {
@@ -129,7 +129,7 @@ plan_lost_node() {
   fi
   if [ "${named[$id]}" != - ]; then address=${named[$id]#*@}; elif ! $remote; then address=127.0.0.1; fi
   host=$(host_with_address "$address")
-  if [ -z "$host" ] || [ -n "${unreachable[$host]:-}" ]; then
+  if [ -z "$host" ] || is_unreachable "$host"; then
     refuse "the host of node $id (${address:-unknown}) is not listed or not reachable; choose one of --hosts with --node $id@HOST"
   fi
   while [[ ,$(each_endpoint '' client), == *",$address:$port,"* ]]; do port=$((port + 10)); done
@@ -143,13 +143,13 @@ new_properties() {
     if has_role "$id" "${plan_roles[$1]%,*}" && [ "${plan_roles[$model]}" != "${plan_roles[$1]}" ]; then model=$id; fi
   done
   shared=$(on_host "${node_at[$model]}" shared_properties "$model") ||
-    refuse "write $(at "${plan_host[$1]}")${dir_at[${plan_host[$1]}]}/node-$1/server.properties yourself, and run this again"
+    refuse "write $(at "${plan_host[$1]}")$(dir_on "${plan_host[$1]}")/node-$1/server.properties yourself, and run this again"
   planned_properties "$1" "$cluster_id"
   if has_role "$1" broker && [ -z "${rack_of[$1]:-}" ]; then
     say "no broker reports the rack of node $1; if it had one, add broker.rack to its server.properties afterwards, and restart it" >&2
   fi
   [ "${rack_of[$1]:--}" = - ] || echo "broker.rack=${rack_of[$1]}"
-  printf '%s\n' "${shared//"${node_home[$model]}/"/"${dir_at[${plan_host[$1]}]}/node-$1/"}"
+  printf '%s\n' "${shared//"${node_home[$model]}/"/"$(dir_on "${plan_host[$1]}")/node-$1/"}"
 }
 
 # prepare ID: precedes any change of the quorum, so that a second run still finds the node's roles.
@@ -164,7 +164,7 @@ prepare() {
     issue_certificates "$1"
     send_keys "$host" "$1"
   fi
-  if [ ${#forgotten[@]} -gt 0 ] && [ -z "${forgotten_at[$host]:-}" ]; then on_host "$host" forget "${!forgotten[@]}"; fi
+  if [ ${#forgotten[@]} -gt 0 ] && ! records_forgotten "$host"; then on_host "$host" forget "${!forgotten[@]}"; fi
   on_host "$host" write "$1" "$properties"
 }
 
@@ -174,7 +174,7 @@ recover_quorum() {
   for id in "${keepers[@]}"; do deploy "${node_at[$id]}"; done
   for id in "${keepers[@]}"; do
     on_host "${node_at[$id]}" stop false "$stop_seconds" "$id" >/dev/null
-    node_state[$id]=down
+    node_state[id]=down
     if ! on_host "${node_at[$id]}" recover "$id" "$launcher" >"$work/log.$id"; then
       launch_survivors
       refuse "the metadata of node $id is unreadable; if it is lost too, stop the node, and add --node $id"

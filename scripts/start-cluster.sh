@@ -98,6 +98,9 @@ if $remote && $clean; then
   die "--clean works on this host only; on the others, stop the cluster and delete the node directories manually"
 fi
 
+# delete_tree DIR: fails at a file system that is mounted inside, and leaves its files alone.
+delete_tree() { find "$1" -xdev ! -type d -exec rm -f {} + && find "$1" -xdev -depth -type d -exec rmdir {} +; }
+
 if $dry_run && $remote; then
   say "HOST$ node.sh ARGUMENTS stands for: ssh ${ssh_options[*]} HOST bash -s -- ARGUMENTS, which reads scripts/lib.sh"
   say "and scripts/lib/node.sh. No host was contacted; a real run skips the steps that are already done."
@@ -110,15 +113,15 @@ if $clean && { [ $((${#node_at[@]} + ${#forgotten[@]})) -gt 0 ] || [ -f "$cluste
   for id in $(found_ids); do
     if $dry_run; then say "rm -rf ${node_home[$id]}"; else
       on_host here remove_unit "$id"
-      rm -rf --one-file-system -- "${node_home[$id]:?}"
+      delete_tree "${node_home[$id]:?}"
     fi
   done
-  for id in "${!forgotten[@]}"; do rm -rf --one-file-system -- "$cluster_dir/forgotten-node-$id"; done
+  for id in "${!forgotten[@]}"; do delete_tree "$cluster_dir/forgotten-node-$id"; done
   if [ -f "$cluster_dir/secrets/ca.pem" ]; then
-    if $dry_run; then say "rm -rf $cluster_dir/secrets"; else rm -rf --one-file-system -- "$cluster_dir/secrets"; fi
+    if $dry_run; then say "rm -rf $cluster_dir/secrets"; else delete_tree "$cluster_dir/secrets"; fi
   fi
   # Keep the directory if it holds files that the cluster did not create.
-  if ! $dry_run; then rmdir --ignore-fail-on-non-empty -- "$cluster_dir"; fi
+  if ! $dry_run; then rmdir "$cluster_dir" 2>/dev/null || true; fi
   inspect_hosts
 fi
 open_secrets
@@ -214,7 +217,7 @@ start() {
 
 write() {
   local id
-  if [ ${#forgotten[@]} -gt 0 ] && [ -z "${forgotten_at[$1]:-}" ]; then on_host "$1" forget "${!forgotten[@]}" || return; fi
+  if [ ${#forgotten[@]} -gt 0 ] && ! records_forgotten "$1"; then on_host "$1" forget "${!forgotten[@]}" || return; fi
   for id in $(down_on "$1"); do
     if needs_keys "$id"; then send_keys "$1" "$id" || return; fi
     if [ -n "$restore" ]; then on_host "$1" begin_restore "$id" "$restore" || return; fi
@@ -230,12 +233,9 @@ alive() {
 
 # watch WAITER: kills the process WAITER if a started node exits. An unreachable host does not count as an exit.
 watch() {
-  local host
   while sleep 0.5; do
     each_host alive ${down_hosts[@]+"${down_hosts[@]}"} && continue
-    for host in "${!failed[@]}"; do
-      if [ "${failed[$host]}" = 1 ]; then kill "$1" && exit; fi
-    done
+    if [[ " ${failed[*]} " == *" 1 "* ]]; then kill "$1" && exit; fi
   done
 }
 
@@ -257,6 +257,7 @@ wait_ready() {
   waiter=$!
   watch "$waiter" &
   watcher=$!
+  disown "$watcher" # or bash 3.2 reports that it was killed
   wait "$waiter" || status=$?
   kill "$watcher" 2>/dev/null || true
   case $status in
@@ -290,7 +291,7 @@ if [ ${#down[@]} -gt 0 ]; then
   if [ -n "$restore" ]; then restore_nodes; fi
   if ! $remote && trial_disables_c2 ${#plan_ids[@]}; then
     export FLOTILLA_OPTS="-XX:TieredStopAtLevel=1 ${FLOTILLA_OPTS:-}"
-    say "disabling the C2 compiler: ${#plan_ids[@]} nodes share $(nproc) core(s);" \
+    say "disabling the C2 compiler: ${#plan_ids[@]} nodes share $(core_count) core(s);" \
       "for sustained load, set FLOTILLA_OPTS=-XX:TieredStopAtLevel=4"
   fi
 fi
@@ -314,13 +315,13 @@ api=$scheme://${api%%,*}
 if $new_api || [ -n "$console" ]; then say "  console    ${console:+$scheme://}${console:-$api}/"; fi
 if $systemd; then say "  systemd    units flotilla-node-*, started at boot; stop-cluster.sh --disable removes them"; fi
 for host in "${reachable[@]}"; do
-  ids=$(planned_on "$host" | paste -sd' ')
-  if $remote && [ -n "$ids" ]; then say "  $host  node $ids  ${dir_at[$host]} (package, configuration, data and logs)"; fi
+  ids=$(planned_on "$host" | paste -sd' ' -)
+  if $remote && [ -n "$ids" ]; then say "  $host  node $ids  $(dir_on "$host") (package, configuration, data and logs)"; fi
 done
 if ! $remote; then say "  folder     $cluster_dir (configuration, data and logs, one directory per node)"; fi
 if $secure; then say "  secrets    $secrets (the CA and the administrator's credentials; keep a backup)"; fi
 if [ ${#unreachable[@]} -gt 0 ]; then
-  die "skipped unreachable hosts: ${!unreachable[*]}; run this again when they are back"
+  die "skipped unreachable hosts: ${unreachable[*]}; run this again when they are back"
 fi
 if [ ${#left_out[@]} -gt 0 ]; then die "skipped (see above): node ${!left_out[*]}"; fi
 connection="--bootstrap-server ${endpoints%%,*}$(shell_words ${command_config[@]+"${command_config[@]}"})" curl=curl

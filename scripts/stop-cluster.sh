@@ -89,7 +89,7 @@ if $dry_run; then
   done
   exit 0
 fi
-if [ -n "$only" ] && [ -z "${node_at[$only]:-}" ] && ! $forget; then
+if [ -n "$only" ] && ! grep -qxF -- "$only" <<<"$(found_ids)" && ! $forget; then
   die "there is no node $only in $cluster_dir$(if $remote; then echo " on ${reachable[*]}"; fi)"
 fi
 if $forget; then require_removed; fi
@@ -117,7 +117,7 @@ each_host stop_units ${reachable[@]+"${reachable[@]}"} || held=false
 if $forget; then
   if ! $held || ! each_host forget_node "${reachable[@]}"; then die "node $only was not forgotten; fix the errors above and run this again"; fi
   say "forgot node $only$(if [ -n "${node_at[$only]:-}" ]; then
-    echo "; its files are in $(at "${node_at[$only]}")${dir_at[${node_at[$only]}]}/forgotten-node-$only/node-$only, which you may delete"
+    echo "; its files are in $(at "${node_at[$only]}")$(dir_on "${node_at[$only]}")/forgotten-node-$only/node-$only, which you may delete"
   fi)"
   exit 0
 elif [ "$stopped" = 0 ]; then
@@ -125,5 +125,5 @@ elif [ "$stopped" = 0 ]; then
 else
   say "stopped $stopped of ${#node_at[@]} nodes in $(seconds_since "$started") s"
 fi
-[ ${#unreachable[@]} = 0 ] || die "skipped unreachable hosts: ${!unreachable[*]}"
+[ ${#unreachable[@]} = 0 ] || die "skipped unreachable hosts: ${unreachable[*]}"
 $held

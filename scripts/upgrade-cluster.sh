@@ -38,7 +38,7 @@ require_build
 open_hosts
 [ -z "$package" ] || use_package "$package"
 inspect_hosts
-[ ${#unreachable[@]} = 0 ] || die "nothing was changed: cannot reach ${!unreachable[*]}"
+[ ${#unreachable[@]} = 0 ] || die "nothing was changed: cannot reach ${unreachable[*]}"
 [ ${#node_at[@]} -gt 0 ] || die "there is no cluster in $cluster_dir on ${hosts[*]}; see --dir"
 open_secrets
 require_secrets

@@ -11,7 +11,7 @@ use_package() {
     mkdir "$root"
     tar -xf "$1" -C "$root" --strip-components=1 || die "--package $1: not a readable tar file"
   fi
-  root=$(realpath -- "$root")
+  root=$(real_path "$root")
   package_lib=$root/lib package_scripts=$root/bin
   [ -d "$package_scripts" ] || package_scripts=$root/scripts
   if ! [ -d "$package_lib" ] || ! [ -f "$package_scripts/flotilla" ]; then
@@ -20,6 +20,7 @@ use_package() {
 }
 
 # name_package: sets package_name, flotilla-VERSION-CONTENT; the same content has the same name.
+# Linux only: --hosts.
 name_package() {
   local version content
   version=$(find -L "$package_lib" -name 'flotilla-cli-*.jar' -print -quit | sed 's/.*flotilla-cli-//; s/\.jar$//')
@@ -30,6 +31,7 @@ name_package() {
 }
 
 # make_package: writes package_file unless it is there; sets package_sha256.
+# Linux only: --hosts.
 make_package() {
   local stage
   if ! [ -f "$package_file" ]; then
@@ -50,7 +52,7 @@ make_package() {
 
 # ensure_java HOST
 ensure_java() {
-  local major=${java_at[$1]:--}
+  local major=${java_at[$(index_of "$1")]:--}
   if ! $dry_run && [ "$major" != - ] && [ "$major" -ge 17 ]; then return 0; fi
   if $install_java; then
     on_host "$1" install_java
@@ -63,7 +65,7 @@ ensure_java() {
 # copy_package HOST: puts the package into the cluster's folder there, unless it has it.
 copy_package() {
   local folder
-  [[ ${packages_at[$1]:-} != *" $package_name "* ]] || return 0
+  [[ ${packages_at[$(index_of "$1")]:-} != *" $package_name "* ]] || return 0
   folder=$(quoted "$cluster_dir")
   if $dry_run; then
     printf '%s$ mkdir -p %s && cat >%s/%s.tar    <%s\n' "$1" "$cluster_dir" "$cluster_dir" "$package_name" "$package_file"

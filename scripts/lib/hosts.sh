@@ -7,7 +7,7 @@
 . "$FLOTILLA_SCRIPTS/lib/systemd.sh"
 
 hosts=(here) remote=false dry_run=false cluster_dir='' cluster_options=() ssh_options=(-o BatchMode=yes -o ConnectTimeout=10)
-declare -A unreachable=()
+unreachable=()
 
 # cluster_option OPTION VALUE: the options that start, stop and status share.
 cluster_option() {
@@ -35,7 +35,7 @@ open_hosts() {
   trap close_hosts EXIT
   if ! $remote; then
     [ ${#ssh_options[@]} = 4 ] || die "--user, --identity and --ssh-option require --hosts"
-    FLOTILLA_CLUSTER=$(realpath -m "${cluster_dir:-$FLOTILLA_CLUSTER}")
+    FLOTILLA_CLUSTER=$(real_path "${cluster_dir:-$FLOTILLA_CLUSTER}")
     cluster_dir=$FLOTILLA_CLUSTER
     return 0
   fi
@@ -76,10 +76,24 @@ host_with_address() {
   local host
   for host in "${hosts[@]}"; do if [ "$(address_of "$host")" = "$1" ]; then printf '%s' "$host"; fi; done
 }
+# index_of HOST: its position in --hosts, by which the arrays with an element per host are indexed.
+index_of() {
+  local index
+  for ((index = 0; index < ${#hosts[@]}; index++)); do [ "${hosts[index]}" != "$1" ] || break; done
+  printf '%s' "$index"
+}
+# dir_on HOST: the cluster's directory there; empty if the host was not inspected.
+dir_on() { printf '%s' "${dir_at[$(index_of "$1")]:-}"; }
+is_unreachable() { [[ " ${unreachable[*]:-} " == *" $1 "* ]]; }
+records_forgotten() { [ -n "${forgotten_at[$(index_of "$1")]:-}" ]; }
 # at HOST: the prefix for messages about the host.
 at() { if $remote; then printf '%s: ' "$1"; fi; }
 
-quoted() { printf "'%s'" "${1//\'/\'\\\'\'}"; }
+quoted() {
+  local quote="'" escaped="'\\''"
+  escaped=${1//$quote/"$escaped"}
+  printf "'%s'" "$escaped"
+}
 
 # on_host HOST COMMAND ARGUMENT...: node_command COMMAND in the cluster's folder on that host.
 on_host() {
@@ -123,11 +137,11 @@ dry_line() {
 }
 
 # each_host FUNCTION HOST...: runs FUNCTION HOST for all hosts in parallel, with output to $work/FUNCTION.HOST. If any
-# fails, prints its error, records the host as a key of $failed, and fails.
+# fails, prints its error, records its status in $failed at its position among the HOSTs, and fails.
 each_host() {
   local function=$1 host pids=() index=0
   shift
-  declare -gA failed=()
+  failed=()
   if $dry_run; then
     for host in "$@"; do "$function" "$host"; done
     return 0
@@ -137,7 +151,7 @@ each_host() {
     pids+=($!)
   done
   for host in "$@"; do
-    wait "${pids[index]}" || failed[$host]=$?
+    wait "${pids[index]}" || failed[index]=$?
     index=$((index + 1))
     sed "s/^/$(at "$host")/" "$work/$function.$host.errors" >&2
   done
@@ -146,19 +160,18 @@ each_host() {
 
 inspect() { on_host "$1" inspect; }
 
-# inspect_hosts: collects the state of every host. Fills the array reachable and the keys of unreachable.
+# inspect_hosts: collects the state of every host. Fills the arrays reachable and unreachable.
 # Sets by node id: node_at, node_state, node_pid_at, node_cluster, node_roles_at, node_client, node_internal, node_http_at,
-# node_used, node_voters, node_home; by host: java_at, dir_at, packages_at; and secure_first_host, which is empty
+# node_used, node_voters, node_home; by index_of: java_at, dir_at, packages_at; and secure_first_host, which is empty
 # unless a node uses TLS; and console, the HTTP address of a broker that serves the web console, if any. Also sets
-# bootstrap_servers, has_units, has_logins, and the keys of forgotten (node ids) and of forgotten_at (the hosts that record one).
+# bootstrap_servers, has_units, has_logins, and the indexes of forgotten (node ids) and of forgotten_at (the hosts that record one).
 # By node id again, node_metadata and keyless; and stored_voters, the newest list that a broker has, as in controller.quorum.voters.
-# And storage_keys, the settings of remote storage by key; and restoring, the checkpoint of an unfinished restore.
+# And storage_keys, the settings of remote storage as KEY=VALUE lines; and restoring, the checkpoint of an unfinished restore.
 inspect_hosts() {
   local host kind rest id
-  declare -gA node_at=() node_state=() node_pid_at=() node_cluster=() node_roles_at=() node_client=() node_internal=() \
-    node_http_at=() node_used=() node_voters=() node_home=() java_at=() dir_at=() packages_at=() forgotten=() forgotten_at=() \
-    node_metadata=() keyless=() storage_keys=()
-  restoring=''
+  node_at=() node_state=() node_pid_at=() node_cluster=() node_roles_at=() node_client=() node_internal=() node_http_at=()
+  node_used=() node_voters=() node_home=() node_metadata=() keyless=() forgotten=()
+  java_at=() dir_at=() packages_at=() forgotten_at=() unreachable=() storage_keys='' restoring=''
   reachable=() secure_first_host='' console='' bootstrap_servers='' has_units=false has_logins=false stored_voters='' stored_at=0
   each_host inspect "${hosts[@]}" || true
   if $dry_run; then
@@ -166,8 +179,8 @@ inspect_hosts() {
     return 0
   fi
   for host in "${hosts[@]}"; do
-    if [ -n "${failed[$host]:-}" ]; then
-      unreachable[$host]=yes
+    if [ -n "${failed[$(index_of "$host")]:-}" ]; then
+      unreachable+=("$host")
       if grep -q 'Host key verification failed' "$work/inspect.$host.errors"; then
         say "$host: accept its key first (ssh $host), or add: --ssh-option StrictHostKeyChecking=accept-new" >&2
       elif grep -q 'Permission denied (' "$work/inspect.$host.errors"; then
@@ -184,8 +197,8 @@ inspect_hosts() {
   done
 }
 
-found_host() { read -r "java_at[$1]" "dir_at[$1]" <<<"$2"; }
-found_package() { packages_at[$1]+=" $2 "; }
+found_host() { read -r "java_at[$(index_of "$1")]" "dir_at[$(index_of "$1")]" <<<"$2"; }
+found_package() { packages_at[$(index_of "$1")]+=" $2 "; }
 found_console() { console=${console:-$2}; }
 found_bootstrap() { bootstrap_servers+=,$2; }
 found_metadata() { node_metadata[${2% *}]=${2#* }; }
@@ -194,11 +207,11 @@ found_voters() {
   if ! [[ $2 =~ ^[0-9]+\ ([0-9]+@[A-Za-z0-9._-]+:[0-9]+,?)+$ ]] || [ "${2% *}" -lt "$stored_at" ]; then return 0; fi
   stored_at=${2% *} stored_voters=$(tr ',' '\n' <<<"${2#* }" | awk -F: '{ print $1 ":" $2 + 1 }' | paste -sd, -)
 }
-found_storage() { storage_keys[${2%%=*}]=${2#*=}; }
+found_storage() { storage_keys+=$2$'\n'; }
 found_restoring() { restoring=$2; }
 found_logins() { has_logins=true; }
 found_unit() { has_units=true; }
-found_forgotten() { forgotten[$2]=yes forgotten_at[$1]=yes; }
+found_forgotten() { forgotten[10#$2]=yes forgotten_at[$(index_of "$1")]=yes; }
 found_secure() { secure_first_host=$2; }
 found_node() {
   local id=${2%% *}
@@ -206,14 +219,14 @@ found_node() {
     die "node $id is on ${node_at[$id]} and on $1 as well: ${node_home[$id]} and ${2##* };" \
       "they belong to different clusters, or one was moved; move the stale one away, or choose another --dir"
   fi
-  node_at[$id]=$1
+  node_at[id]=$1
   # shellcheck disable=SC2229  # the names are elements of arrays
   read -r id "node_state[$id]" "node_pid_at[$id]" "node_cluster[$id]" "node_roles_at[$id]" "node_client[$id]" \
     "node_internal[$id]" "node_http_at[$id]" "node_used[$id]" "node_voters[$id]" "node_home[$id]" <<<"$2"
 }
 
 # found_ids: the ids of the existing nodes, sorted.
-found_ids() { for_each_line "${!node_at[@]}" | sort -n; }
+found_ids() { for_each_line "${!node_at[@]}"; }
 for_each_line() { if [ $# -gt 0 ]; then printf '%s\n' "$@"; fi; }
 
 # found_on HOST: its nodes, in order.

@@ -9,7 +9,7 @@ node_command() {
   # The caller prefixes errors with the host name.
   # shellcheck disable=SC2034  # die reads it
   speaker=''
-  FLOTILLA_CLUSTER=$(realpath -m "$2")
+  FLOTILLA_CLUSTER=$(real_path "$2")
   shift 2
   "host_$command" "$@"
 }
@@ -64,27 +64,25 @@ host_inspect() {
 }
 
 inspect_files() {
-  local home key value logs metadata directory
-  local -A given=()
+  local home given logs metadata roles directory
   home=$(node_dir "$1")
-  while IFS='=' read -r key value || [ -n "$key" ]; do given[${key:--}]=$value; done < <(read_properties "$home/server.properties")
-  for key in "${!given[@]}"; do
-    if [[ $key =~ ^(remote|backup)\.[a-z.]+$ ]]; then printf 'storage %s=%s\n' "$key" "${given[$key]}"; fi
-  done
+  given=$(read_properties "$home/server.properties")
+  LC_ALL=C sed -nE 's/^(remote|backup)\.[a-z.]+=/storage &/p' <<<"$given"
   if [ -f "$home/restoring" ]; then printf 'restoring %s\n' "$(<"$home/restoring")"; fi
-  logs=${given[log.dirs]:-.} metadata=${given[metadata.log.dir]:-$(default_metadata_dir "$logs")}
-  if [[ ${given[process.roles]:-controller} == *controller* && $metadata == /* ]]; then
+  logs=$(value_of log.dirs "$given") metadata=$(value_of metadata.log.dir "$given") roles=$(value_of process.roles "$given")
+  metadata=${metadata:-$(default_metadata_dir "${logs:-.}")}
+  if [[ ${roles:-controller} == *controller* && $metadata == /* ]]; then
     if [ -d "$metadata/raft" ]; then
       printf 'metadata %s present\n' "$1"
-    elif [ -f "$home/server.log" ] && [ -n "${given[controller.quorum.voters]:-}" ] && ! node_running "$1"; then
+    elif [ -f "$home/server.log" ] && [ -n "$(value_of controller.quorum.voters "$given")" ] && ! node_running "$1"; then
       printf 'metadata %s lost\n' "$1"
     fi
   fi
   while read -r -d , directory; do
     [ -f "$directory/voters" ] || continue
-    printf 'voters %s %s\n' "$(stat -c %Y "$directory/voters")" "$(paste -sd, "$directory/voters")"
-  done <<<"$logs,"
-  if [ "${given[ssl.keystore.location]:-}" = "$home/node.pem" ] && ! [ -f "$home/node.pem" ]; then printf 'keyless %s\n' "$1"; fi
+    printf 'voters %s %s\n' "$(date -r "$directory/voters" +%s)" "$(paste -sd, "$directory/voters")"
+  done <<<"${logs:-.},"
+  if [ "$(value_of ssl.keystore.location "$given")" = "$home/node.pem" ] && ! [ -f "$home/node.pem" ]; then printf 'keyless %s\n' "$1"; fi
 }
 
 first_log_dir() { node_property "$1" log.dirs | sed 's/ *,.*//'; }
@@ -124,6 +122,7 @@ host_shared_properties() {
 
 # host_rejoin ID CONTROLLERS: makes a stopped node, which is not a voter, join the quorum of these controllers. Its previous
 # file and metadata move to a folder replaced-*. The file changes first: an initial voter without metadata creates a quorum.
+# Linux only: replace-node.sh.
 host_rejoin() {
   local home raft listeners advertised metadata kept
   home=$(node_dir "$1") metadata=$(metadata_dir "$1")
@@ -174,7 +173,9 @@ host_forget() {
   for id in "$@"; do
     record=$FLOTILLA_CLUSTER/forgotten-node-$id
     mkdir -p "$record" || return
-    if [ -d "$(node_dir "$id")" ]; then mv --backup=numbered "$(node_dir "$id")" "$record" || return; fi
+    [ -d "$(node_dir "$id")" ] || continue
+    if [ -e "$record/node-$id" ]; then mv "$record/node-$id" "$(mktemp -d "$record/earlier-XXXXXX")" || return; fi
+    mv "$(node_dir "$id")" "$record" || return
   done
 }
 
@@ -208,8 +209,8 @@ taken_ports() {
   if node_running "$id"; then return 0; fi
   for port in $(ports_of "$id" "$2"); do
     if listened_on "$port"; then
-      printf 'port %s, which node %s needs, is in use; stop the process using it (ss -ltnp %s) or choose another --base-port\n' \
-        "$port" "$id" "'sport = :$port'"
+      printf 'port %s, which node %s needs, is in use; stop the process using it (lsof -i :%s) or choose another --base-port\n' \
+        "$port" "$id" "$port"
     fi
   done
 }
@@ -221,7 +222,12 @@ ports_of() {
 }
 
 # listened_on PORT: whether any socket on this host listens on the port; 0A is the kernel's LISTEN state.
+# Linux only: /proc, because many hosts have no netstat.
 listened_on() {
+  if ! [ -r /proc/net/tcp ]; then
+    netstat -an | awk -v port="[.:]$1\$" '$6 == "LISTEN" && $4 ~ port { found = 1 } END { exit !found }'
+    return
+  fi
   { cat /proc/net/tcp /proc/net/tcp6 2>/dev/null || true; } |
     awk -v port="$(printf ':%04X' "$1")" '$4 == "0A" && substr($2, length($2) - 4) == port { found = 1 } END { exit !found }'
 }
@@ -234,6 +240,7 @@ host_install_java() {
 }
 
 # host_unpack NAME SHA256: verifies NAME.tar in the cluster's directory, and unpacks it to NAME.
+# Linux only: --hosts.
 host_unpack() {
   local name=$1 sha256=$2
   cd "$FLOTILLA_CLUSTER" || exit
@@ -293,9 +300,18 @@ host_start() {
   else
     # Nodes that share a host cannot share the ports in Kafka's variables.
     JMX_PORT='' KAFKA_JMX_OPTS='' KAFKA_OPTS='' FLOTILLA_LOG_FILE=$home/server.log \
-      setsid nohup "$launcher" server "$home/server.properties" >>"$home/server.out" 2>&1 </dev/null &
+      detach "$launcher" server "$home/server.properties" >>"$home/server.out" 2>&1 </dev/null || return
     echo $! >"$home/pid"
   fi
+}
+
+# detach COMMAND...: runs it in the background, out of reach of the terminal's signals.
+# Linux only: setsid. Elsewhere, job control gives the command its own process group.
+detach() {
+  local session=()
+  if command -v setsid >/dev/null; then session=(setsid); else set -m; fi
+  (trap '' HUP && exec "${session[@]}" "$@") &
+  set +m
 }
 
 # link_launcher LAUNCHER: a deployed package's name changes, so the commands that work on a node's files get bin/flotilla.
@@ -308,6 +324,7 @@ link_launcher() {
 
 # host_settings ID: the launcher, FLOTILLA_HEAP and FLOTILLA_OPTS of a running node, a line each. The launcher's line is
 # empty unless the node runs from a package that is still there.
+# Linux only: --systemd, replace-node.sh and upgrade-cluster.sh.
 host_settings() {
   local pid root launcher='' name
   pid=$(node_pid "$1")
@@ -328,7 +345,7 @@ host_alive() {
   for id in "$@"; do
     # Until the launcher runs, the process does not look like the node yet.
     pid=$(cat "$(node_dir "$id")/pid" 2>/dev/null || true)
-    if [ -d "/proc/${pid:-none}" ]; then continue; fi
+    if [[ $pid == [1-9]* ]] && kill -0 "$pid" 2>/dev/null; then continue; fi
     ended+="node $id exited"$'\n'
     for file in "$(node_dir "$id")"/server.{log,out}; do
       if [ -s "$file" ]; then ended+="last lines of $file:"$'\n'"$(tail -n 15 "$file")"$'\n'; fi
@@ -349,7 +366,8 @@ host_stop() {
     if kill -"$signal" "$pid" || ! node_running "$id"; then
       stopping+=("$id")
     else
-      printf 'node %s runs as %s, and %s may not stop it\n' "$id" "$(stat -c %U "/proc/$pid")" "$(id -un)" >&2
+      printf 'node %s runs as %s, and %s may not stop it\n' "$id" "$(ps -o user= -p "$pid" 2>/dev/null || echo another user)" \
+        "$(id -un)" >&2
       status=1
     fi
   done

@@ -2,17 +2,16 @@
 # shellcheck shell=bash disable=SC2034,SC2154  # hosts.sh and start-cluster.sh set what this file reads, and read what it sets
 
 # The plan, by node id. plan_port is the node's client port; its internal, Raft and HTTP ports are the next three.
-declare -A plan_host=() plan_roles=() plan_port=() left_out=()
+plan_host=() plan_roles=() plan_port=() left_out=()
 # added: the nodes that this run adds to an existing cluster. plan_voters and plan_controllers go into the new nodes' files.
 plan_ids=() added=() plan_voters='' plan_controllers='' all_hosts_listed=true
-# The keys of --set, and the checkpoint of --restore.
-declare -A set_keys=()
-restore=''
+# The KEY=VALUE lines of --set, one for each key, and the checkpoint of --restore.
+set_keys=() restore=''
 
 # plan_node ID HOST ROLES PORT
 plan_node() {
   plan_host[$1]=$2 plan_roles[$1]=$3 plan_port[$1]=$4
-  mapfile -t plan_ids < <(for_each_line "${!plan_host[@]}" | sort -n)
+  plan_ids=("${!plan_host[@]}")
 }
 
 # place_node ROLES: plans a node with the lowest unused id, on the first host with the fewest nodes. It gets
@@ -20,9 +19,7 @@ plan_node() {
 # nor is a port at which the nodes still look for a controller.
 place_node() {
   local id host=${hosts[0]} other port=$base_port taken=$bootstrap_servers,
-  declare -A load=()
-  for id in "${plan_ids[@]}"; do load[${plan_host[$id]}]=$((${load[${plan_host[$id]}]:-0} + 1)); done
-  for other in "${hosts[@]}"; do if [ "${load[$other]:-0}" -lt "${load[$host]:-0}" ]; then host=$other; fi; done
+  for other in "${hosts[@]:1}"; do if [ "$(count_on "$other")" -lt "$(count_on "$host")" ]; then host=$other; fi; done
   for id in "${plan_ids[@]}"; do
     if [ "${plan_host[$id]}" = "$host" ]; then taken+=$(endpoint_of "$id" internal),; fi
   done
@@ -98,11 +95,11 @@ plan_missing_voters() {
     host=$(host_with_address "${address%:*}")
     plan_node "$id" "${host:-${address%:*}}" "$roles" $((${voter##*:} - 2))
     if [ -z "$host" ]; then
-      left_out[$id]=yes all_hosts_listed=false
+      left_out[id]=yes all_hosts_listed=false
       say "the cluster in $cluster_dir has the voters ${stored_voters:-$plan_voters}, but the host of node $id is not listed; list it." \
         "If it is lost, see replace-node.sh --help. If the node has left the cluster: $bin_dir/stop-cluster.sh$(again) --node $id --forget" >&2
-    elif [ -z "${unreachable[$host]:-}" ] && [[ " ${node_used[*]} ${node_metadata[*]} " =~ \ (yes|present)\  ]]; then
-      skip_voter "$id" "its directory ${dir_at[$host]}/node-$id is missing"
+    elif ! is_unreachable "$host" && [[ " ${node_used[*]} ${node_metadata[*]} " =~ \ (yes|present)\  ]]; then
+      skip_voter "$id" "its directory $(dir_on "$host")/node-$id is missing"
     fi
   done
 }
@@ -126,7 +123,7 @@ skip_voter() {
 
 # plan_added_nodes: the brokers whose directory is missing, then those that the counts ask for.
 plan_added_nodes() {
-  local id host last=${plan_ids[-1]} missing=0 roles=broker
+  local id host last=${plan_ids[${#plan_ids[@]} - 1]} missing=0 roles=broker
   [ -n "$(each_endpoint controller internal)" ] || die "there is no controller in $cluster_dir; list all hosts of the cluster"
   for ((id = 1; id < last; id++)); do [ -n "${plan_host[$id]:-}${forgotten[$id]:-}" ] || missing=$((missing + 1)); done
   [ "$missing" -le ${#node_at[@]} ] ||
@@ -145,7 +142,7 @@ plan_added_nodes() {
     place_nodes $((brokers - $(count_of broker))) broker
   else
     for host in "${hosts[@]}"; do
-      if [[ " ${plan_host[*]} " != *" $host "* ]] && [ -z "${forgotten_at[$host]:-}" ]; then
+      if [[ " ${plan_host[*]} " != *" $host "* ]] && ! records_forgotten "$host"; then
         say "$host has no node; to add one, raise the count with --nodes, or with --controllers and --brokers" >&2
       fi
     done
@@ -162,6 +159,9 @@ refuse_counts() {
 
 # count_of ROLES: how many planned nodes have exactly these roles.
 count_of() { for_each_line "${plan_roles[@]}" | grep -cx "$1" || true; }
+
+# count_on HOST: how many planned nodes it has.
+count_on() { for_each_line "${plan_host[@]}" | grep -cxF "$1" || true; }
 
 shape_text() {
   local roles count text=''
@@ -238,32 +238,48 @@ add_setting() {
   if [[ $1 =~ ^((node|broker).id|process.roles|(advertised.)?listeners|(metadata.)?log.dirs?|controller.quorum.(voters|bootstrap.servers))= ]]; then
     die "--set ${1%%=*}: this script sets that key for each node; edit the node's server.properties"
   fi
-  set_keys[${1%%=*}]=${1#*=}
+  put_setting "$1"
 }
+
+# put_setting KEY=VALUE: replaces the key's earlier value.
+put_setting() {
+  local index
+  for ((index = 0; index < ${#set_keys[@]}; index++)); do [[ ${set_keys[index]} != "${1%%=*}="* ]] || break; done
+  set_keys[index]=$1
+}
+
+has_setting() { [[ $'\n'$(for_each_line "${set_keys[@]}") == *$'\n'"$1="* ]]; }
+setting() { value_of "$1" "$(for_each_line "${set_keys[@]}")"; }
 
 # apply_settings: after planning. New nodes also get the remote storage of the existing ones.
 apply_settings() {
-  local key=cluster.id
-  cluster_id=${cluster_id:-${set_keys[$key]:-}}
-  [ "${set_keys[$key]:-$cluster_id}" = "$cluster_id" ] || die "--set cluster.id: the nodes in $cluster_dir have the id $cluster_id"
-  for key in "${!set_keys[@]}"; do
-    if [ ${#node_at[@]} -gt 0 ] && [ "$key" != cluster.id ] && [ "${set_keys[$key]}" != "${storage_keys[$key]:-}" ]; then
+  local line key given
+  given=$(setting cluster.id)
+  cluster_id=${cluster_id:-$given}
+  [ "${given:-$cluster_id}" = "$cluster_id" ] || die "--set cluster.id: the nodes in $cluster_dir have the id $cluster_id"
+  for line in "${set_keys[@]}"; do
+    key=${line%%=*}
+    if [ ${#node_at[@]} -gt 0 ] && [ "$key" != cluster.id ] && [ "${line#*=}" != "$(value_of "$key" "$storage_keys")" ]; then
       say "warning: --set $key does not change existing nodes; edit their server.properties" >&2
     fi
   done
-  for key in "${!storage_keys[@]}"; do set_keys[$key]=${set_keys[$key]-${storage_keys[$key]}}; done
+  while IFS='=' read -r key _; do
+    has_setting "$key" || put_setting "$key=$(value_of "$key" "$storage_keys")"
+  done < <(printf '%s' "$storage_keys")
 }
 
 # with_settings: copies properties from standard input, and adds or replaces those of --set.
 with_settings() {
-  local line key
-  while read -r line; do [ -n "${set_keys[${line%%=*}]+set}" ] || printf '%s\n' "$line"; done
-  for key in "${!set_keys[@]}"; do printf '%s=%s\n' "$key" "${set_keys[$key]}"; done | sort
+  local line
+  while read -r line; do has_setting "${line%%=*}" || printf '%s\n' "$line"; done
+  for_each_line "${set_keys[@]}" | sort
 }
 
 # security_properties ID: what a new node of a secure cluster has in addition.
 security_properties() {
-  local home=${dir_at[${plan_host[$1]}]:-$cluster_dir}/node-$1
+  local home
+  home=$(dir_on "${plan_host[$1]}")
+  home=${home:-$cluster_dir}/node-$1
   echo "listener.security.protocol.map=CLIENT:SASL_SSL,INTERNAL:SSL"
   echo "ssl.client.auth=requested"
   echo "ssl.keystore.type=PEM"

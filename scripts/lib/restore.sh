@@ -5,18 +5,18 @@ fewer_brokers=false restore_options=()
 
 # describe_checkpoint: writes $work/checkpoint. A host reads the bucket, since this machine may lack the credentials or the mount.
 describe_checkpoint() {
-  local host=${hosts[0]} key id options=()
+  local host=${hosts[0]} line id options=()
   id=$(found_ids | sed -n 1p)
   if [ -n "$id" ]; then
     host=${node_at[$id]} options=(--config "${node_home[$id]}/server.properties")
   else
-    [ -n "${set_keys[remote.storage.uri]:-${FLOTILLA_REMOTE_STORAGE_URI:-}}" ] || die "--restore needs --set remote.storage.uri=URI"
-    for key in "${!set_keys[@]}"; do options+=(--override "$key=${set_keys[$key]}"); done
+    [ -n "$(setting remote.storage.uri)${FLOTILLA_REMOTE_STORAGE_URI:-}" ] || die "--restore needs --set remote.storage.uri=URI"
+    for line in "${set_keys[@]}"; do options+=(--override "$line"); done
   fi
   if $remote; then
     make_package
     { each_host ensure_java "$host" && each_host copy_package "$host"; } || die "nothing was restored"
-    packages_at["$host"]+=" $package_name "
+    found_package "$host" "$package_name"
   fi
   on_host "$host" tool "$launcher" backup list --checkpoint "$restore" ${options[@]+"${options[@]}"} >"$work/checkpoint" ||
     die "nothing was restored"
@@ -33,7 +33,8 @@ choose_checkpoint() {
   # backup restore refuses a partial checkpoint unless the operator has given its id.
   [[ $chosen == *'(partial)' ]] || restore=${chosen%% *}
   if grep -q '^Secure: *yes' "$work/checkpoint" && ! $secure && [ ${#node_at[@]} = 0 ] &&
-    [[ " ${restore_options[*]:-} ${!set_keys[*]} " != *' '@(--insecure|listener.security.protocol.map|authorizer.class.name)' '* ]]; then
+    [[ " ${restore_options[*]:-} " != *' --insecure '* ]] &&
+    ! has_setting listener.security.protocol.map && ! has_setting authorizer.class.name; then
     die "nothing was restored: the saved cluster was secure, and this one would be open; add --secure, or accept that with --insecure"
   fi
 }
@@ -63,7 +64,7 @@ plan_restored_cluster() {
     die "--fewer-brokers needs --nodes, or --controllers and --brokers"
   fi
   if $fewer_brokers; then
-    restore_options+=(--brokers "$(for id in "${plan_ids[@]}"; do if has_role "$id" broker; then echo "$id"; fi; done | paste -sd,)")
+    restore_options+=(--brokers "$(for id in "${plan_ids[@]}"; do if has_role "$id" broker; then echo "$id"; fi; done | paste -sd, -)")
   else
     plan_saved_brokers "$saved"
   fi
@@ -90,7 +91,7 @@ plan_saved_brokers() {
     elif [ -n "$roles" ]; then
       place_node "$roles"
     else
-      forgotten["$id"]=yes
+      forgotten[id]=yes
     fi
   done
 }
@@ -99,7 +100,7 @@ plan_saved_brokers() {
 restore_host() {
   local id line
   for id in $(planned_on "$1"); do
-    on_host "$1" tool "$launcher" backup restore --config "${dir_at[$1]}/node-$id/server.properties" --checkpoint "$restore" \
+    on_host "$1" tool "$launcher" backup restore --config "$(dir_on "$1")/node-$id/server.properties" --checkpoint "$restore" \
       ${restore_options[@]+"${restore_options[@]}"} 2>&1 | while IFS= read -r line; do
       printf '%s\n' "$line"
       printf '  node %s: %s\n' "$id" "$line" >&3
@@ -117,7 +118,7 @@ restore_nodes() {
   say "restoring cluster $cluster_id"
   each_host restore_host "${down_hosts[@]}" 3>&1 || die "nothing was started; fix the errors above and run this again"
   checkpoint=$(sed -n 's/^[A-Za-z]* the restore of checkpoint \([^,]*\),.*/\1/p' "$work"/restore_host.* | sort -u)
-  generation=$(sed -n 's/^Restored node .* in generation \([0-9]*\).*/\1/p' "$work"/restore_host.* | sort -u | paste -sd' ')
+  generation=$(sed -n 's/^Restored node .* in generation \([0-9]*\).*/\1/p' "$work"/restore_host.* | sort -u | paste -sd' ' -)
   [[ $generation != *' '* ]] || die "nothing was started: the nodes are in the generations $generation; empty them, and run this again"
   each_host end_restore "${down_hosts[@]}" || die "nothing was started; run this again"
   say "restored checkpoint $checkpoint in generation $generation; nothing expires until: flotilla backup adopt"

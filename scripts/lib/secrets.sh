@@ -5,6 +5,7 @@
 secure=false scheme=http command_config=()
 
 # secrets_of HOST: the folder of the cluster whose first host this is. The hash tells a/b from a_b.
+# Linux only: the hash, for --hosts.
 secrets_of() {
   local dir=${cluster_dir%/}
   if ! $remote; then

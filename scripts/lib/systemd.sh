@@ -9,6 +9,7 @@ unit_command() {
 }
 
 # unit_name ID: the hash tells apart the clusters of one host.
+# Linux only: has_unit does not get here without systemd.
 unit_name() { printf 'flotilla-node-%s-%s.service' "$1" "$(sha256sum <<<"$FLOTILLA_CLUSTER" | cut -c 1-8)"; }
 
 unit_file() {
@@ -16,7 +17,7 @@ unit_file() {
   printf '/%s' "$(unit_name "$1")"
 }
 
-has_unit() { [ -f "$(unit_file "$1")" ]; }
+has_unit() { command -v systemctl >/dev/null && [ -f "$(unit_file "$1")" ]; }
 
 # unit_word TEXT: quoted as one word of a unit file.
 unit_word() { printf '"%s"' "$(tr '\n' ' ' < <(printf '%s' "$1") | sed 's/[\\"]/\\&/g; s/%/%%/g')"; }
@@ -34,10 +35,10 @@ host_check_systemd() {
 # write_unit ID LAUNCHER
 write_unit() {
   local home file java variable environment='' target=default.target
-  home=$(node_dir "$1") file=$(unit_file "$1") java=$(readlink -f "$(java_command)")
+  home=$(node_dir "$1") file=$(unit_file "$1") java=$(real_path "$(java_command)")
   if is_root; then target=multi-user.target; fi
   # systemd has only the standard PATH. Leaving /usr/bin/java unresolved lets the host upgrade its JDK.
-  [ "$(readlink -f /usr/bin/java)" = "$java" ] || environment=$(unit_word "JAVA_HOME=${java%/bin/java}")
+  [ "$(real_path /usr/bin/java)" = "$java" ] || environment=$(unit_word "JAVA_HOME=${java%/bin/java}")
   for variable in FLOTILLA_HEAP FLOTILLA_OPTS; do
     [ -z "${!variable:-}" ] || environment+=" $(unit_word "$variable=${!variable}")"
   done
@@ -68,10 +69,10 @@ UNIT
 
 # host_install_unit ID LAUNCHER: a running node keeps its version and settings, and moves to the unit at its next start.
 host_install_unit() {
-  local launcher=$2 settings
+  local launcher=$2 settings=() line
   [[ $launcher == /* ]] || launcher=$FLOTILLA_CLUSTER/$launcher
   if node_running "$1"; then
-    mapfile -t settings < <(host_settings "$1")
+    while IFS= read -r line; do settings+=("$line"); done < <(host_settings "$1")
     launcher=${settings[0]:-$launcher}
     FLOTILLA_HEAP=${FLOTILLA_HEAP:-${settings[1]:-}} FLOTILLA_OPTS=${FLOTILLA_OPTS:-${settings[2]:-}}
   fi

@@ -125,12 +125,25 @@ class LauncherTest {
     void quickstartFindsADefaultTextFile() throws Exception {
         Shell.Run run = Shell.run(
                 Map.of(),
-                "set -euo pipefail; FLOTILLA_ROOT=" + folder
-                        + "; eval \"$(sed -n '/^find_text()/,/^}/p; /^largest()/p' " + SCRIPTS
+                "set -euo pipefail; FLOTILLA_ROOT=" + folder + "; ln -s " + Repository.ROOT.resolve("broker") + " "
+                        + folder + "; eval \"$(sed -n '/^find_text()/,/^}/p' " + SCRIPTS
                         + "/quickstart.sh)\"; text=$(find_text); wc -l <\"$text\"");
 
         assertThat(run.code()).as(run.output()).isZero();
-        assertThat(Integer.parseInt(run.output().strip())).isBetween(1, 1_000_000);
+        assertThat(Integer.parseInt(run.output().strip())).isBetween(10_000, 50_000);
+    }
+
+    /** The scripts find a node by the path of its file, which released versions resolved with GNU realpath. */
+    @ParameterizedTest
+    @ValueSource(strings = {".", "/", "link", "link/../new dir//x/", "absolute/./new/..", "dangling/x", "/../.."})
+    void pathsResolveAsWithRealpath(String path) throws Exception {
+        Files.createSymbolicLink(folder.resolve("link"), folder.relativize(Files.createDirectories(folder.resolve("a/b"))));
+        Files.createSymbolicLink(folder.resolve("absolute"), folder.resolve("link"));
+        Files.createSymbolicLink(folder.resolve("dangling"), Path.of("../missing"));
+        String prefix = "cd " + folder + "; . " + SCRIPTS + "/lib.sh; ";
+
+        assertThat(Shell.run(Map.of("NAME", path), prefix + "real_path \"$NAME\""))
+                .isEqualTo(Shell.run(Map.of("NAME", path), prefix + "realpath -m \"$NAME\""));
     }
 
     /** After a restart, members' sessions run down while the coordinator loads its classes. */

@@ -60,6 +60,9 @@ class NodeFoldersTest {
                         node.resolve("server.properties").toString())
                 .start();
         try {
+            String withoutProc = NODE_FUNCTIONS + "server_pid_from_ps " + node.resolve("server.properties");
+            assertThat(Shell.run(Map.of(), withoutProc)).isEqualTo(new Shell.Run(0, Long.toString(byHand.pid())));
+
             Shell.Run clean = Shell.run(Map.of(), Shell.SCRIPTS + "/start-cluster.sh --clean --dir " + folder);
             assertThat(clean.code()).as(clean.output()).isNotZero();
             assertThat(clean.output()).contains("is running; stop it first");
