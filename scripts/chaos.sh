@@ -45,7 +45,7 @@ case "${1:-}" in
   run)
     shift
     require_java
-    "$FLOTILLA_SCRIPTS/build.sh"
+    "$FLOTILLA_SCRIPTS/build.sh" --chaos
     if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
       (ensure_debian_packages curl e2fsprogs iptables kcat libfaketime openssl python3 xfsprogs) || say "network, disk and clock faults may be unavailable"
     fi

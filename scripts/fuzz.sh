@@ -27,6 +27,7 @@ done
 [ ${#targets[@]} -gt 0 ] || targets=(batch kafka log metadata publish)
 require_java
 require_build
+ensure_chaos_build
 tests=$FLOTILLA_ROOT/testing/system-tests/target/test-classes
 [ -d "$tests/io/flotilla/fuzz" ] || die "no $tests; run mvn package -DskipTests first"
 

@@ -6,6 +6,7 @@
 prepare_simulator() {
   local tests=$FLOTILLA_ROOT/testing/simulator/src/test classes=$FLOTILLA_ROOT/testing/simulator/target/mirror-classes
   local harness=$FLOTILLA_ROOT/chaos-tests/target/flotilla/lib sources=("$tests"/java/io/flotilla/sim/{mirror,source}/*.java)
+  ensure_chaos_build
   JAVA_HOME=$(jdk_home)
   [ -n "$JAVA_HOME" ] || die "the simulator requires a JDK 17 or later; no javac found"
   export JAVA_HOME
