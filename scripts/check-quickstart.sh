@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Runs the README's first command and the console tools on the newest installed JDK, in a temporary directory.
+# The PATH has BusyBox's tools in place of GNU's, without those that macOS lacks.
 #
 # Usage: check-quickstart.sh
 set -euo pipefail
@@ -18,9 +19,22 @@ major=$(java_major)
 [ "$major" -gt "$build_major" ] || say "left out: a JDK newer than $major, because none is installed"
 
 folder=$(mktemp -d)
-trap 'scripts/stop-cluster.sh --dir "$folder/cluster" --kill; rm -rf "$folder"' EXIT
+trap 'scripts/stop-cluster.sh --dir "$folder/cluster" --kill >/dev/null; rm -rf "$folder"' EXIT
 say "JDK $major: $JAVA_HOME"
-scripts/quickstart.sh --dir "$folder/cluster" --base-port 19192
+if busybox=$(command -v busybox); then
+  mkdir "$folder/bin"
+  for tool in $("$busybox" --list | grep -vxE 'flock|realpath|setsid|sha256sum|stat|timeout'); do ln -s "$busybox" "$folder/bin/$tool"; done
+  ln -s "$JAVA_HOME/bin/java" "$BASH" "$folder/bin"
+  for tool in curl mvn; do
+    if found=$(command -v "$tool"); then ln -s "$found" "$folder/bin"; fi
+  done
+  portable() { PATH=$folder/bin "$@"; }
+else
+  [ -z "${CI:-}" ] || die "the quickstart cannot be checked: busybox is missing"
+  say "left out: the quickstart with BusyBox's tools, which are not installed"
+  portable() { "$@"; }
+fi
+portable scripts/quickstart.sh --dir "$folder/cluster" --base-port 19192
 
 for node in "$folder"/cluster/node-*; do
   stored=$(scripts/flotilla dump-log --output json "$node"/data/quickstart-*/*.log |
@@ -30,6 +44,7 @@ done
 say "every replica holds the producer's zstd batches in Kafka's encoding"
 
 at=(--bootstrap-server 127.0.0.1:19192 --topic smoke)
-scripts/flotilla topics "${at[@]}" --create
+portable scripts/flotilla topics "${at[@]}" --create
 echo "carried on JDK $major" | scripts/flotilla console-producer "${at[@]}"
 scripts/flotilla console-consumer "${at[@]}" --from-beginning --max-messages 1 --timeout-ms 60000 | grep -F "carried on JDK $major"
+portable scripts/stop-cluster.sh --dir "$folder/cluster" --kill | grep -F 'stopped 3 of 3 nodes'
