@@ -201,6 +201,8 @@ build_lane() { step "build, static checks and module tests" build_and_test_modul
 tools_lane() {
   step "tools" install_tools
   step "scripts" lint_scripts
+  step "portability" logged scripts/check-portability.sh
+  step "release script" logged scripts/check-release.sh
   if $full; then step "examples" logged scripts/check-examples.sh; fi
   if $containers; then step "container engine" start_engine; fi
   if $full && ! $console; then step "web console lint" logged scripts/check-console.sh --lint; fi
