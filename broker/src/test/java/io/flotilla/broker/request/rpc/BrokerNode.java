@@ -207,7 +207,9 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                         () -> {
                             channels.to(leader.endpoint()).shutdownNow();
                             Await.until(
-                                    "the leader sees the stream break", Await.LONG, () -> leader.suspected.contains(id));
+                                    "the leader sees the stream break",
+                                    Await.LONG,
+                                    () -> leader.suspected.contains(id));
                         },
                         control)
                 .join();

@@ -2,7 +2,6 @@ package io.flotilla.kafka.api.handler;
 
 import com.google.common.base.Ascii;
 import io.flotilla.broker.loop.ThrottledWarning;
-import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.membership.metadata.TopicNameCache;
 import io.flotilla.broker.request.api.RevisionWaiter;

@@ -8,7 +8,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** An unfenced broker, as the clients of one listener reach it. A broker without that listener is not live. */
-public record LiveBroker(int id, String host, int port, @Nullable String rack) {
+public record LiveBroker(
+        int id, String host, int port, @Nullable String rack) {
     public static Optional<LiveBroker> find(MetadataImage image, int id, ClientListener listener) {
         return image.brokers().broker(id).flatMap(broker -> of(broker, listener));
     }

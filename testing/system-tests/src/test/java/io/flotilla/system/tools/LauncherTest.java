@@ -137,7 +137,8 @@ class LauncherTest {
     @ParameterizedTest
     @ValueSource(strings = {".", "/", "link", "link/../new dir//x/", "absolute/./new/..", "dangling/x", "/../.."})
     void pathsResolveAsWithRealpath(String path) throws Exception {
-        Files.createSymbolicLink(folder.resolve("link"), folder.relativize(Files.createDirectories(folder.resolve("a/b"))));
+        Files.createSymbolicLink(
+                folder.resolve("link"), folder.relativize(Files.createDirectories(folder.resolve("a/b"))));
         Files.createSymbolicLink(folder.resolve("absolute"), folder.resolve("link"));
         Files.createSymbolicLink(folder.resolve("dangling"), Path.of("../missing"));
         String prefix = "cd " + folder + "; . " + SCRIPTS + "/lib.sh; ";
@@ -161,9 +162,7 @@ class LauncherTest {
     void truncatedClassArchiveIsIgnored() throws Exception {
         Path lib = Files.createSymbolicLink(folder.resolve("lib"), LIB);
         Path whole = LIB.resolveSibling("classes.jsa");
-        assertThat(whole)
-                .as("the build's archive; build with -Pfull")
-                .exists();
+        assertThat(whole).as("the build's archive; build with -Pfull").exists();
         try (InputStream bytes = Files.newInputStream(whole)) {
             Files.write(folder.resolve("classes.jsa"), bytes.readNBytes(1_000_000));
         }

@@ -79,7 +79,9 @@ class ProduceStreamTest {
         assertThat(call.requested).hasValue(1);
         loopHeld.countDown();
         Await.until(
-                "both are appended", Await.LONG, () -> cluster.node(1).partition.status().logEnd() == 2);
+                "both are appended",
+                Await.LONG,
+                () -> cluster.node(1).partition.status().logEnd() == 2);
         assertThat(call.requested).hasValue(1);
         call.ready = true;
         stream.onReady();

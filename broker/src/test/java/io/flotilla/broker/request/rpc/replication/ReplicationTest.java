@@ -76,7 +76,8 @@ class ReplicationTest {
         cluster.lead(1, 6, 1);
         produce(1, 20, 20);
         cluster.restart(2);
-        Await.until("the follower is in sync again", Await.LONG, () -> cluster.isr().equals(List.of(1, 2)));
+        Await.until(
+                "the follower is in sync again", Await.LONG, () -> cluster.isr().equals(List.of(1, 2)));
         produce(1, 40, 20);
         Await.until("the follower has the high watermark", Await.LONG, () -> highWatermark(2) == 60);
         assertReplicasEqual(60);
