@@ -36,11 +36,11 @@ each_rule() {
   "$1" linux 'file system' "$start/(proc|sys)/" 'cat /proc/1/stat' '[ -d "/sys/x" ]'
   "$1" linux tool "$start(setsid|flock|nproc|realpath|sha256sum|md5sum|tac|shuf|stdbuf|getent|ss|stat)$end|${start}timeout +[-0-9\"$]" \
     'setsid a' 'flock 9' 'a=$(nproc)' 'realpath -m a' 'stat -c %s a' 'timeout 300 a' '/usr/bin/flock a'
-  "$1" linux 'long option' "$start(rm|rmdir|mv|cp|ln|mkdir|mktemp|ls|sed|sort|head|tail|cut|wc|date|du|xargs)$words--[a-z]" \
+  "$1" linux 'long option' "$start(head|rm|rmdir|mv|cp|ln|mkdir|mktemp|ls|sed|sort|tail|cut|wc|date|du|xargs)$words--[a-z]" \
     'rm -rf --one-file-system a' 'mv --backup=numbered a b'
   "$1" linux 'GNU option' "$start(readlink$words-[a-z]*[fem]|date$words(-[a-z]*d|[^ ]*%[0-9]*N)|grep$words-[a-zA-Z]*[zP]|sort$words-[a-z]*V)" \
     'readlink -f a' 'date +%s%3N' 'date -u -d x' 'grep -lszx a' 'sort -V'
-  "$1" linux 'GNU option' "$start(sed$words-[a-zA-Z]*[irz]|(mv|cp|ln)$words-[a-z]*[tT]|xargs$words-[a-z]*[rd]|head +-[nc] *-|touch$words-d)" \
+  "$1" linux 'GNU option' "$start(head +-[nc] *-|sed$words-[a-zA-Z]*[irz]|(mv|cp|ln)$words-[a-z]*[tT]|xargs$words-[a-z]*[rd]|touch$words-d)" \
     'sed -i s/a/b/ c' 'mv -T a b' 'xargs -r rm' 'head -n -1' 'touch -d now a'
   "$1" linux 'GNU find' ' -(f?printf|readable|writable|executable|regextype|xtype)( |$)' 'find . -printf %s' 'find . -readable'
   "$1" linux 'paste without a file' "${start}paste +-s(d([^' ]|'.'))? *([|;)]|$)" 'a | paste -sd,' "\$(a | paste -sd' ')"
