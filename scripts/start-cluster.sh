@@ -98,8 +98,14 @@ if $remote && $clean; then
   die "--clean works on this host only; on the others, stop the cluster and delete the node directories manually"
 fi
 
-# delete_tree DIR: fails at a file system that is mounted inside, and leaves its files alone.
-delete_tree() { find "$1" -xdev ! -type d -exec rm -f {} + && find "$1" -xdev -depth -type d -exec rmdir {} +; }
+# delete_tree DIR: fails at a file system that is mounted inside, and leaves its files alone. Of a link, it deletes only the link.
+delete_tree() {
+  if [ -L "$1" ] || ! [ -d "$1" ]; then
+    rm -f "$1"
+  else
+    find "$1" -xdev ! -type d -exec rm -f {} + && find "$1" -xdev -depth -type d -exec rmdir {} +
+  fi
+}
 
 if $dry_run && $remote; then
   say "HOST$ node.sh ARGUMENTS stands for: ssh ${ssh_options[*]} HOST bash -s -- ARGUMENTS, which reads scripts/lib.sh"
