@@ -100,7 +100,7 @@ case "${1:-}" in
 esac
 ensure_tools
 target=$FLOTILLA_ROOT/bench/target
-[ -d "$target/flotilla/lib" ] || "$FLOTILLA_SCRIPTS/build.sh" --bench >&2
+if ! [ -d "$target/flotilla/lib" ] || ! [ -e "$FLOTILLA_ROOT/cli/target/flotilla/classes.jsa" ]; then "$FLOTILLA_SCRIPTS/build.sh" --bench >&2; fi
 require_build
 
 own_lib=$FLOTILLA_ROOT/cli/target/flotilla/lib
@@ -142,7 +142,7 @@ if $with_kafka; then
   if ! cmp -s "$FLOTILLA_ROOT/bench/kafka/pom.xml" "$kafka/fetched.xml"; then
     say "fetching Kafka's jars into $kafka"
     rm -rf "${kafka:?}" # the jars of an earlier version would stay on the class path
-    mvn -B -ntp -q -Dstyle.color=never -f "$FLOTILLA_ROOT/bench/kafka/pom.xml" "${profile[@]}" dependency:copy-dependencies \
+    "$FLOTILLA_ROOT/mvnw" -B -ntp -q -Dstyle.color=never -f "$FLOTILLA_ROOT/bench/kafka/pom.xml" "${profile[@]}" dependency:copy-dependencies \
       -DoutputDirectory="$kafka/lib"
     cp "$FLOTILLA_ROOT/bench/kafka/log4j2.properties" "$kafka/"
     cp "$FLOTILLA_ROOT/bench/kafka/pom.xml" "$kafka/fetched.xml"
@@ -154,7 +154,7 @@ if [[ " $* " == *" --flame-graph"[\ =]* ]]; then
   [ "$(uname -m)" != aarch64 ] || library=linux-arm64/libasyncProfiler.so
   if ! [ -f "$target/profiler/$library" ]; then
     say "fetching async-profiler into $target/profiler"
-    mvn -B -ntp -q -Dstyle.color=never -f "$FLOTILLA_ROOT/bench/kafka/pom.xml" dependency:copy \
+    "$FLOTILLA_ROOT/mvnw" -B -ntp -q -Dstyle.color=never -f "$FLOTILLA_ROOT/bench/kafka/pom.xml" dependency:copy \
       -Dartifact=tools.profiler:async-profiler:4.6 -Dmdep.stripVersion -DoutputDirectory="$target/profiler"
     (cd "$target/profiler" && "$JAVA_HOME/bin/jar" xf async-profiler.jar "$library")
   fi
@@ -177,7 +177,7 @@ install_rabbitmq() {
   if ! [ "$dir/complete" -nt "$pom" ]; then
     say "fetching PerfTest's jars into $dir"
     rm -rf "${dir:?}/lib"
-    mvn -B -ntp -q -Dstyle.color=never -f "$pom" dependency:copy-dependencies -DoutputDirectory="$dir/lib" || return 1
+    "$FLOTILLA_ROOT/mvnw" -B -ntp -q -Dstyle.color=never -f "$pom" dependency:copy-dependencies -DoutputDirectory="$dir/lib" || return 1
     touch "$dir/complete"
   fi
 }
@@ -194,7 +194,7 @@ install_kv_peers() {
   fi
   if ! [ "$dir/complete" -nt "$pom" ]; then
     say "fetching ZooKeeper's jars into $dir"
-    mvn -B -ntp -q -Dstyle.color=never -f "$pom" dependency:copy-dependencies -DoutputDirectory="$dir/lib"
+    "$FLOTILLA_ROOT/mvnw" -B -ntp -q -Dstyle.color=never -f "$pom" dependency:copy-dependencies -DoutputDirectory="$dir/lib"
     touch "$dir/complete"
   fi
 }

@@ -42,7 +42,7 @@ compile() {
   mkdir -p "$old"
   git archive "$release" LICENSE '*pom.xml' proto scripts docker "${modules[@]/%//src/main}" | tar -x -C "$old"
   cd "$old"
-  mvn -q -B -pl cli -am process-classes dependency:copy-dependencies -Dmaven.main.skip \
+  "$FLOTILLA_ROOT/mvnw" -q -B -pl cli -am process-classes dependency:copy-dependencies -Dmaven.main.skip \
     -DincludeScope=runtime -DexcludeGroupIds=io.flotilla >maven.log 2>&1 ||
     { cat maven.log && die "cannot get the stubs and libraries of release ${release:0:7}"; }
   mv cli/target/dependency lib.tmp

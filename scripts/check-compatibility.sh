@@ -28,7 +28,7 @@ trap 'rm -rf "$classes"' EXIT
 # The distribution holds neither the test kit nor its libraries, which are those of the parent pom.
 if ! cmp -s pom.xml "$junit/pom.xml"; then
   rm -rf "$junit"
-  mvn -q -B -N dependency:copy-dependencies -DoutputDirectory="$junit" || die "cannot fetch the libraries of the test kit"
+  ./mvnw -q -B -N dependency:copy-dependencies -DoutputDirectory="$junit" || die "cannot fetch the libraries of the test kit"
   cp pom.xml "$junit"
 fi
 classpath="$classes:$FLOTILLA_LIB/*:$junit/*"

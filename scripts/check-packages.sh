@@ -73,7 +73,7 @@ maven() {
       [[ $entry == "$cache"/io || $entry == "$cache"/io/flotilla ]] || ln -s "$entry" "$repository${entry#"$cache"}"
     done
   fi
-  (cd "$1" && MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" mvn -B -ntp -q -Dmaven.repo.local="$repository" "${@:2}")
+  (cd "$1" && MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" "$FLOTILLA_ROOT/mvnw" -B -ntp -q -Dmaven.repo.local="$repository" "${@:2}")
 }
 
 check_maven_example() {

@@ -34,7 +34,7 @@ tests=$FLOTILLA_ROOT/testing/system-tests/target/test-classes
 work=$FLOTILLA_ROOT/target/fuzz
 version=$(sed -n 's:.*<jazzer.version>\(.*\)</jazzer.version>.*:\1:p' "$FLOTILLA_ROOT/pom.xml")
 for artifact in jazzer jazzer-api; do
-  [ -f "$work/lib/$artifact-$version.jar" ] || mvn -q -f "$FLOTILLA_ROOT/pom.xml" -N \
+  [ -f "$work/lib/$artifact-$version.jar" ] || "$FLOTILLA_ROOT/mvnw" -q -f "$FLOTILLA_ROOT/pom.xml" -N \
     dependency:copy -Dartifact="com.code-intelligence:$artifact:$version" -DoutputDirectory="$work/lib"
 done
 

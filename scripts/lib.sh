@@ -324,7 +324,7 @@ ensure_engine() {
 
 # Kafka's jars, for the tests. Call it in the checkout's root.
 fetch_kafka() {
-  local maven=(mvn -B -ntp -q -Dstyle.color=never -f) poms=testing/system-tests/src/test/clients into=-DoutputDirectory=$PWD/target/kafka
+  local maven=(./mvnw -B -ntp -q -Dstyle.color=never -f) poms=testing/system-tests/src/test/clients into=-DoutputDirectory=$PWD/target/kafka
   rm -rf target/kafka/{lib,previous} # the jars of an earlier version would stay on the class path
   "${maven[@]}" "$poms/apache-kafka/pom.xml" dependency:copy-dependencies "$into/lib" &&
     "${maven[@]}" "$poms/apache-kafka-previous/pom.xml" dependency:copy-dependencies -DincludeGroupIds=org.apache.kafka "$into/previous" &&

@@ -21,7 +21,7 @@ cd "$FLOTILLA_ROOT"
 rm -rf dist distribution/target
 mkdir -p dist run
 say "building the packages, which takes a few minutes"
-if ! mvn -B -ntp -T 1C -Pdist -Dmaven.test.skip=true -Dmaven.install.skip=true -pl distribution,test-kit -am deploy >run/package.log 2>&1; then
+if ! ./mvnw -B -ntp -T 1C -Pdist -Dmaven.test.skip=true -Dmaven.install.skip=true -pl distribution,test-kit -am deploy >run/package.log 2>&1; then
   grep -m 30 -F '[ERROR]' run/package.log || tail -n 30 run/package.log
   die "the build failed; Maven's output is in run/package.log"
 fi

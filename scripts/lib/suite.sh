@@ -109,12 +109,12 @@ runs_class() { [[ -z $shard || $plan == *.$1* ]]; }
 
 # fetch_zookeeper_kafka VERSION: into target/kafka/MAJOR.MINOR.
 fetch_zookeeper_kafka() {
-  mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-kafka-zookeeper/pom.xml \
+  ./mvnw -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-kafka-zookeeper/pom.xml \
     dependency:copy-dependencies -Dkafka.version="$1" -DoutputDirectory="$PWD/target/kafka/${1%.*}"
 }
 
 fetch_flink() {
-  mvn -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-flink/pom.xml \
+  ./mvnw -B -ntp -q -Dstyle.color=never -f testing/system-tests/src/test/clients/apache-flink/pom.xml \
     dependency:copy-dependencies -DoutputDirectory="$PWD/target/flink"
 }
 
