@@ -305,7 +305,7 @@
 
   <profiles>
     <profile>
-      <!-- Adds the other tests that start nodes in the test's JVM, the long randomized tests, and the architecture rules. -->
+      <!-- Adds the other tests that start nodes in the test's JVM or take several seconds, and the architecture rules. -->
       <id>system</id>
       <properties>
         <test.excluded.tags>slow,process,chaos</test.excluded.tags>

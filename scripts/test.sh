@@ -10,7 +10,7 @@
 #
 #   --checks         also the static checks: format, shellcheck, the Helm chart, Checkstyle, Error Prone and NullAway; compiles again
 #   --compatibility  also compare the APIs, flags, config keys, metrics and routes with the released ones
-#   --system         also the other tests that start nodes in the test's JVM, the long randomized tests, and the architecture rules
+#   --system         also the other tests that start nodes in the test's JVM or take several seconds, and the architecture rules
 #   --all            everything: the full suite with every scenario and mutant, --seeds 240, --kafka, --packages and the quickstart
 #   --shard [N]      what CI runs: the essential checks, and shard N of the rest of --all (default: the one in .ci/shard); see shards.sh
 #   --share [N]      the former name of --shard; N may be up to 12, and wraps around
@@ -105,7 +105,7 @@ fi
 
 $checks || say "left out: static checks (--checks)"
 $compatibility || say "left out: compatibility with the releases (--compatibility)"
-$system || say "left out: the other tests that start nodes, the long randomized tests, and the architecture rules (--system)"
+$system || say "left out: the other tests that start nodes or take several seconds, and the architecture rules (--system)"
 if $fast; then say "left out: multi-process smoke tests"; fi
 $full || say "left out: slow tests, the full multi-process suite (with ssh hosts), the examples, the console, the simulator"
 $with_packages || say "left out: packages"

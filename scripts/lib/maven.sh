@@ -18,7 +18,7 @@ maven() { ./mvnw -B -ntp "$@" 2>&1 | tee -a "$log" | progress; }
 progress() {
   local line failing=false class='Tests run: ([0-9]+),.* Time elapsed: ([0-9.]+ s) -- in (.*)'
   local story='^(scenario|ready|kill|acks|txns|jobs|kv|gap|recovery|fault|leaders|outage|target|errors|usage|clients|bystander|expected|report|anomaly|verdict|kept|took|base:|image:) ?'
-  local module='^.INFO. Building (flotilla-[a-z-]+) .*(.[0-9]+/[0-9]+.)$'
+  local module='^.INFO. Building (flotilla-[a-z-]+) .*(\[[0-9]+/[0-9]+])$'
   while IFS= read -r line; do
     if [[ $line =~ $module ]]; then
       say "${BASH_REMATCH[2]} ${BASH_REMATCH[1]}"

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 import picocli.CommandLine.ParameterException;
 
 /** Checks the links, the index and the example commands of the documentation. Commands are parsed, never run. */
@@ -23,6 +24,7 @@ class DocumentationTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Set<String> UNTRACKED = Set.of(".git", ".idea", ".vscode", "node_modules", "target");
     private static final String CODE_BLOCK = "(?ms)^ *```.*?^ *```";
+    private static final CommandLine COMMANDS = Main.commandLine();
 
     @Test
     void relativeLinksResolve() throws IOException {
@@ -172,7 +174,7 @@ class DocumentationTest {
         }
         if (script.endsWith("flotilla")) {
             try {
-                Main.commandLine().parseArgs(words.stream().skip(1).toArray(String[]::new));
+                COMMANDS.parseArgs(words.stream().skip(1).toArray(String[]::new));
                 return List.of();
             } catch (ParameterException e) {
                 return List.of(command + ": " + e.getMessage());

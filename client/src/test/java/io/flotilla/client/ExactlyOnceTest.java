@@ -12,12 +12,14 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Under random faults, every acknowledged record is in the log once, in order, at its acknowledged offset. */
 @Timeout(120)
+@Tag("system")
 class ExactlyOnceTest {
     private static final String TOPIC = "songs";
     private static final int PARTITIONS = 2;

@@ -26,11 +26,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Clients back off from an overloaded broker, and keep reading responses so that flow control never blocks it. */
 @Timeout(60)
+@Tag("system")
 class OverloadTest {
     private static final String TOPIC = "songs";
     private static final long RETRY_AFTER_MS = 200;

@@ -14,10 +14,12 @@ import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.slf4j.LoggerFactory;
 
+@Tag("system")
 class StallTolerantAppenderTest {
     @Test
     void onlyAnAuditRecordMakesItsCallerWait() {

@@ -50,12 +50,14 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntSupplier;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Receive and Acknowledge against scripted leaders. Broker N leads partition N of the topic, for N from 0 to 2. */
+@Tag("system")
 class QueueApiTest {
     private static final TopicId TOPIC_ID = new TopicId(new UUID(1, 2));
     private static final TopicId HIGH_ID = new TopicId(new UUID(1, 3));

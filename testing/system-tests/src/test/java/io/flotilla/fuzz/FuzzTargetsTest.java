@@ -4,11 +4,9 @@ import io.flotilla.gateway.publish.PublishFuzz;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.function.Consumer;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs every fuzz target on its seeds and on thousands of mutations. scripts/fuzz.sh runs them under Jazzer. */
-@Tag("unit")
 class FuzzTargetsTest {
     /** The number of mutated inputs per target. */
     private static final int INPUTS = Integer.getInteger("flotilla.fuzz.inputs", 3_000);

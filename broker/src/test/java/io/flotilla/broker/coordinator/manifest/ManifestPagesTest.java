@@ -21,11 +21,13 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A page holds up to four objects, of ten offsets each. */
+@Tag("system")
 class ManifestPagesTest {
     private final ManifestFixture shard = new ManifestFixture();
     private final List<String> keys = new ArrayList<>();

@@ -21,10 +21,12 @@ import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A shard that loads what a crash or the cleaner has left of a history of commits, pages, trims and deletions. */
+@Tag("system")
 class ManifestReplayTest {
     private final ManifestFixture fixture = new ManifestFixture();
     private final ManifestCore leader = new ManifestCore(Long.MAX_VALUE);

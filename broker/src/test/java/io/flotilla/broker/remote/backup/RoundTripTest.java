@@ -23,10 +23,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** After random histories, a restored log shows consumers and producers what its leader did at the mark. */
+@Tag("system")
 class RoundTripTest {
     private static final int PARTITIONS = 3;
     private static final int COMPACTED = 0;

@@ -64,6 +64,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +73,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** A stock gRPC client fetches from a log with one batch per segment. */
 @Timeout(120)
+@Tag("system")
 class FileRegionResponsesTest {
     private static final int SEGMENTS = 4;
     private static final int BATCH_BYTES = 3_000_000;

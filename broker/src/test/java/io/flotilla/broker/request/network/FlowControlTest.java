@@ -42,6 +42,7 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** HTTP/2 flow control between a stock gRPC client and a {@link ClientTransport}. */
 @Timeout(60)
+@Tag("system")
 class FlowControlTest {
     private static final MethodDescriptor<ProduceRequest, ProduceResponse> SERVED = method("Served", MethodType.UNARY);
     private static final MethodDescriptor<ProduceRequest, ProduceResponse> HELD = method("Held", MethodType.UNARY);

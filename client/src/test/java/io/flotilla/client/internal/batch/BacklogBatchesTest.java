@@ -13,11 +13,13 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A producer that keeps its buffer full, and a broker that reads its stream at a fixed rate. */
+@Tag("system")
 class BacklogBatchesTest {
     private static final PendingRecord.Content RECORD = new PendingRecord.Content(null, new byte[4_000], List.of());
     private static final int FAST = 20_000_000;

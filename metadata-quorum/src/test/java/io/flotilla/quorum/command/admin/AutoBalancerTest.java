@@ -19,11 +19,13 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Twelve partitions on brokers 1 to 3. Each step is a second, in which followers catch up and leaders resign. */
+@Tag("system")
 class AutoBalancerTest {
     private final TestCluster cluster = TestCluster.of(3);
     private final List<TopicId> topics = IntStream.range(0, 12)

@@ -13,9 +13,11 @@ import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Every way of adding a replica respects max.broker.partitions. */
+@Tag("system")
 class PartitionLimitTest {
     private TestCluster cluster = TestCluster.of(3);
 

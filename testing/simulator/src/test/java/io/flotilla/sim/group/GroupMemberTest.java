@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.sim.client.StableTopics;
 import io.flotilla.sim.run.QuietCluster;
 import io.flotilla.sim.world.World;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("system")
 class GroupMemberTest {
     @Test
     void lostSessionEndsPartitionOwnershipEvenWhileTheApplicationIsStalled() {

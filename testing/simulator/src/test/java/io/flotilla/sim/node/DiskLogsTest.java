@@ -22,8 +22,10 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("system")
 class DiskLogsTest {
     private static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(1, 1)), 0);
     private static final int BATCH_BYTES = batch().remaining();

@@ -39,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Every feature survives the same faults of its coordinator in the same way. The client sends one write to a broker
  * that must forward it, and repeats it after a retriable error. All times are simulated.
  */
+@Tag("system")
 class CoordinatorFailoverTest {
     /** Much less than what remains of any deadline between brokers. */
     private static final Duration PROMPTLY = Duration.ofSeconds(1);

@@ -21,11 +21,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a broker tells a stub to retry elsewhere, and when it keeps the request. All times are simulated. */
+@Tag("system")
 class CutOffBrokerTest {
     private static final Duration DETECTION = Duration.ofMillis(1_300);
 

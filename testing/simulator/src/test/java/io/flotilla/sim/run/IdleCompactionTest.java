@@ -9,11 +9,13 @@ import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.node.Node;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** A partition that gets no more records is still compacted after {@code max.compaction.lag.ms}. */
+@Tag("system")
 class IdleCompactionTest {
     private final QueueFixture fixture = new QueueFixture();
 

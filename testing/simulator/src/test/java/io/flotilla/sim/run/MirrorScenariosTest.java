@@ -16,9 +16,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A mirror of the model source on three simulated nodes, without faults. */
+@Tag("system")
 class MirrorScenariosTest {
     private static final PartitionId PARTITION = new PartitionId(MirrorOperator.TOPIC_ID, 0);
 

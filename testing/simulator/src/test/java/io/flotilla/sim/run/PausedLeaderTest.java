@@ -14,11 +14,13 @@ import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What producers with acks=1 get from a leader that may have been replaced (R22). All times are simulated. */
+@Tag("system")
 class PausedLeaderTest {
     private final QuietCluster quiet = new QuietCluster(5200);
     private final Cluster cluster = quiet.cluster;

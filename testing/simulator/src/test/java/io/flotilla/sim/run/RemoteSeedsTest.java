@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A few seeds with remote storage; {@code scripts/simulate.sh --remote} runs many. */
+@Tag("system")
 class RemoteSeedsTest {
     @Test
     void tieringAndCheckpointsKeepTheirInvariants() {

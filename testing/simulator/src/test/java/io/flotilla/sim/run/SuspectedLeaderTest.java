@@ -10,9 +10,11 @@ import io.flotilla.sim.invariant.NoAckedLost;
 import io.flotilla.sim.net.Links;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A live leader is cut off from the other nodes, but not from its producers, for less than a session. */
+@Tag("system")
 class SuspectedLeaderTest {
     private final QuietCluster quiet = new QuietCluster(5200);
     private final Cluster cluster = quiet.cluster;

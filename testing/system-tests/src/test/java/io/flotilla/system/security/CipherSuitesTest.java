@@ -13,12 +13,10 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AdminClient;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Every port of a cluster, and the clients, negotiate only the suites of ssl.cipher.suites. */
-@Tag("smoke")
 class CipherSuitesTest {
     private static final String AES_128 = "TLS_AES_128_GCM_SHA256";
     private static final String AES_256 = "TLS_AES_256_GCM_SHA384";

@@ -15,7 +15,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The scrubber finds a bit flip in a running leader's closed segment that no client reads (R19). */
 @Tag("process")
-@Tag("smoke")
 class ScrubberRepairTest {
     private static final int VALUE_CHARS = 1_000;
     /** Enough for three segments. */

@@ -2,9 +2,11 @@ package io.flotilla.broker.coordinator.group.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs seeded random joins, leaves, topic changes and failovers, and checks {@link ModelChecks} after each. */
+@Tag("system")
 class GroupModelTest {
     private static final int SEEDS = Integer.getInteger("group.model.seeds", 40);
     private static final int STEPS = 1_000;

@@ -13,9 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The group coordinator with many commits, groups and members. */
+@Tag("system")
 class GroupScaleTest {
     private final GroupFixture group = GroupFixture.create();
 

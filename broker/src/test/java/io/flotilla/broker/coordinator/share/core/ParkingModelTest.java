@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Compares a share partition whose memory keeps changing with a plain map of jobs: it delivers a job only if the map
  * allows it, and finds one whenever the map has one. Run more seeds with -Dparking.seeds.
  */
+@Tag("system")
 class ParkingModelTest {
     private static final int LOCK_MS = 30_000;
     private static final int TTL_MS = 400_000;

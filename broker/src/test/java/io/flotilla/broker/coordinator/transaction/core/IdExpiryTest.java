@@ -15,12 +15,14 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which transactional ids expire when the shards of a broker fill their quota of about 1,500 ids. */
+@Tag("system")
 class IdExpiryTest {
     private static final long HOUR_MS = 3_600_000;
     private static final int TIMEOUT_MS = 60_000;

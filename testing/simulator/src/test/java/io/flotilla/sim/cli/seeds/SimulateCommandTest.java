@@ -11,12 +11,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine;
 
 /** Which seeds the command runs, and its verdict on given outcomes. */
+@Tag("system")
 class SimulateCommandTest {
     private final Map<String, Long> counts = Stream.of(
                     "records acknowledged",

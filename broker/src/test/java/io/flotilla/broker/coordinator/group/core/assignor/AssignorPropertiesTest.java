@@ -16,11 +16,13 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.LongFunction;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Checks properties of the assignments of hundreds of random groups. A failure names the seed and the generation. */
+@Tag("system")
 class AssignorPropertiesTest {
     private static final int SEEDS = 200;
     private static final int GENERATIONS = 6;
