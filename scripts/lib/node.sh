@@ -291,6 +291,7 @@ host_start() {
     node_pid "$1" >"$home/pid" # systemd may have restarted it
     return 0
   fi
+  require_own_data "$1"
   [[ $launcher == /* ]] || launcher=$FLOTILLA_CLUSTER/$launcher
   link_launcher "$launcher"
   # The node rotates server.log; server.out has what the launcher and the JVM print, since the previous start.
@@ -302,6 +303,17 @@ host_start() {
     JMX_PORT='' KAFKA_JMX_OPTS='' KAFKA_OPTS='' FLOTILLA_LOG_FILE=$home/server.log \
       detach "$launcher" server "$home/server.properties" >>"$home/server.out" 2>&1 </dev/null || return
     echo $! >"$home/pid"
+  fi
+}
+
+# require_own_data ID: log.dirs is absolute, so a copied node would run on the original's data, and a moved one on none.
+require_own_data() {
+  local home data
+  home=$(node_dir "$1") data=$(first_log_dir "$1")
+  if [[ $data != */node-$1/data ]] || [ "$data" -ef "$home/data" ] || [ -z "$(ls -A "$home/data" 2>/dev/null)" ]; then return 0; fi
+  if [ -f "${data%/data}/server.properties" ] || ! [ -e "$data" ]; then
+    die "node $1 was copied or moved, and its log.dirs still names $data; in $home/server.properties, set log.dirs=$home/data" \
+      "and correct any other path"
   fi
 }
 

@@ -50,6 +50,21 @@ class NodeFoldersTest {
     }
 
     @Test
+    void copiedOrMovedNodeIsNotStartedOnTheOldPath(@TempDir Path other) throws Exception {
+        Path node = node(1, "");
+        Map<String, String> where = Map.of("FLOTILLA_CLUSTER", other.toString());
+        String start = NODE_FUNCTIONS + "host_start 1 /bin/true";
+
+        Shell.Run copied = Shell.run(where, "cp -R " + node + " " + other + "; " + start);
+        Shell.Run moved = Shell.run(where, "rm -r " + node + "; " + start);
+
+        for (Shell.Run run : new Shell.Run[] {copied, moved}) {
+            assertThat(run.code()).as(run.output()).isNotZero();
+            assertThat(run.output()).contains("set log.dirs=" + other.resolve("node-1/data"));
+        }
+    }
+
+    @Test
     void manuallyStartedNodeIsDetectedAndStopped() throws Exception {
         Path node = node(1, "controller.quorum.voters=" + VOTERS);
         Path launcher = Files.writeString(folder.resolve("flotilla"), "#!/bin/bash\nread -r\n");
