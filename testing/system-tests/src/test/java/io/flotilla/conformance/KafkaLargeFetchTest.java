@@ -92,8 +92,10 @@ class KafkaLargeFetchTest {
         for (int i = 0; i < 40; i++) {
             connect().send(request("backlog", 50 * MIB), 12);
         }
+        // Allowances and growth fill half of the budget. Beyond that, each response still sends its first batch.
+        int bytesMax = BUDGET / 2 + sockets.size() * SMALL.sizeInBytes();
         Await.until("every response has begun", TIMEOUT, () -> {
-            assertThat(memoryBytes()).isLessThan(BUDGET / 2);
+            assertThat(memoryBytes()).isLessThan(bytesMax);
             return sockets.stream().allMatch(KafkaSocket::hasInput);
         });
 
