@@ -96,9 +96,10 @@ public record ProducerConfig(
     public static ProducerConfig of(Map<?, ?> given) {
         ConfigValues values = new ConfigValues(DEFAULTS, given);
         ClientConfig client = ClientConfig.of(values);
+        ProducerSettings.Delivery delivery = delivery(values, client);
         return new ProducerConfig(
                 client,
-                new ProducerSettings(batching(values), delivery(values, client)),
+                new ProducerSettings(batching(values, delivery), delivery),
                 (int) values.number(MAX_REQUEST_SIZE, 1, REQUEST_BYTES_MAX),
                 extensions(values),
                 transactions(values));
@@ -148,18 +149,20 @@ public record ProducerConfig(
         return Map.copyOf(DEFAULTS);
     }
 
-    private static ProducerSettings.Batching batching(ConfigValues values) {
+    private static ProducerSettings.Batching batching(ConfigValues values, ProducerSettings.Delivery delivery) {
         String codec = values.choice(COMPRESSION_TYPE, List.of("none", "gzip", "snappy", "lz4", "zstd"));
+        // Without retries, a rejected batch cannot be split, so a grown one would fail many more records.
+        boolean grows = !values.isGiven(BATCH_SIZE) && delivery.retriesMax() > 0;
         return new ProducerSettings.Batching(
                 (int) values.number(BATCH_SIZE, 0, REQUEST_BYTES_MAX),
                 values.integer(LINGER_MS, 0),
                 values.number(BUFFER_MEMORY, 1, Long.MAX_VALUE),
                 values.number(MAX_BLOCK_MS, 0, Integer.MAX_VALUE),
                 Codec.valueOf(codec.toUpperCase(Locale.ROOT)),
-                values.isGiven(BATCH_SIZE)
-                        ? 0
-                        : (int) Math.min(
-                                BatchLayout.BASE_ENTRY_BYTES, values.number(MAX_REQUEST_SIZE, 1, REQUEST_BYTES_MAX)));
+                grows
+                        ? (int) Math.min(
+                                BatchLayout.BASE_ENTRY_BYTES, values.number(MAX_REQUEST_SIZE, 1, REQUEST_BYTES_MAX))
+                        : 0);
     }
 
     private static ProducerSettings.Delivery delivery(ConfigValues values, ClientConfig client) {

@@ -114,9 +114,10 @@ class JavaProducerBatchesTest {
     @Test
     void backlogBeyondTheMemoryBudgetWaitsInTheProducer() {
         NODE.createTopic(new NewTopic("backlog", 6, 1));
-        try (var producer = new Producer(NODE.config(Map.of("retries", "0")))) {
+        try (var producer = new Producer(NODE.config(Map.of()))) {
             assertThat(send(producer, "backlog", 25_000))
                     .allMatch(result -> result.join().offset() >= 0);
+            assertThat(producer.metrics()).containsEntry("record-retry-total", 0.0);
         }
     }
 

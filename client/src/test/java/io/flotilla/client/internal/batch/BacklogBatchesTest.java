@@ -70,6 +70,25 @@ class BacklogBatchesTest {
         assertThat(Collections.max(sizes)).isBetween(bytesMax / 2, bytesMax);
     }
 
+    /** A lowered max.message.bytes, or one invalid record, would fail all of a grown batch. */
+    @ParameterizedTest
+    @CsvSource({"acks", "retries"})
+    void batchThatCannotBeResentDoesNotGrow(String key) throws InterruptedException {
+        var story = new SenderStory(Map.of(key, "0"), 1);
+        while (story.hasRoomFor(RECORD)) {
+            story.offer(0, 0, RECORD);
+        }
+        int sent = 0;
+        for (List<Attempt> attempts; !(attempts = story.after(10).attempts()).isEmpty(); sent += attempts.size()) {
+            for (Attempt attempt : attempts) {
+                assertThat(attempt.batch().uncompressedSize()).isLessThanOrEqualTo(16_384);
+                story.acknowledge(attempt, 0);
+            }
+        }
+
+        assertThat(sent).isGreaterThan(1_000);
+    }
+
     @Test
     void batchesOfAQueueStayAtASixteenthOfTheBacklog() throws InterruptedException {
         produce(new SenderStory(Map.of(), 6).topicConfig("retention.share.groups", "workers"), 100, FAST);

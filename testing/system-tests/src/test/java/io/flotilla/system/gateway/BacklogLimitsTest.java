@@ -58,7 +58,7 @@ class BacklogLimitsTest {
     @Test
     void producerIsSlowedByItsQuotaWithoutARetry() {
         createMetered("producer");
-        try (var producer = new Producer(NODE.config(Map.of("client.id", "producer", "retries", "0")))) {
+        try (var producer = new Producer(NODE.config(Map.of("client.id", "producer")))) {
             Stopwatch time = Stopwatch.createStarted();
 
             var sent = Stream.generate(() -> producer.send(ProducerRecord.of("producer", null, VALUE)))
@@ -67,6 +67,7 @@ class BacklogLimitsTest {
 
             assertThat(sent).map(result -> result.join().offset()).isSorted().endsWith(METERED_RECORDS - 1L);
             assertThat(time.elapsed()).isGreaterThan(METERED_MIN);
+            assertThat(producer.metrics()).containsEntry("record-retry-total", 0.0);
         }
     }
 
