@@ -3,6 +3,7 @@ package io.flotilla.cli.console;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.ToolProperties;
+import io.flotilla.cli.common.UnreportedFailures;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerConfig;
 import io.flotilla.client.ProducerRecord;
@@ -92,6 +93,7 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
         AtomicReference<Throwable> failure = new AtomicReference<>();
         Map<String, String> config = cluster.producerConfig(properties);
         LineReader lines = new LineReader(System.in, ProducerConfig.of(config).maxRequestBytes());
+        Map<String, Double> metrics = Map.of();
         try (Producer producer = new Producer(config)) {
             for (byte[] line = lines.next(); line != null && failure.get() == null; line = lines.next()) {
                 if (lines.lineNumber() == 1) {
@@ -109,6 +111,7 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
                 }
             }
             producer.flush();
+            metrics = producer.metrics();
         } catch (CommandFailure e) {
             failure.compareAndSet(null, e);
         }
@@ -117,6 +120,7 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
             throw new CommandFailure(
                     sent.get() + " records were acknowledged before the failure: " + ErrorMessages.describe(first));
         }
+        UnreportedFailures.requireNone(metrics);
         spec.commandLine().getErr().println("sent " + sent.get() + " records to " + topic);
         return 0;
     }

@@ -3,6 +3,7 @@ package io.flotilla.cli.workload;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
+import io.flotilla.cli.common.UnreportedFailures;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.model.record.BatchLayout;
@@ -155,18 +156,19 @@ public final class ProducerPerfTestCommand implements Callable<Integer> {
                 pace.await(number + 1);
             }
             producer.flush();
-            metrics = printMetrics ? producer.metrics() : Map.of();
+            metrics = producer.metrics();
         }
         long endedNanos = CLOCK.nanos();
         Run run = new Run(
                 all.summary(endedNanos),
                 warm == all ? Optional.empty() : Optional.of(warm.summary(endedNanos)),
-                metrics);
+                printMetrics ? metrics : Map.of());
         output.printLines(spec.commandLine().getOut(), run::lines, run::json);
         Throwable first = failure.get();
         if (first != null) {
             throw new CommandFailure("stopped: " + ErrorMessages.describe(first));
         }
+        UnreportedFailures.requireNone(metrics);
         return 0;
     }
 

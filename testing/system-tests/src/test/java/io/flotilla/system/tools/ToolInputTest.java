@@ -65,6 +65,16 @@ class ToolInputTest {
     }
 
     @Test
+    void recordsThatTheLeaderRejectsFailTheCommandWithAcksZero() throws Exception {
+        CLUSTER.createTopic(new NewTopic("keyed", 1, 1).withConfigs(Map.of("cleanup.policy", "compact")));
+        String options = " --topic keyed --command-property acks=0";
+
+        assertThat(run(1, "seq 3 | tool console-producer" + options)).contains("3 records failed", "acks=1");
+        assertThat(run(1, "tool producer-perf-test --num-records 3 --record-size 1 --throughput -1" + options))
+                .contains("3 records failed");
+    }
+
+    @Test
     void consumerAcceptsACommandConfigThatAlsoHasProducerSettings() throws Exception {
         Files.writeString(folder.resolve("client"), """
                 auto.offset.reset=earliest
