@@ -89,12 +89,21 @@ if $dry_run; then
   done
   exit 0
 fi
-if [ -n "$only" ] && ! grep -qxF -- "$only" <<<"$(found_ids)" && ! $forget; then
-  die "there is no node $only in $cluster_dir$(if $remote; then echo " on ${reachable[*]}"; fi)"
-fi
 if $forget; then require_removed; fi
 
-started=$(now_ms) stopped=0 held=true
+started=$(now_ms) stopped=0 any_moved=false held=true
+stop_moved() { on_host "$1" stop_moved "$kill" "$timeout" "$only"; }
+each_host stop_moved ${reachable[@]+"${reachable[@]}"} || held=false
+for host in ${reachable[@]+"${reachable[@]}"}; do
+  while read -r id; do
+    any_moved=true
+    say "$(at "$host")stopped node $id, which was moved or deleted while it ran"
+  done <"$work/stop_moved.$host"
+done
+if [ -n "$only" ] && ! grep -qxF -- "$only" <<<"$(found_ids)" && ! $forget && ! $any_moved; then
+  die "there is no node $only in $cluster_dir$(if $remote; then echo " on ${reachable[*]}"; fi)"
+fi
+
 # Brokers stop first, because a controlled shutdown needs a controller.
 for leaving in "$(running broker)" "$(running broker,controller)" "$(running controller)"; do
   [ -n "$leaving" ] || continue
@@ -120,10 +129,12 @@ if $forget; then
     echo "; its files are in $(at "${node_at[$only]}")$(dir_on "${node_at[$only]}")/forgotten-node-$only/node-$only, which you may delete"
   fi)"
   exit 0
-elif [ "$stopped" = 0 ]; then
-  say "no node of $cluster_dir is running"
-else
+elif [ "$stopped" != 0 ]; then
   say "stopped $stopped of ${#node_at[@]} nodes in $(seconds_since "$started") s"
+elif ! $any_moved && $held; then
+  say "no node of $cluster_dir is running"
+  # Not an error, because a script may stop a cluster before its first start.
+  if [ -z "$(found_ids)" ] && [ ${#unreachable[@]} = 0 ]; then say "warning: there is no cluster in $cluster_dir; check --dir" >&2; fi
 fi
 [ ${#unreachable[@]} = 0 ] || die "skipped unreachable hosts: ${unreachable[*]}"
 $held

@@ -402,6 +402,30 @@ host_stop() {
   return $status
 }
 
+# host_stop_moved KILL SECONDS [ID]: as host_stop, for the nodes whose directory was moved or deleted while they ran. The
+# cluster's directory may be the old or the new one.
+host_stop_moved() {
+  local id data moved=()
+  for id in $(node_ids); do
+    data=$(first_log_dir "$id")
+    if [[ $data == /*/node-$id/data ]] && ! [ -e "${data%/data}/server.properties" ]; then
+      FLOTILLA_CLUSTER=${data%/node-*}
+      break
+    fi
+  done
+  for id in $(started_node_ids); do
+    if [ "${3:-$id}" = "$id" ] && ! [ -e "$(node_dir "$id")/server.properties" ]; then moved+=("$id"); fi
+  done
+  [ ${#moved[@]} = 0 ] || host_stop "$1" "$2" "${moved[@]}"
+}
+
+# started_node_ids: the ids in the paths node-ID/server.properties that any process names, whatever its cluster.
+# Linux only: see node_pid.
+started_node_ids() {
+  if [ -d /proc/self ]; then cat /proc/[0-9]*/cmdline 2>/dev/null || true; else ps -A -ww -o args=; fi |
+    LC_ALL=C tr '\0' '\n' | LC_ALL=C tr ' ' '\n' | LC_ALL=C sed -nE 's#.*/node-([0-9]+)/server[.]properties$#\1#p' | sort -un
+}
+
 # ends_by MS ID: waits for the node to exit, until now_ms reaches MS.
 ends_by() {
   while node_running "$2"; do

@@ -13,12 +13,15 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How the cluster scripts treat existing node folders. */
 @Tag("process")
 class NodeFoldersTest {
     private static final String NODE_FUNCTIONS =
             ". " + Shell.SCRIPTS + "/lib.sh; . " + Shell.SCRIPTS + "/lib/node.sh; ";
+    private static final String STOP = Shell.SCRIPTS + "/stop-cluster.sh --dir ";
     private static final String VOTERS = "1@127.0.0.1:31002,2@127.0.0.1:31012,3@127.0.0.1:31022";
 
     @TempDir
@@ -67,13 +70,7 @@ class NodeFoldersTest {
     @Test
     void manuallyStartedNodeIsDetectedAndStopped() throws Exception {
         Path node = node(1, "controller.quorum.voters=" + VOTERS);
-        Path launcher = Files.writeString(folder.resolve("flotilla"), "#!/bin/bash\nread -r\n");
-        assertThat(launcher.toFile().setExecutable(true)).isTrue();
-        Process byHand = new ProcessBuilder(
-                        launcher.toString(),
-                        "server",
-                        node.resolve("server.properties").toString())
-                .start();
+        Process byHand = startByHand(node);
         try {
             String withoutProc = NODE_FUNCTIONS + "server_pid_from_ps " + node.resolve("server.properties");
             assertThat(Shell.run(Map.of(), withoutProc)).isEqualTo(new Shell.Run(0, Long.toString(byHand.pid())));
@@ -83,13 +80,45 @@ class NodeFoldersTest {
             assertThat(clean.output()).contains("is running; stop it first");
             assertThat(node.resolve("data")).exists();
 
-            Shell.Run stop = Shell.run(Map.of(), Shell.SCRIPTS + "/stop-cluster.sh --dir " + folder);
+            Shell.Run stop = Shell.run(Map.of(), STOP + folder);
             assertThat(stop.code()).as(stop.output()).isZero();
             assertThat(stop.output()).contains("stopped 1 of 1 nodes");
             assertThat(byHand.waitFor(30, TimeUnit.SECONDS)).isTrue();
         } finally {
             byHand.destroyForcibly();
         }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void nodeThatWasMovedWhileItRanIsStoppedByEitherPath(boolean oldPath, @TempDir Path other) throws Exception {
+        Path node = node(1, "controller.quorum.voters=" + VOTERS);
+        Process running = startByHand(node);
+        try {
+            Shell.Run ofACopy = Shell.run(Map.of(), "cp -R " + node + " " + other + "; " + STOP + other);
+            assertThat(ofACopy.output()).contains("no node of " + other + " is running");
+
+            Shell.Run stop = Shell.run(Map.of(), "rm -r " + node + "; " + STOP + (oldPath ? folder : other));
+            assertThat(stop.code()).as(stop.output()).isZero();
+            assertThat(stop.output()).contains("stopped node 1, which was moved or deleted");
+            assertThat(running.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        } finally {
+            running.destroyForcibly();
+        }
+    }
+
+    @Test
+    void stopSaysThatADirectoryHasNoCluster() throws Exception {
+        assertThat(Shell.run(Map.of(), STOP + folder.resolve("misspelt")).output())
+                .contains("there is no cluster in " + folder.resolve("misspelt"), "--dir");
+    }
+
+    /** Starts a process that has a node's arguments. */
+    private Process startByHand(Path node) throws IOException {
+        Path launcher = Files.writeString(folder.resolve("flotilla"), "#!/bin/bash\nread -r\n");
+        assertThat(launcher.toFile().setExecutable(true)).isTrue();
+        String properties = node.resolve("server.properties").toString();
+        return new ProcessBuilder(launcher.toString(), "server", properties).start();
     }
 
     @Test
