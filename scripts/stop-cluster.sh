@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Stops a cluster's brokers, then its controllers. Each node transfers leadership before it exits.
+# Nodes whose directory was moved or deleted while they ran are stopped first, all at once.
 #
 # Usage: stop-cluster.sh [--dir DIR] [--node N [--forget]] [--timeout SECONDS] [--kill] [--disable] [--dry-run]
 #                        [--hosts HOST,... [--user USER] [--identity FILE] [--ssh-option OPTION]...]
@@ -92,7 +93,7 @@ fi
 if $forget; then require_removed; fi
 
 started=$(now_ms) stopped=0 any_moved=false held=true
-stop_moved() { on_host "$1" stop_moved "$kill" "$timeout" "$only"; }
+stop_moved() { on_host "$1" stop_moved "$kill" "$timeout" "$disable" "$only"; }
 each_host stop_moved ${reachable[@]+"${reachable[@]}"} || held=false
 for host in ${reachable[@]+"${reachable[@]}"}; do
   while read -r id; do
@@ -100,7 +101,7 @@ for host in ${reachable[@]+"${reachable[@]}"}; do
     say "$(at "$host")stopped node $id, which was moved or deleted while it ran"
   done <"$work/stop_moved.$host"
 done
-if [ -n "$only" ] && ! grep -qxF -- "$only" <<<"$(found_ids)" && ! $forget && ! $any_moved; then
+if [ -n "$only" ] && ! grep -qxF -- "$only" <<<"$(found_ids)" && ! $forget && ! $any_moved && $held; then
   die "there is no node $only in $cluster_dir$(if $remote; then echo " on ${reachable[*]}"; fi)"
 fi
 

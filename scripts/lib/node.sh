@@ -402,22 +402,45 @@ host_stop() {
   return $status
 }
 
-# host_stop_moved KILL SECONDS [ID]: as host_stop, for the nodes whose directory was moved or deleted while they ran. The
-# cluster's directory may be the old or the new one.
+# host_stop_moved KILL SECONDS DISABLE [ID]: as host_stop, for the nodes whose directory was moved or deleted while they ran. The
+# cluster's directory may be the old or the new one. DISABLE is true or false, and removes their units.
 host_stop_moved() {
-  local id data moved=()
-  for id in $(node_ids); do
-    data=$(first_log_dir "$id")
-    if [[ $data == /*/node-$id/data ]] && ! [ -e "${data%/data}/server.properties" ]; then
-      FLOTILLA_CLUSTER=${data%/node-*}
-      break
+  local id file former='' left=() arrived=() status=0
+  for id in $(started_node_ids); do
+    if [ "${4:-$id}" != "$id" ]; then
+      continue
+    elif ! [ -e "$(node_dir "$id")/server.properties" ]; then
+      left+=("$id")
+    elif file=$(former_properties "$id"); then
+      arrived+=("$id") former=${file%/node-*}
     fi
   done
-  for id in $(started_node_ids); do
-    if [ "${3:-$id}" = "$id" ] && ! [ -e "$(node_dir "$id")/server.properties" ]; then moved+=("$id"); fi
-  done
-  [ ${#moved[@]} = 0 ] || host_stop "$1" "$2" "${moved[@]}"
+  [ ${#left[@]} = 0 ] || stop_and_disable "$1" "$2" "$3" "${left[@]}" || status=1
+  [ ${#arrived[@]} = 0 ] || FLOTILLA_CLUSTER=$former stop_and_disable "$1" "$2" "$3" "${arrived[@]}" || status=1
+  return $status
 }
+
+# stop_and_disable KILL SECONDS DISABLE ID...
+stop_and_disable() {
+  local id
+  host_stop "$1" "$2" "${@:4}" || return
+  if $3; then for id in "${@:4}"; do host_remove_unit "$id" || return; done; fi
+}
+
+# former_properties ID: the path with which the process in the node's pid file was started. Fails unless the node was moved from
+# there: a copy has the same pid file, but its original still exists.
+# Linux only: see node_pid.
+former_properties() {
+  local home pid words file pattern=" server (/.*/node-$1/server[.]properties) *\$"
+  home=$(node_dir "$1")
+  pid=$(cat "$home/pid") || return
+  if [ -d /proc/self ]; then words=$(LC_ALL=C tr '\0' ' ' <"/proc/$pid/cmdline"); else words=$(ps -ww -o args= -p "$pid"); fi
+  [[ $words =~ $pattern ]] || return
+  file=${BASH_REMATCH[1]}
+  [ "$file" != "$home/server.properties" ] || return
+  if [ -e "$file" ] && ! [ "$file" -ef "$home/server.properties" ]; then return 1; fi
+  printf '%s' "$file"
+} 2>/dev/null
 
 # started_node_ids: the ids in the paths node-ID/server.properties that any process names, whatever its cluster.
 # Linux only: see node_pid.

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** How the cluster scripts treat existing node folders. */
 @Tag("process")
@@ -90,15 +90,17 @@ class NodeFoldersTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void nodeThatWasMovedWhileItRanIsStoppedByEitherPath(boolean oldPath, @TempDir Path other) throws Exception {
+    @CsvSource({"true, $OLD", "true, $NEW", "ln -s $NEW/node-1 $OLD, $NEW"})
+    void nodeThatWasMovedWhileItRanIsStopped(String afterTheMove, String dir, @TempDir Path other) throws Exception {
         Path node = node(1, "controller.quorum.voters=" + VOTERS);
+        Map<String, String> paths = Map.of("OLD", folder.toString(), "NEW", other.toString());
         Process running = startByHand(node);
         try {
-            Shell.Run ofACopy = Shell.run(Map.of(), "cp -R " + node + " " + other + "; " + STOP + other);
+            Files.writeString(node.resolve("pid"), running.pid() + "\n");
+            Shell.Run ofACopy = Shell.run(paths, "cp -R $OLD/node-1 $NEW; " + STOP + "$NEW");
             assertThat(ofACopy.output()).contains("no node of " + other + " is running");
 
-            Shell.Run stop = Shell.run(Map.of(), "rm -r " + node + "; " + STOP + (oldPath ? folder : other));
+            Shell.Run stop = Shell.run(paths, "rm -r $OLD/node-1; " + afterTheMove + "; " + STOP + dir);
             assertThat(stop.code()).as(stop.output()).isZero();
             assertThat(stop.output()).contains("stopped node 1, which was moved or deleted");
             assertThat(running.waitFor(30, TimeUnit.SECONDS)).isTrue();
