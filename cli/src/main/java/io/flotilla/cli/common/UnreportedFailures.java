@@ -10,8 +10,8 @@ public final class UnreportedFailures {
     public static void requireNone(Map<String, Double> producerMetrics) throws CommandFailure {
         long failed = producerMetrics.getOrDefault("record-error-total", 0.0).longValue();
         if (failed > 0) {
-            throw new CommandFailure(
-                    failed + " records failed after they were sent; acks=0 hides the cause, and acks=1 shows it");
+            throw new CommandFailure(failed + " records failed after they were sent: the leader rejected them, or did"
+                    + " not respond and may have stored them; acks=0 hides the cause, and acks=1 shows it");
         }
     }
 }
