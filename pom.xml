@@ -43,6 +43,8 @@
     <!-- For those that run long enough: C2 compiles only the hottest methods, as "patience 20" of scripts/lib.sh has it. -->
     <test.jvm.c2>-XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=12000 -XX:Tier4CompileThreshold=300000 <!--
       -->-XX:Tier4BackEdgeThreshold=800000 -XX:Tier3DelayOn=0 -XX:Tier3DelayOff=0</test.jvm.c2>
+    <!-- Tests block in CompletableFuture's default executor. On two cores, that of JDK 25 has only one thread. -->
+    <test.jvm.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=16</test.jvm.pool>
     <!-- The JVMs that run a module's test classes. Modules with many tests use two. -->
     <test.forks>1</test.forks>
     <!-- For each test and lifecycle method without a @Timeout. Long runs raise it: -Dtest.timeout=12h. -->
@@ -248,7 +250,7 @@
           <version>3.5.4</version>
           <configuration>
             <!-- Without C2 the code cache would default to 48 MB. -->
-            <argLine>-XX:ReservedCodeCacheSize=240m ${test.jvm.arguments}</argLine>
+            <argLine>-XX:ReservedCodeCacheSize=240m ${test.jvm.arguments} ${test.jvm.pool}</argLine>
             <forkCount>${test.forks}</forkCount>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <systemPropertyVariables>
