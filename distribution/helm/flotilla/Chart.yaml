@@ -2,6 +2,6 @@ apiVersion: v2
 name: flotilla
 description: A Kafka-compatible distributed log
 type: application
-version: 0.5.0-SNAPSHOT
-appVersion: 0.5.0-SNAPSHOT
+version: 1.0.0
+appVersion: 1.0.0
 kubeVersion: ">=1.30.0-0"

@@ -71,7 +71,7 @@ public record GrpcFeatureCheck(
             return Optional.of("controller " + id + " responds at none of " + voters.withBootstrap()
                     + "; start it, remove it from the quorum, or add it to controller.quorum.bootstrap.servers");
         }
-        String version = max == 0 ? " is older than 0.5.0" : " supports levels up to " + max;
+        String version = max == 0 ? " is older than 1.0.0" : " supports levels up to " + max;
         return max >= level ? Optional.empty() : Optional.of("controller " + id + version + "; upgrade it first");
     }
 

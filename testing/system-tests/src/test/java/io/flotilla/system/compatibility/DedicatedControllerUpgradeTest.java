@@ -27,7 +27,7 @@ class DedicatedControllerUpgradeTest {
         int released = CLUSTER.admin().describeFeatures().level();
         CLUSTER.upgrade(4);
 
-        assertRefused("controller 1 is older than 0.5.0");
+        assertRefused("controller 1 is older than 1.0.0");
         assertThat(CLUSTER.admin().upgradeFeatures(released)).isEqualTo(released);
 
         CLUSTER.upgrade(1);
