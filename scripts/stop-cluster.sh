@@ -83,8 +83,11 @@ require_removed() {
 # Every host of the cluster records it, because the node's own host may leave the list.
 forget_node() { if [ -n "$(found_on "$1")" ]; then on_host "$1" forget "$only"; fi; }
 
+stop_moved() { on_host "$1" stop_moved "$kill" "$timeout" "$disable" "$only"; }
+
 if $dry_run; then
   for host in "${hosts[@]}"; do
+    stop_moved "$host"
     on_host "$host" stop "$kill" "$timeout" "${only:-(every node that runs there)}"
     if $forget; then on_host "$host" forget "$only"; fi
   done
@@ -93,7 +96,6 @@ fi
 if $forget; then require_removed; fi
 
 started=$(now_ms) stopped=0 any_moved=false held=true
-stop_moved() { on_host "$1" stop_moved "$kill" "$timeout" "$disable" "$only"; }
 each_host stop_moved ${reachable[@]+"${reachable[@]}"} || held=false
 for host in ${reachable[@]+"${reachable[@]}"}; do
   while read -r id; do
