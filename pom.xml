@@ -73,21 +73,21 @@
     <!-- Compiles the generated code. Maven 3.8.7 cannot load a later version of the adapter. -->
     <ecj.version>3.46.100</ecj.version>
     <plexus.compiler.version>2.13.0</plexus.compiler.version>
-    <!-- The Netty that grpc-netty 1.83.1 was built and tested with; epoll comes from the same release. -->
-    <netty.version>4.2.15.Final</netty.version>
+    <!-- The newest patch release of the line that grpc-netty was built with; epoll comes from the same release. -->
+    <netty.version>4.2.22.Final</netty.version>
     <!-- google.rpc.ErrorInfo and RetryInfo: the error details that every gRPC client library knows. -->
     <google.common.protos.version>2.79.0</google.common.protos.version>
     <!-- The Raft implementation that replicates the metadata; 3.3.0 fixes log gaps of its predecessors. -->
     <ratis.version>3.3.0</ratis.version>
     <!-- Logging facade, and its reference implementation for the process. -->
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.5.20</logback.version>
+    <logback.version>1.5.38</logback.version>
     <!-- Persistent maps and vectors: a new image costs O(change). -->
     <pcollections.version>5.0.0</pcollections.version>
     <!-- Codecs: the reference bindings of zstd and snappy; the maintained fork of lz4-java (org.lz4 is vulnerable). -->
-    <zstd.version>1.5.7-28</zstd.version>
+    <zstd.version>1.5.7-29</zstd.version>
     <lz4.version>1.13.0</lz4.version>
-    <snappy.version>1.1.10.12</snappy.version>
+    <snappy.version>1.1.10.13</snappy.version>
     <!-- Matches in linear time, so that one member's pattern cannot stall the coordinator. -->
     <re2j.version>1.8</re2j.version>
     <!-- Verifies JWTs against a JWKS. -->
@@ -118,7 +118,7 @@
     <!-- The fuzzer. Only scripts/fuzz.sh runs it, so no module depends on it. -->
     <jazzer.version>0.30.0</jazzer.version>
     <!-- The codecs of Kafka's wire protocol, and the system that the benchmarks compare with. -->
-    <kafka.version>4.3.1</kafka.version>
+    <kafka.version>4.3.2</kafka.version>
     <!-- Starts and ends the containers of the chaos scenarios; 2.x drags in no JUnit 4 of its own. -->
     <testcontainers.version>2.0.5</testcontainers.version>
     <!-- A real database file for the example of offsets kept outside the cluster; pure Java, in examples only. -->

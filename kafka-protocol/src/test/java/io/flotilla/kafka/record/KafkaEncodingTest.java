@@ -169,7 +169,8 @@ class KafkaEncodingTest {
                 return kept.get((int) (record.offset() - BASE_OFFSET));
             }
         };
-        var result = kafka(batch).filterTo(filter, ByteBuffer.allocate(100_000), BufferSupplier.NO_CACHING);
+        var result = kafka(batch)
+                .filterTo(filter, ByteBuffer.allocate(100_000), BufferSupplier.NO_CACHING, Integer.MAX_VALUE);
         return BatchView.at(KafkaBatch.wrap(result.outputBuffer().flip(), 0), 0);
     }
 
