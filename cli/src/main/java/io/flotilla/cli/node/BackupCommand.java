@@ -142,7 +142,8 @@ public final class BackupCommand {
                 names = "--checkpoint",
                 required = true,
                 paramLabel = SELECTOR,
-                description = "a checkpoint in remote storage; the same on every node")
+                description = "a checkpoint in remote storage, with ID as flotilla backup list shows it;"
+                        + " the same on every node")
         private String checkpoint = "";
     }
 
@@ -192,8 +193,8 @@ public final class BackupCommand {
                 names = "--generation",
                 required = true,
                 paramLabel = "N",
-                description = "restore the whole cluster: 1 the first time, higher each later time,"
-                        + " and the same on every node; optional with --checkpoint")
+                description = "restore the whole cluster, and number this restore: 1 the first time, higher each"
+                        + " later time, and the same on every node; --checkpoint chooses it by itself")
         private int generation;
 
         @Option(

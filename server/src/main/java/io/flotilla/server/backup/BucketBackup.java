@@ -282,8 +282,8 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
         if (match == null) {
             throw new IOException("'" + selector + "' is ambiguous, because a recovered, restored or new cluster"
                     + " has used the id " + clusterId
-                    + " too; give the id of a checkpoint. It starts with the generation,"
-                    + " which a cluster logs as 'Using remote storage at'. The last of each: "
+                    + " too; give the id of a checkpoint. It starts with the folder"
+                    + " that its cluster logs as 'Using remote storage at'. The last of each: "
                     + matches.values());
         }
         return match;
