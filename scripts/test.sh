@@ -4,17 +4,22 @@
 #
 # Usage: test.sh [--checks] [--compatibility] [--system] [--all | --shard [N] [--list] | --fast] [--no-containers] [--minutes M]
 #                [--seeds N] [--mutants] [--kafka] [--packages] [--keep-going] [--jdk DIR]
+#        test.sh (--changed [BASE] | --stale) [--within MINUTES] [--list] [--keep-going] [--jdk DIR]
 #
 # The full suite includes the first three options, and adds the slow tests, all multi-process tests, the examples, the web console, the
 # container tests and the simulator. It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
 #
+#   --changed [BASE] also the long items of the features that differ from BASE (default: the last commit that CI passed), within
+#                    ten minutes; repeat it to go on with what it left out
+#   --stale          also every long item that has not passed since its features changed, which release.sh requires; no time limit
+#   --within M       the time limit of these two, in minutes; 0 lifts it, and also installs the tools that the items need
 #   --checks         also the static checks: format, shellcheck, the Helm chart, Checkstyle, Error Prone and NullAway; compiles again
 #   --compatibility  also compare the APIs, flags, config keys, metrics and routes with the released ones
 #   --system         also the other tests that start nodes in the test's JVM or take several seconds, and the architecture rules
 #   --all            everything: the full suite with every scenario and mutant, --seeds 240, --kafka, --packages and the quickstart
-#   --shard [N]      what CI runs: the essential checks, and shard N of the rest of --all (default: the one in .ci/shard); see shards.sh
+#   --shard [N]      the essential checks, and shard N of the rest of --all; without N, what CI runs next; see shards.sh
 #   --share [N]      the former name of --shard; N may be up to 12, and wraps around
-#   --list           with --shard, print what the shard holds and run nothing
+#   --list           with --shard, --changed or --stale, print the items and run nothing
 #   --fast           leave out the multi-process smoke tests; overrides the options that select the full suite
 #   --no-containers  the full suite without the image and the chaos scenarios
 #   --minutes M      the full suite, with M minutes of faults per selected chaos scenario (default 0.1: one fault)
@@ -33,9 +38,16 @@ set -euo pipefail
 ci_setting() { read_properties "$FLOTILLA_ROOT/.ci/shard" | sed -n "s/^$1=//p" | grep . || die ".ci/shard has no line '$1=N'"; }
 
 shard='' list=false all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false with_packages=false
-checks=false compatibility=false system=false keep_going=false
+checks=false compatibility=false system=false keep_going=false whole_shard='' plan='' changed='' base='' within=''
 while [ $# -gt 0 ]; do
   case "$1" in
+    --changed)
+      changed=$1
+      if [[ ${2:--} != -* ]]; then base=$2; shift; fi
+      shift
+      ;;
+    --stale) changed=$1; shift ;;
+    --within) within=${2:?--within needs a number of minutes}; shift 2 ;;
     --checks) checks=true; shift ;;
     --compatibility) compatibility=true; shift ;;
     --system) system=true; shift ;;
@@ -45,6 +57,7 @@ while [ $# -gt 0 ]; do
       if [[ ${2:--} != -* ]]; then
         shard=$2
         if [[ $1 == --share && $2 =~ ^([1-9]|1[0-2])$ ]]; then shard=$((($2 - 1) % $(ci_setting shards) + 1)); fi
+        whole_shard=$shard
         shift
       fi
       shift
@@ -69,14 +82,23 @@ while [ $# -gt 0 ]; do
 done
 
 "$FLOTILLA_SCRIPTS/shards.sh" check >/dev/null
+if [ -n "$changed" ]; then
+  if $full || $fast || $checks || $compatibility || $system || $mutants; then die "$changed takes no other selection of tests; see --help"; fi
+  cd "$FLOTILLA_ROOT"
+  # shellcheck source=scripts/lib/changed.sh
+  . scripts/lib/changed.sh
+  test_changed
+  exit 0
+fi
+[ -z "$within" ] || die "--within needs --changed or --stale"
 if $fast; then all=false full=false shard=''; fi
 if $full; then checks=true compatibility=true system=true; else containers=false; fi
 if [ -n "$shard" ]; then
   ! $all || die "--all and --shard exclude each other"
-  plan=$("$FLOTILLA_SCRIPTS/shards.sh" list "$shard")
+  plan=$("$FLOTILLA_SCRIPTS/shards.sh" list ${whole_shard:+"$whole_shard"})
   if $list; then say "$plan"; exit 0; fi
 elif $list; then
-  die "--list needs --shard"
+  die "--list needs --shard, --changed or --stale"
 fi
 [[ $minutes =~ ^[0-9]+(\.[0-9]+)?$ ]] || die "--minutes $minutes: must be a number, 0.1 to 10"
 [[ ${seeds:-1} =~ ^[1-9][0-9]*$ ]] || die "--seeds $seeds: must be a number, 1 or more"

@@ -1,11 +1,14 @@
 # The steps of test.sh beyond "mvn verify": the static checks, the compatibility check, the mutants and the full suite.
 # It reads the options that test.sh has parsed, and needs Linux.
-# shellcheck shell=bash disable=SC2034,SC2154
+# shellcheck shell=bash disable=SC2016,SC2034,SC2154
+
+# shellcheck source=scripts/lib/features.sh
+. scripts/lib/features.sh
 
 checked=target/checked timings=target/test-timings.txt items=target/test-items.txt
 
 # planned KIND: the names of the items of this kind, in all shards.
-planned() { tr -d '\r' <"$FLOTILLA_ROOT/.ci/plan" | awk -v kind="$1" '!/^#/ && $3 == kind { print $4 }'; }
+planned() { read_tables '$3 == kind { print $4 }' kind="$1" .ci/plan; }
 
 # Decides which scenarios, mutants, seeds and checks run.
 select_items() {
@@ -66,8 +69,28 @@ items_run() {
       say "$(count time "$report") class $(basename "${report#*/TEST-io.flotilla.}" .xml)"
     fi
   done
+  other_items_passed
+}
+
+# The same for the scenarios, mutants and checks, which report their time only if they pass.
+other_items_passed() {
   sed -nE 's/^took +([0-9]+) s: (scenario [a-z0-9-]+)$/\1 \2/p; s/^([a-z0-9-]+) +([0-9]+)[.][0-9] .* CAUGHT .*/\2 mutant \1/p' "$log"
   sed -nE 's/^ *([0-9]+) s  (web )?(console|packages)( and monitoring files)?$/\1 check \3/p' "$timings"
+}
+
+# Prints "KIND NAME" for each item of the plan that passed. A class did not if any of its tests was skipped.
+items_passed() {
+  local class report
+  for class in $(planned class); do
+    for report in {.,testing}/*/target/surefire-reports/"TEST-io.flotilla.$class.xml"; do
+      if grep -qs '<testcase ' "$report" && [ "$(count failures "$report")$(count errors "$report")$(count skipped "$report")" = 000 ]; then
+        say "class $class"
+      fi
+    done
+  done
+  other_items_passed | cut -d' ' -f2-
+  sed -nE 's/^ *[0-9]+ s  (simulation [a-z]+)$/\1/p' "$timings"
+  if grep -q ' s  simulator$' "$timings" && [ "$seeds" -ge 20 ]; then planned simulation | sed 's/^/simulation /'; fi
 }
 
 # Fails in CI if an item of the shard did not run, for example because no Maven execution selects its tag.
@@ -105,7 +128,7 @@ remove_unchecked_classes() {
 }
 
 # runs_class NAME: whether the full suite has this long test class.
-runs_class() { [[ -z $shard || $plan == *.$1* ]]; }
+runs_class() { [[ -z $plan || $plan == *.$1* ]]; }
 
 # fetch_zookeeper_kafka VERSION: into target/kafka/MAJOR.MINOR.
 fetch_zookeeper_kafka() {
@@ -142,8 +165,9 @@ install_tools() {
   ! $full || fetch_minio || say "could not install MinIO with micromamba"
 }
 
-fetch_peers() {
-  fetch_kafka || return
+fetch_peers() { fetch_kafka && fetch_other_peers; }
+
+fetch_other_peers() {
   if $kafka && runs_class OldestKafkaMirrorTest; then fetch_zookeeper_kafka 2.1.1 || return; fi
   if $kafka && runs_class KafkaPromotionInventoryTest; then fetch_zookeeper_kafka 2.8.2 || return; fi
   if $kafka && runs_class FlinkExactlyOnceTest; then fetch_flink; fi
@@ -236,6 +260,8 @@ idle_lane() {
 }
 
 run_suite() {
+  local tested='' commit
+  if $full && [ -e .git ]; then tested=$(snapshot) commit=$(git rev-parse HEAD); fi
   select_items
   list_classes=$full
   : >"$timings"
@@ -250,8 +276,10 @@ run_suite() {
   if [ -n "$shard" ]; then step "every item of the shard ran" check_shard_ran; fi
   report_times
   report_missing_tools
+  grep '^left out: ' <<<"$plan" || true
   [ -z "$shard" ] || say "left out: the other shards of the long suites"
-  if $held && [ "$shard" = "$(ci_setting shard)" ]; then
-    say "once shard $shard has passed in CI, run: scripts/shards.sh advance"
+  if [ -n "$tested" ] && items_passed | note_passes "$tested" "$commit"; then
+    say "to record the items that passed, run: scripts/shards.sh record"
   fi
+  if $held && [ -n "$shard" ] && [ -z "$whole_shard" ]; then say "once this has passed in CI, run: scripts/shards.sh advance"; fi
 }
