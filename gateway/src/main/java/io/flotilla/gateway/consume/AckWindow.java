@@ -31,6 +31,7 @@ final class AckWindow {
     private final Map<PartitionName, Delivered> partitions = new LinkedHashMap<>();
 
     private long lastDeliveryId;
+    private int lastDeliveryRecords;
     private long unackedRecords;
     private long progressNanos;
     private long chargedBytes;
@@ -65,7 +66,11 @@ final class AckWindow {
             removeEmptyRanges(delivered);
         }
         updateCharge();
-        return unackedRecords == before ? 0 : ++lastDeliveryId;
+        if (unackedRecords == before) {
+            return 0;
+        }
+        lastDeliveryRecords = (int) (unackedRecords - before);
+        return ++lastDeliveryId;
     }
 
     /** @throws FlotillaException if there was no such delivery */
@@ -138,6 +143,15 @@ final class AckWindow {
 
     long unackedRecords() {
         return unackedRecords;
+    }
+
+    /** Counts from the oldest delivery that has an unacknowledged record. */
+    long unackedDeliveries() {
+        return lastDeliveryId - ackedDeliveryId();
+    }
+
+    int lastDeliveryRecords() {
+        return lastDeliveryRecords;
     }
 
     boolean hasUnacked(PartitionName partition) {

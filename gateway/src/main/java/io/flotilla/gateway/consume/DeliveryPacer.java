@@ -4,22 +4,32 @@ import com.google.common.primitives.Longs;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Sizes the deliveries of a Consume stream by its acknowledgement rate. A client can then acknowledge each well within
- * its timeout, and a rebalance does not wait for thousands of slow records. Confined to the loop.
+ * Decides how many records a Consume stream may deliver, and how long its client may take for them. With the default
+ * limits, the window holds two deliveries, so that a rebalance does not wait for thousands of slow records. It widens
+ * for a client that seems to wait for more. See "Pacing" in docs/design/gateway.md. Confined to the loop.
  */
 final class DeliveryPacer {
     /** A client can become this many times slower before it misses its timeout. */
     private static final int DELIVERIES_PER_TIMEOUT = 6;
 
+    /** For how long a new client may be silent before its window widens to FIRST_WINDOW_RECORDS. */
+    private static final long FIRST_SILENCE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final int FIRST_WINDOW_RECORDS = 1_024;
+
+    /** From FIRST_WINDOW_RECORDS to the default of max_unacked_records. */
+    private static final int FIRST_WINDOW_DOUBLINGS = 3;
+
+    /** A client that acknowledges empty responses, and this many deliveries one by one, never waits for more. */
+    private static final int SAMPLES_OF_A_SERIAL_CLIENT = 3;
+
     private final SubscribeSettings settings;
+    private final DeliverySizer sizer;
     private final long timeoutNanos;
-    private final long targetNanos;
-    private final long probeNanos;
+    private final long firstSilenceNanos;
+    private final long doublingNanos;
 
-    /** How many records the client is expected to process in targetNanos; 1 to max_unacked_records. */
-    private long budget = 1;
-
-    /** A client that is silent for longer may be waiting for more records: the window then doubles every probeNanos. */
+    /** A client that has acknowledged no record, and is silent for longer, may be waiting for more. */
     private long silenceNanosMax;
 
     /** The client acknowledges even responses without records, so it is most likely busy while it is silent. */
@@ -28,49 +38,133 @@ final class DeliveryPacer {
     /** The client has acknowledged several deliveries at once, so its rate depends on the window. */
     private boolean collects;
 
+    /** Whether the client has acknowledged a record. Until then, nothing is known about its pace. */
+    private boolean started;
+
+    /** The acknowledgements since the last sample: their records, their time, and the longest wait for one. */
+    private long pendingRecords;
+
+    private long pendingNanos;
+    private long pendingGapNanos;
+    private long samples;
+
+    /** The longest wait for an acknowledgement in the recent samples. Loses an eighth with each sample. */
+    private long gapNanos;
+
     DeliveryPacer(SubscribeSettings settings) {
         this.settings = settings;
         this.timeoutNanos = TimeUnit.MILLISECONDS.toNanos(settings.ackTimeoutMs());
-        this.targetNanos = timeoutNanos / DELIVERIES_PER_TIMEOUT;
-        this.probeNanos = Math.min(TimeUnit.SECONDS.toNanos(1), timeoutNanos / 60);
+        this.sizer = new DeliverySizer(
+                timeoutNanos / DELIVERIES_PER_TIMEOUT, settings.batchRecordsMax(), settings.unackedRecordsMax());
+        this.firstSilenceNanos = Math.min(FIRST_SILENCE_NANOS, timeoutNanos / 2);
+        this.doublingNanos = Math.min(TimeUnit.SECONDS.toNanos(1), timeoutNanos / 60);
+        this.silenceNanosMax = firstSilenceNanos;
     }
 
-    /** Grows as in TCP's slow start, and shrinks at once. */
+    /** @param elapsedNanos since {@link AckWindow#progressNanos} */
     void onAck(long records, long deliveries, long elapsedNanos) {
-        acknowledgesAll |= records == 0;
-        silenceNanosMax = Math.min(timeoutNanos * 3 / 4, acknowledgesAll ? timeoutNanos : 3 * elapsedNanos);
+        started = true;
         collects |= deliveries > 1;
-        if (records > 0) {
-            long measured = Math.max(1, records * targetNanos / Math.max(1, elapsedNanos));
-            budget = Math.min(Math.min(budget + records, measured), settings.unackedRecordsMax());
+        pendingRecords += records;
+        pendingNanos += elapsedNanos;
+        pendingGapNanos = Math.max(pendingGapNanos, elapsedNanos);
+        // A sample covers a whole delivery, because a client may write all its records and then acknowledge each.
+        if (deliveries > 0 || pendingRecords >= sizer.nextRecords()) {
+            sizer.onSample(pendingRecords, pendingNanos);
+            samples++;
+            gapNanos = Math.max(gapNanos - gapNanos / 8, pendingGapNanos);
+            pendingRecords = 0;
+            pendingNanos = 0;
+            pendingGapNanos = 0;
+        }
+    }
+
+    /** The client sent an acknowledgement that covers no further record. */
+    void onEmptyAck(AckWindow window, long now) {
+        long elapsedNanos = now - window.progressNanos();
+        if (!acknowledgesAll) {
+            acknowledgesAll = true;
+            silenceNanosMax = timeoutNanos * 3 / 4;
+        } else if (awaitsFirstAck(window) && elapsedNanos >= firstSilenceNanos / 2) {
+            // It has read past its records to the empty response of pingNanos, so they do not keep it busy.
+            silenceNanosMax = Math.min(silenceNanosMax, elapsedNanos);
         }
     }
 
     /** How many records the next delivery may have. */
     int room(AckWindow window, long now) {
         long unacked = window.unackedRecords();
-        long room = Math.min(settings.batchRecordsMax(), settings.unackedRecordsMax() - unacked);
+        int room = (int) Math.min(settings.batchRecordsMax(), settings.unackedRecordsMax() - unacked);
         if (!settings.paced()) {
-            return (int) room;
+            return room;
         } else if (collects) {
-            return (int) Math.min(room, budget);
+            return Math.min(room, sizer.records());
         }
-        long doublings =
-                unacked == 0 ? 0 : Longs.constrainToRange(overdueNanos(window, now) / probeNanos, 0, Integer.SIZE);
-        long size = Math.min(settings.batchRecordsMax(), budget);
+        long overdueNanos = mayWiden(window) ? overdueNanos(window, now) : -1;
+        long doublings = Longs.constrainToRange(overdueNanos / doublingNanos, 0, Integer.SIZE);
+        if (!started && overdueNanos >= 0) {
+            // The client may instead be busy. Growing sizes suit it whether its time is per record or per delivery.
+            int last = window.lastDeliveryRecords();
+            return unacked < (long) FIRST_WINDOW_RECORDS << doublings ? Math.min(room, last + (last + 1) / 2) : 0;
+        }
+        int size = sizer.nextRecords();
         // Only whole deliveries, or the small ones of the start would each be replaced by another small one.
-        return unacked + size <= Math.min(settings.unackedRecordsMax(), (2 * budget) << doublings) ? (int) size : 0;
+        return unacked + size <= Math.min(settings.unackedRecordsMax(), (2 * sizer.budget()) << doublings) ? size : 0;
     }
 
     /** Nanoseconds until {@link #room} can grow without an acknowledgement. */
     long waitNanos(AckWindow window, long now) {
         long overdue = overdueNanos(window, now);
-        return settings.paced() && window.unackedRecords() > 0
-                ? probeNanos - (overdue < 0 ? overdue : overdue % probeNanos)
+        if (!mayWiden(window)) {
+            return Long.MAX_VALUE;
+        } else if (overdue >= 0) {
+            return doublingNanos - overdue % doublingNanos;
+        }
+        return started ? doublingNanos - overdue : -overdue;
+    }
+
+    /**
+     * When the stream sends an empty response, unless it has sent any response since. A client that acknowledges it
+     * before its first records is collecting them. Long.MAX_VALUE if none is needed.
+     */
+    long pingNanos(AckWindow window) {
+        return acknowledgesAll && awaitsFirstAck(window)
+                ? window.progressNanos() + firstSilenceNanos / 2
                 : Long.MAX_VALUE;
     }
 
+    /**
+     * For how long after {@link AckWindow#progressNanos} the client may be silent. It is not removed for time in which
+     * the pacer withheld records, nor because the pacer gave it more than it acknowledges in a sixth of its timeout.
+     */
+    long timeoutNanos(AckWindow window) {
+        if (!settings.paced()) {
+            return timeoutNanos;
+        } else if (!started) {
+            boolean widened = window.unackedRecords() > 2 * sizer.budget();
+            return timeoutNanos + (widened ? silenceNanosMax + FIRST_WINDOW_DOUBLINGS * doublingNanos : 0);
+        }
+        boolean singles = window.unackedRecords() <= window.unackedDeliveries();
+        return singles ? timeoutNanos : Math.max(timeoutNanos, DELIVERIES_PER_TIMEOUT * gapNanos);
+    }
+
+    private boolean awaitsFirstAck(AckWindow window) {
+        return settings.paced() && !started && window.unackedRecords() > 0;
+    }
+
+    private boolean mayWiden(AckWindow window) {
+        return settings.paced()
+                && window.unackedRecords() > 0
+                && !(acknowledgesAll && samples >= SAMPLES_OF_A_SERIAL_CLIENT);
+    }
+
+    /** From 0 on, the client may be waiting for more records, and its window doubles every doublingNanos. */
     private long overdueNanos(AckWindow window, long now) {
-        return now - window.progressNanos() - silenceNanosMax;
+        long silentNanos = now - window.progressNanos();
+        if (!started) {
+            return silentNanos - silenceNanosMax;
+        }
+        long usualNanos = acknowledgesAll ? Long.MAX_VALUE : 3 * Math.max(gapNanos, pendingGapNanos);
+        return silentNanos - Math.min(usualNanos, timeoutNanos(window) * 3 / 4);
     }
 }

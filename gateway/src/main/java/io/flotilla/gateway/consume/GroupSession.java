@@ -111,7 +111,11 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
                 throw Limits.invalid("the stream is already subscribed; open a new stream to change the subscription");
             case KIND_NOT_SET -> throw Limits.invalid("the request is empty; set ack or ack_record");
         }
-        member.pacer().onAck(unacked - window.unackedRecords(), window.ackedDeliveryId() - ackedId, elapsedNanos);
+        if (window.unackedRecords() < unacked) {
+            member.pacer().onAck(unacked - window.unackedRecords(), window.ackedDeliveryId() - ackedId, elapsedNanos);
+        } else {
+            member.pacer().onEmptyAck(window, now);
+        }
     }
 
     private void resolveAndJoin(GatewayMember joining, Iterator<String> topics) {
@@ -157,10 +161,9 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             return deadlineNanos - now;
         }
         long unacked = current.window().unackedRecords();
-        int timeoutMs = current.settings().ackTimeoutMs();
         long left = unacked == 0
                 ? NEVER
-                : current.window().progressNanos() + TimeUnit.MILLISECONDS.toNanos(timeoutMs) - now;
+                : current.window().progressNanos() + current.pacer().timeoutNanos(current.window()) - now;
         FlotillaError readFailure = current.readFailure();
         if (readFailure != null && (unacked == 0 || left <= 0)) {
             throw readFailure.exception();
@@ -169,7 +172,8 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             throw Limits.error(
                     ErrorCode.UNKNOWN_MEMBER_ID,
                     "the member was removed from the group because it acknowledged none of " + unacked
-                            + " records within ack_timeout_ms=" + timeoutMs
+                            + " records within ack_timeout_ms="
+                            + current.settings().ackTimeoutMs()
                             + "; acknowledge sooner, raise ack_timeout_ms or lower max_batch_records");
         }
         return left;
@@ -212,10 +216,15 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
                 response.setAckToken(current.ackToken(response.getDeliveryId(), delivery.ranges()));
             }
         }
-        if (hasRecords || current.committedDeliveryId() > sentCommittedId || now - sentNanos >= KEEPALIVE_NANOS) {
+        if (hasRecords || current.committedDeliveryId() > sentCommittedId || now >= emptyResponseNanos(current)) {
             send(current, response, records);
         }
-        return sentNanos + KEEPALIVE_NANOS - now;
+        return emptyResponseNanos(current) - now;
+    }
+
+    private long emptyResponseNanos(GatewayMember current) {
+        long pingNanos = current.pacer().pingNanos(current.window());
+        return Math.min(sentNanos + KEEPALIVE_NANOS, pingNanos > sentNanos ? pingNanos : NEVER);
     }
 
     private void send(GatewayMember current, ConsumeResponse.Builder builder, RegionBytes records) {
