@@ -15,12 +15,21 @@ final class PrefetchLimit {
 
     private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    /** Twice the probes that lead from 1 to 100, so that a worker has its batch before the first record times out. */
+    /**
+     * Twice the later probes that lead from 1 to 100, so that a worker has its batch before the first record times out.
+     */
     private static final int PROBES_PER_TIMEOUT = 40;
+
+    /** For how long a new worker may be silent before its limit doubles in steps, to serve a batch within 3 s. */
+    private static final long FIRST_SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(1_500);
+
+    /** Steps, not one leap, so that workers that start together share a short backlog. */
+    private static final int FIRST_PROBES_PER_SILENCE = 15;
 
     private final int initial;
     private final int max;
     private final long slowProbeNanos;
+    private final long firstSilenceNanos;
 
     /** From floor to max. The floor starts at initial, and only rises. */
     private int limit;
@@ -50,6 +59,11 @@ final class PrefetchLimit {
     /** What the worker held when it last responded to probes. */
     private int probedSize;
 
+    /** Whether the worker has finished a record. Until then, nothing is known about its pace. */
+    private boolean started;
+
+    private long withheldNanos;
+
     /** False once the worker has finished a record without waiting for more. */
     private boolean mayCollect = true;
 
@@ -57,6 +71,7 @@ final class PrefetchLimit {
         this.initial = initial;
         this.max = max;
         this.slowProbeNanos = TimeUnit.MILLISECONDS.toNanos(processingTimeoutMs) / PROBES_PER_TIMEOUT;
+        this.firstSilenceNanos = Math.min(FIRST_SILENCE_NANOS, 4 * slowProbeNanos);
         this.limit = initial;
         this.floor = initial;
     }
@@ -77,8 +92,15 @@ final class PrefetchLimit {
         return initial < max;
     }
 
+    /** How long this limit has kept a new worker from its first batch; 0 once the worker has finished a record. */
+    long withheldNanos() {
+        return withheldNanos;
+    }
+
     void onDelivered(long nowNanos) {
-        activeNanos = nowNanos;
+        if (started || !probing) { // the first probes do not wait for each other's round trips
+            activeNanos = nowNanos;
+        }
     }
 
     /**
@@ -96,6 +118,8 @@ final class PrefetchLimit {
             probedSize = size;
         }
         mayCollect &= Math.max(sizeThen, size) > initial;
+        started = true;
+        withheldNanos = 0;
         probing = false;
         activeNanos = nowNanos;
         silenceNanos = finished == 0 ? heldNanos : Math.min(heldNanos, nowNanos - finishedNanos);
@@ -124,9 +148,9 @@ final class PrefetchLimit {
         }
     }
 
-    /** Whether {@link #onPause} would lower the limit. */
+    /** Whether {@link #onPause} would lower the limit. A worker that may collect would have to wait for its batch. */
     boolean hasGrown() {
-        return limit > floor + 1;
+        return !mayCollect && limit > floor + 1;
     }
 
     /** The worker has no records, and none has arrived for PAUSE_MS. The next jobs may be slower than the last. */
@@ -151,16 +175,23 @@ final class PrefetchLimit {
         if (size < limit || size >= max) {
             return Long.MAX_VALUE;
         }
-        long intervalNanos = mayCollect ? Math.min(PROBE_NANOS, slowProbeNanos) : slowProbeNanos;
-        long leftNanos =
-                activeNanos + Math.max(intervalNanos, probing ? 0 : 2 * Math.max(jobNanos, silenceNanos)) - nowNanos;
+        long leftNanos = activeNanos + probeDelayNanos() - nowNanos;
         if (leftNanos > 0) {
             return leftNanos;
         }
+        withheldNanos += started ? 0 : probeDelayNanos();
         probing = true;
         activeNanos = nowNanos;
-        raiseTo(size + Math.max(1, size / 4));
+        raiseTo(started ? size + Math.max(1, size / 4) : 2 * size);
         return Long.MAX_VALUE;
+    }
+
+    private long probeDelayNanos() {
+        if (!started) {
+            return probing ? firstSilenceNanos / FIRST_PROBES_PER_SILENCE : firstSilenceNanos;
+        }
+        long intervalNanos = mayCollect ? Math.min(PROBE_NANOS, slowProbeNanos) : slowProbeNanos;
+        return Math.max(intervalNanos, probing ? 0 : 2 * Math.max(jobNanos, silenceNanos));
     }
 
     private void raiseTo(int records) {

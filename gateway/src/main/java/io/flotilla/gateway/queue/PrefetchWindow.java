@@ -153,7 +153,7 @@ final class PrefetchWindow {
         applyRestarts();
         List<Receipt> expired = new ArrayList<>();
         locked.forEach((receipt, record) -> {
-            if ((renewable ? record.startNanos : record.lockedNanos) <= cutoffNanos) {
+            if ((renewable ? record.startNanos + limit.withheldNanos() : record.lockedNanos) <= cutoffNanos) {
                 expired.add(receipt);
                 timedOut.put(receipt, record);
             }

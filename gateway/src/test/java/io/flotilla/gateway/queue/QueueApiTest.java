@@ -539,12 +539,20 @@ class QueueApiTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"500, 0", "500, 300", "3000, 2000", "30000, 0", "30000, 3000"})
-    void defaultStreamsShareSlowJobsEvenIfTheyJoinLater(int jobMs, int joinMs) {
+    @CsvSource({
+        "500, 0, false",
+        "500, 300, false",
+        "1400, 3000, false",
+        "30000, 0, false",
+        "3000, 2000, true",
+        "30000, 3000, true"
+    })
+    void defaultStreamsShareSlowJobsEvenIfTheyJoinLater(int jobMs, int joinMs, boolean reportsIdle) {
         leaders.get(0).records = 40;
         List<Worker> workers = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            workers.add(defaultWorker().working(1, 1, () -> jobMs));
+            var subscription = QueueSubscription.newBuilder().setGroup("jobs").setReportsIdle(reportsIdle);
+            workers.add(new Worker(subscription).working(1, 1, () -> jobMs));
             loop.pass(i == 0 ? joinMs : 0);
         }
 
@@ -630,6 +638,33 @@ class QueueApiTest {
 
         assertThat(worker.finished).isEqualTo(10 * batch);
         assertThat(leaders.get(0).reasons).as("timeouts").containsOnly("");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"10, 0", "100, 0", "100, 9000"})
+    void workerThatCollectsJobsGetsItsFirstBatchWithinThreeSecondsAndItsWholeTimeout(int batch, int timeoutMs) {
+        leaders.get(0).records = batch;
+        var worker = new Worker(QueueSubscription.newBuilder().setGroup("jobs").setProcessingTimeoutMs(timeoutMs))
+                .working(batch, batch, () -> 8_900);
+
+        loop.pass(2_500);
+        assertThat(worker.held()).isEqualTo(batch);
+        loop.pass(9_000);
+
+        assertThat(worker.finished).isEqualTo(batch);
+        assertThat(leaders.get(0).reasons).as("timeouts").containsOnly("");
+    }
+
+    @Test
+    void workerThatCollectsJobsGetsItsNextBatchAtOnceAfterAPause() {
+        leaders.get(0).records = 100;
+        var worker = defaultWorker().working(100, 100, () -> 8_000);
+        loop.pass(60_000);
+
+        leaders.get(0).thawWith(100);
+        loop.pass(0);
+
+        assertThat(worker.held()).isEqualTo(100);
     }
 
     @Test
