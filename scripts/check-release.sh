@@ -10,6 +10,8 @@ set -euo pipefail
 
 no_options "$@"
 cd "$FLOTILLA_ROOT"
+# shellcheck source=scripts/lib/features.sh
+. scripts/lib/features.sh
 [ -e .git ] || { say "left out: the check of release.sh, which needs a git checkout" && exit 0; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -52,7 +54,16 @@ has_versions() {
   has sdk/python/pyproject.toml "version = \"$3\""
 }
 
+# only_versions_differ FROM TO: so the record of passed items still holds.
+only_versions_differ() {
+  local others
+  others=$(changed_paths "$1" "$2" | grep -vE "[.]md$|^$baseline$") || return 0
+  die "setting the version counts as a change to: $others"
+}
+
 stand_in build.sh </dev/null
+stand_in shards.sh <<<'printenv STALE || true'
+stand_in check-patches.sh <<<'! printenv PATCH'
 stand_in check-compatibility.sh <<<"grep -qx recorded $baseline || echo recorded >>$baseline"
 stand_in package.sh <<'END'
 [ -z "${FAIL:-}" ] || { echo "$FAIL" && exit 1; }
@@ -65,7 +76,7 @@ END
 save copy
 
 planned=90.0.0 version=100.0.0 next=100.1.0
-release "$planned-SNAPSHOT"
+STALE=item PATCH=library release "$planned-SNAPSHOT"
 refused "is not a version" "v$version"
 refused "is lower than" 9.0.0
 say "image: flotilla:$planned" >new.yaml
@@ -74,6 +85,9 @@ save "name the version in a new file"
 refused "new.yaml:1:" --version-only "$version"
 git reset --quiet --hard HEAD~
 FAIL=interrupted refused interrupted "$version"
+STALE='class kv.KvLogTest' refused 'class kv.KvLogTest' "$version"
+has "$log" 'scripts/test.sh --stale'
+PATCH='netty: NOT TAKEN' refused 'netty: NOT TAKEN' "$version"
 
 mkdir -p cli/target/flotilla/lib
 release "$version"
@@ -81,10 +95,11 @@ has_versions "$version" "$version" "$version"
 has CHANGELOG.md "## $version ("
 has docs/operate/upgrading.md "## Version $version"
 has $baseline recorded
+only_versions_differ HEAD~ HEAD
 [ -f "dist/flotilla-$version.tar.gz" ] || die "the packages are not in dist/"
 [ ! -e cli/target/flotilla/lib ] || die "the jars of the old version are still there"
 git tag "v$version"
-release "$version"
+STALE=item PATCH=library release "$version"
 [ "$(git describe --tags --dirty)" = "v$version" ] || die "repeating the release changed the checkout"
 refused "is lower than" "$version-SNAPSHOT"
 refused "first start the next one" "$next"
@@ -93,7 +108,8 @@ refused "already released" "$version"
 
 release "$next-SNAPSHOT"
 has_versions "$next-SNAPSHOT" "$next-dev" "$next.dev0"
-release --version-only "$next"
+only_versions_differ HEAD~ HEAD
+STALE=item PATCH=library release --version-only "$next"
 for number in "$version" "$next"; do
   has CHANGELOG.md "## $number ("
   has docs/operate/upgrading.md "## Version $number"

@@ -7,6 +7,9 @@
 #   VERSION          MAJOR.MINOR.PATCH for a release; with -SNAPSHOT, only starts the work on that version
 #   --version-only   only set the version and commit it, which needs no build
 #
+# A release needs every long test to have passed since the last change to its features (shards.sh stale), and every newer patch
+# release of a library to be taken or excused (check-patches.sh).
+#
 # The checkout must have no uncommitted changes. It changes only once every step has passed, so repeat the command after a failure or
 # an interruption; until then, the work and Maven's logs stay in run/release. A release needs all tools of sdk/package.sh.
 set -euo pipefail
@@ -37,7 +40,7 @@ check_version() {
 }
 
 check_checkout() {
-  local changes tagged
+  local changes
   [ -e .git ] || die "a release needs a git checkout"
   changes=$(git status --porcelain --untracked-files=normal)
   [ -z "$changes" ] || die "the checkout has uncommitted changes; commit or remove them:"$'\n'"$changes"
@@ -45,6 +48,20 @@ check_checkout() {
   if tagged=$(git rev-parse --quiet --verify "refs/tags/v$new_number^{commit}") && [ "$tagged" != "$(git rev-parse HEAD)" ]; then
     die "$new_number is already released, as the tag v$new_number; check that out to build its packages again"
   fi
+}
+
+# Reports both before it fails, because taking a patch release makes the tests stale.
+check_ready() {
+  local stale ready=true
+  stale=$(scripts/shards.sh stale)
+  scripts/check-patches.sh || ready=false
+  if [ -n "$stale" ]; then
+    ready=false
+    say "these $(grep -c . <<<"$stale") items have not passed since the last change to their features:"
+    say "    ${stale//$'\n'/$'\n'    }"
+    say "as root, run: scripts/test.sh --stale --keep-going; then run scripts/shards.sh record, and commit the result"
+  fi
+  $ready || die "$new is not ready to be released"
 }
 
 # replace PERL PATHSPEC...: edits the tracked files, each as one string.
@@ -70,7 +87,7 @@ check_nothing_is_left() {
   local number="(^|[^0-9.])${old_number//./\\.}" left
   left=$(
     git grep -nIE "${number}[-.~](SNAPSHOT|dev)" || true
-    [ "$old_number" = "$new_number" ] || git grep -nIE "$number([^0-9]|$)" -- ':!*pom.xml' ':!*package-lock.json' || true
+    [ "$old_number" = "$new_number" ] || git grep -nIE "$number([^0-9]|$)" -- ':!*pom.xml' ':!*package-lock.json' ':!.ci' || true
   )
   [ -z "$left" ] || die "these lines name the version; take it from the pom, or add them to release.sh:"$'\n'"$(sort -u <<<"$left")"
 }
@@ -118,6 +135,8 @@ old_number=${old%-SNAPSHOT} new_number=${new%-SNAPSHOT}
 check_version
 check_checkout
 if is_snapshot "$new"; then version_only=true; fi
+# The packages of a tag can always be built again.
+if ! $version_only && [ -z "$tagged" ]; then check_ready; fi
 
 # A second work tree has nothing of an earlier build, and keeps a failure out of the checkout.
 rm -rf "$work"
