@@ -227,6 +227,7 @@ tools_lane() {
   step "scripts" lint_scripts
   step "portability" logged scripts/check-portability.sh
   step "release script" logged scripts/check-release.sh
+  step "selection of tests" logged scripts/check-selection.sh
   if $full; then step "examples" logged scripts/check-examples.sh; fi
   if $containers; then step "container engine" start_engine; fi
   if $full && ! $console; then step "web console lint" logged scripts/check-console.sh --lint; fi
