@@ -10,6 +10,7 @@ releases_seconds=500
 
 # The start of each awk program that reads the tables in .ci. It drops comments, and joins a list that has spaces.
 tables='
+  /\r./ { print FILENAME ": lines must end with LF or CRLF, not with CR" >"/dev/stderr"; failed = 1; exit 1 }
   FNR == 1 { sub(/^\357\273\277/, "") }
   { sub(/\r$/, ""); sub(/(^|[ \t])#.*/, ""); gsub(/[ \t]*,[ \t]*/, ",") }
   NF == 0 { next }
@@ -33,7 +34,7 @@ check_features() {
     function note(list, places,    i, names) { for (i = split(list, names, ","); i; i--) places[names[i]] = FILENAME ":" FNR }
     FILENAME == ".ci/plan" {
       if (NF == 5) note($5, planned)
-      else fail(FILENAME ":" FNR ": " $3 " " $4 " needs its features from .ci/features, separated by commas, as in: " $1 " " $2 " " $3 " " $4 " kv,backup")
+      else fail(FILENAME ":" FNR ": " $3 " " $4 " needs its features from .ci/features, as in kv,backup, but found: " $0)
       kinds[$3]
     }
     FILENAME == ".ci/features" {
