@@ -26,7 +26,7 @@ save() { git add --all && git commit --quiet --allow-empty --message change; }
 write() { mkdir -p "$(dirname "$1")" && say "${2:-change}" >>"$1"; }
 undo() { git reset --quiet --hard "${1:-HEAD}" && git clean --quiet -fd; }
 stand_in() { { say '#!/usr/bin/env bash' && cat; } >"$1" && chmod +x "$1"; }
-fail() { die "line ${BASH_LINENO[-2]}: $1; the output was:"$'\n'"$(cat "$log")"; }
+fail() { die "line ${BASH_LINENO[-3]}: $1; the output was:"$'\n'"$(cat "$log")"; }
 passes() { "$@" >"$log" 2>&1 || fail "$* failed"; }
 says() { grep -qF -- "$1" "$log" || fail "expected '$1'"; }
 refuses() { ! "${@:2}" >"$log" 2>&1 || fail "${*:2} did not fail"; says "$1"; }
