@@ -32,7 +32,7 @@
 #   machine           measure raw disk and loopback rates
 #   report            print a file written by --output as a Markdown table; --plots also draws it with gnuplot, and
 #                     --update rewrites the figures of a page. If NAME-repeat.jsonl beside NAME.jsonl holds a second
-#                     run of the same commit, a win or loss that it does not repeat becomes a tie
+#                     run of the same commit, a result that it does not repeat is inconclusive
 #   failover          measure failover under load against its targets (default: every NAME, 20 rounds each, Flotilla);
 #                     --kv-writers repeats each round while N threads (at most 1000) saturate the key-value store
 #   silent-failover   freeze a node that leads, follows and coordinates, and print how long producers, stubs,

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.runner.Origin;
+import io.flotilla.bench.runner.Results;
 import io.flotilla.bench.runner.Series;
 import java.io.IOException;
 import java.math.BigDecimal;
@@ -118,32 +119,22 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds,
         return Series.median(values(variant, metric));
     }
 
-    /** The variant's median divided by the peer's; NaN unless both ran. */
-    double ratio(String variant, String peer, String metric) {
-        return Series.median(values(variant, metric)) / Series.median(values(peer, metric));
+    /** Whether the benchmark turned off the JVMs' optimizing compiler, on both systems. */
+    boolean isWithoutC2() {
+        return rounds.stream().anyMatch(round -> round.path(Results.C2_DISABLED).asBoolean());
     }
 
-    /** Whether the ranges of two variants overlap in either run, or the runs disagree on which is higher. */
-    boolean ties(String variant, String peer, String metric) {
-        boolean higher = ratio(variant, peer, metric) > 1;
-        return overlaps(variant, peer, metric)
-                || repeat.filter(second -> second.overlaps(variant, peer, metric)
-                                || !(higher
-                                        ? second.ratio(variant, peer, metric) > 1
-                                        : second.ratio(variant, peer, metric) < 1))
-                        .isPresent();
+    /**
+     * Whether the pages leave this workload out. The keyed workloads measure or limit latency, which is mostly the wait
+     * for a core once the load average exceeds the number of cores.
+     */
+    boolean isWithdrawn() {
+        return workload.startsWith("kafka-keyed")
+                && Series.median(loadAverages()) > rounds.get(0).path("cores").asInt();
     }
 
-    /** Whether two variants both ran, and their ranges overlap at the precision of the table. */
-    private boolean overlaps(String variant, String peer, String metric) {
-        return reaches(values(variant, metric), values(peer, metric))
-                && reaches(values(peer, metric), values(variant, metric));
-    }
-
-    private static boolean reaches(List<Double> values, List<Double> others) {
-        return !values.isEmpty()
-                && !others.isEmpty()
-                && rounded(values.get(values.size() - 1)).compareTo(rounded(others.get(0))) >= 0;
+    List<Double> loadAverages() {
+        return rounds.stream().map(round -> round.path("load").asDouble()).toList();
     }
 
     static BigDecimal rounded(double value) {

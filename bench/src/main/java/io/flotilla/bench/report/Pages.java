@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.runner.Origin;
 import io.flotilla.bench.runner.Series;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -15,48 +16,19 @@ import java.util.stream.Collectors;
 
 /** Writes results into the Markdown of docs/benchmarks.md and the READMEs. */
 final class Pages {
-    /** The whole table and the sentence below it. */
+    /** The whole table and the paragraph below it. */
     private static final Pattern TABLE =
             Pattern.compile("(?m)^\\| Workload \\| Metric \\|.*\\n(?:\\|.*\\n)++\\nMeasured .*");
 
     /** The place of the queue table, which is empty until it has been measured. */
     private static final Pattern QUEUES = Pattern.compile("(?s)(?<=<!-- queue results -->\n).*?(?=<!-- end -->)");
 
-    /** A README's row: labels, two medians, verdict, CPU ratio, and a comment with the workload, metric and peer. */
+    /** A README's row: labels, two medians, two comparisons, and a comment with the workload, metric and peer. */
     private static final Pattern HEADLINE =
-            Pattern.compile("(?m)^(\\|.*)(?:\\|[^|\\n]*){4}(<!-- ([a-z0-9-]+) (\\w+)(?: (\\w+))? -->)");
+            Pattern.compile("(?m)^(\\|.*)(?:\\|[^|\\n]*){4}(<!-- ([a-z0-9-]+) (\\w+)(?: ([\\w-]+))? -->)");
 
     /** The version in the heading of a README's column. */
     private static final Pattern KAFKA_VERSION = Pattern.compile("(?<=\\| Kafka )\\d[\\d.]+");
-
-    private enum Verdict {
-        WIN("win", "领先"),
-        LOSS("loss", "落后"),
-        TIE("tie", "持平"),
-        NONE("not measured", "尚未测量");
-
-        private final String english;
-        private final String chinese;
-
-        Verdict(String english, String chinese) {
-            this.english = english;
-            this.chinese = chinese;
-        }
-
-        static Verdict of(Measurement measured, String variant, String peer, String metric) {
-            double ratio = measured.ratio(variant, peer, metric);
-            if (measured.ties(variant, peer, metric)) {
-                return TIE;
-            }
-            boolean higherIsBetter =
-                    metric.equals(Measurement.VALUE) && measured.unit().endsWith("/s");
-            return (ratio > 1) == higherIsBetter ? WIN : LOSS;
-        }
-
-        String inLanguageOf(String label) {
-            return label.codePoints().anyMatch(Character::isIdeographic) ? chinese : english;
-        }
-    }
 
     private Pages() {}
 
@@ -65,8 +37,14 @@ final class Pages {
         if (results.isEmpty()) {
             throw new IllegalArgumentException("there are no results; run: bench.sh table");
         }
-        String table =
-                String.join("\n", ResultTable.format(results)) + "\n\n" + conditions(results) + repetition(results);
+        List<Measurement> shown =
+                results.stream().filter(measured -> !measured.isWithdrawn()).toList();
+        if (shown.isEmpty()) {
+            throw new IllegalArgumentException(
+                    "there are only keyed rows whose load average exceeded the cores; run: bench.sh table");
+        }
+        String table = String.join("\n", ResultTable.format(shown)) + "\n\n" + conditions(shown) + repetition(shown)
+                + withdrawal(results);
         boolean queues = ResultTable.areQueues(results);
         String updated = queues
                 ? QUEUES.matcher(page).replaceAll(Matcher.quoteReplacement("\n" + table + "\n\n"))
@@ -74,14 +52,14 @@ final class Pages {
                         .replaceAll(Matcher.quoteReplacement(table));
         return HEADLINE.matcher(updated)
                 .replaceAll(row -> Matcher.quoteReplacement(
-                        Measurement.isQueue(row.group(3)) == queues ? headline(row, results) : row.group()));
+                        Measurement.isQueue(row.group(3)) == queues ? headline(row, shown) : row.group()));
     }
 
     /** The workloads whose figures an updated page lacks. */
     static List<String> unmeasured(String page, boolean queues) {
         return HEADLINE.matcher(page)
                 .results()
-                .filter(row -> row.group().contains(Verdict.NONE.inLanguageOf(row.group(1))))
+                .filter(row -> row.group().contains(Verdict.NONE.label(isChinese(row.group(1)))))
                 .map(row -> row.group(3))
                 .filter(workload -> Measurement.isQueue(workload) == queues)
                 .toList();
@@ -93,25 +71,34 @@ final class Pages {
         String metric = row.group(4);
         String peer = Objects.requireNonNullElse(row.group(5), Variant.KAFKA.toString());
         String own = Variant.SYNCED.toString();
+        boolean chinese = isChinese(labels);
         Measurement measured = results.stream()
                 .filter(candidate ->
-                        candidate.workload().equals(workload) && !Double.isNaN(candidate.ratio(own, peer, metric)))
+                        candidate.workload().equals(workload) && new Comparison(candidate, own, peer, metric).exists())
                 .findFirst()
                 .orElse(null);
         if (measured == null) {
-            return "%s| – | – | %s | – %s".formatted(labels, Verdict.NONE.inLanguageOf(labels), row.group(2));
+            return "%s| – | – | %s | – %s".formatted(labels, Verdict.NONE.label(chinese), row.group(2));
         }
+        String noC2 = chinese ? "，无 C2" : ", no C2";
+        String mark = measured.isWithoutC2() ? noC2 : "";
         String cpu = ResultTable.cpuMetric(measured)
-                .map(cost -> ResultTable.ratio(measured, own, peer, cost, Verdict.TIE.inLanguageOf(labels)))
+                .map(cost -> new Comparison(measured, own, peer, cost))
+                .filter(Comparison::exists)
+                .map(cost -> cost.format(chinese))
                 .orElse("–");
         return "%s| %s | %s | %s | %s %s"
                 .formatted(
                         labels,
-                        ResultTable.round(measured.median(Variant.SYNCED, metric)),
-                        ResultTable.round(Series.median(measured.values(peer, metric))),
-                        Verdict.of(measured, own, peer, metric).inLanguageOf(labels),
+                        ResultTable.round(measured.median(Variant.SYNCED, metric)) + mark,
+                        ResultTable.round(Series.median(measured.values(peer, metric))) + mark,
+                        new Comparison(measured, own, peer, metric).format(chinese),
                         cpu,
                         row.group(2));
+    }
+
+    private static boolean isChinese(String text) {
+        return text.codePoints().anyMatch(Character::isIdeographic);
     }
 
     private static String conditions(List<Measurement> results) {
@@ -132,15 +119,47 @@ final class Pages {
                 distinct(rounds, round -> round.path("cores").asText()),
                 distinct(rounds, round -> round.path("java").asText().split("[+-]", 2)[0]),
                 kafkaVersion(results),
-                Series.median(rounds.stream()
-                        .map(round -> round.path("load").asDouble())
-                        .toList()));
+                Series.median(loadAverages(results)));
     }
 
+    /** Counts what the first run alone would have claimed, so that a reader sees how much of it did not hold. */
     private static String repetition(List<Measurement> results) {
-        return results.stream().allMatch(measured -> measured.repeat().isPresent())
-                ? " A second run repeated every win and loss."
-                : "";
+        List<Measurement> repeated = results.stream()
+                .filter(measured -> measured.repeat().isPresent())
+                .toList();
+        if (repeated.isEmpty()) {
+            return " There was no second run.";
+        }
+        List<Comparison> claims = repeated.stream()
+                .flatMap(ResultTable::comparisons)
+                .filter(compared -> compared.firstVerdict().isDecisive())
+                .toList();
+        long held = claims.stream()
+                .filter(compared -> compared.verdict().isDecisive())
+                .count();
+        return " The second run confirmed " + held + " of the first run's " + claims.size() + " wins and losses."
+                + (repeated.size() < results.size() ? " Rows with a single ratio had no second run." : "");
+    }
+
+    private static String withdrawal(List<Measurement> results) {
+        List<Measurement> withdrawn =
+                results.stream().filter(Measurement::isWithdrawn).toList();
+        if (withdrawn.isEmpty()) {
+            return "";
+        }
+        return String.format(
+                Locale.ROOT,
+                " Withdrawn: %s. At load averages of up to %.0f, they measured the wait for a core.",
+                withdrawn.stream()
+                        .map(measured -> "`" + measured.workload() + "`")
+                        .collect(Collectors.joining(", ")),
+                Collections.max(loadAverages(withdrawn)));
+    }
+
+    private static List<Double> loadAverages(List<Measurement> results) {
+        return results.stream()
+                .flatMap(measured -> measured.loadAverages().stream())
+                .toList();
     }
 
     /** Releases up to 0.4.0 recorded no version, and ran 4.3.1. */

@@ -5,15 +5,19 @@ import io.flotilla.bench.runner.Series;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Formats measurements as a Markdown table: medians, ranges, and Flotilla's medians divided by its peers'. */
+/** Formats measurements as a Markdown table: medians, ranges, and how Flotilla compares with each peer. */
 public final class ResultTable {
-    private static final String RABBITMQ = "rabbitmq";
+    /** The variants of Flotilla. */
+    private static final List<String> OWN = List.of(Variant.SYNCED.toString(), Variant.REPLICATED.toString());
+
+    private static final List<String> PEERS =
+            List.of(Variant.KAFKA.toString(), Variant.KAFKA_FSYNC.toString(), Variant.NOOP.toString(), "rabbitmq");
+
     private static final String BATCH_SIZE = "batch_size";
     private static final String NOT_MEASURED = "–";
 
@@ -21,7 +25,7 @@ public final class ResultTable {
 
     /** Has a column for each variant that was measured. */
     static List<String> format(List<Measurement> measurements) {
-        List<String> columns = Stream.concat(Stream.of(Variant.values()).map(Variant::toString), Stream.of(RABBITMQ))
+        List<String> columns = Stream.concat(OWN.stream(), PEERS.stream())
                 .filter(variant -> measurements.stream()
                         .anyMatch(measured ->
                                 !measured.values(variant, Measurement.VALUE).isEmpty()))
@@ -30,21 +34,53 @@ public final class ResultTable {
                 row(
                         areQueues(measurements) ? "Queue workload" : "Workload",
                         "Metric",
-                        columns.stream().map(variant -> "`" + variant + "`")),
+                        columns.stream().map(ResultTable::heading)),
                 "|---".repeat(2 + columns.size()) + "|"));
         for (Measurement measured : measurements) {
-            String name = measured.options().stream()
-                    .filter(option -> option.matches("--(partitions|connections|rate)=.*"))
-                    .map(option -> " " + option)
-                    .collect(Collectors.joining("", "`" + measured.workload(), "`"));
             for (Map.Entry<String, String> metric : labelsByMetric(measured).entrySet()) {
                 lines.add(row(
-                        metric.getKey().equals(Measurement.VALUE) ? name : "",
+                        metric.getKey().equals(Measurement.VALUE) ? name(measured) : "",
                         metric.getValue(),
                         columns.stream().map(variant -> cell(measured, variant, metric.getKey()))));
             }
         }
         return lines;
+    }
+
+    /** Every comparison that the table shows. */
+    static Stream<Comparison> comparisons(Measurement measured) {
+        return labelsByMetric(measured).keySet().stream()
+                .filter(metric -> !metric.equals(BATCH_SIZE))
+                .flatMap(metric -> PEERS.stream().flatMap(peer -> comparisons(measured, peer, metric)));
+    }
+
+    private static Stream<Comparison> comparisons(Measurement measured, String peer, String metric) {
+        return OWN.stream()
+                .map(own -> new Comparison(measured, own, peer, metric))
+                .filter(Comparison::exists);
+    }
+
+    private static String heading(String variant) {
+        String title = switch (variant) {
+            case "synced" -> "Flotilla";
+            case "replicated" -> "Flotilla without fsync";
+            case "kafka" -> "Kafka";
+            case "kafka-fsync" -> "Kafka with fsync";
+            case "noop" -> "gRPC alone";
+            default -> "RabbitMQ";
+        };
+        return title + " (`" + variant + "`)";
+    }
+
+    private static String name(Measurement measured) {
+        String id = measured.options().stream()
+                .filter(option -> option.matches("--(partitions|connections|rate)=.*"))
+                .map(option -> " " + option)
+                .collect(Collectors.joining("", "`" + measured.workload(), "`"));
+        return RowTitles.of(measured.workload())
+                        .map(title -> title + " (" + id + ")")
+                        .orElse(id)
+                + (measured.isWithoutC2() ? ", no C2" : "");
     }
 
     static boolean areQueues(List<Measurement> measurements) {
@@ -54,6 +90,9 @@ public final class ResultTable {
     private static Map<String, String> labelsByMetric(Measurement measured) {
         Map<String, String> labels = new LinkedHashMap<>();
         labels.put(Measurement.VALUE, measured.isLatency() ? "p50, ms" : measured.unit());
+        if (measured.has("until_on_disk_s")) {
+            labels.put("mb_per_s", "MB/s without the final flush");
+        }
         if (measured.isLatency()) {
             labels.put(measured.latencyMetric() + "_p99_ms", "p99, ms");
         }
@@ -90,24 +129,14 @@ public final class ResultTable {
             return Long.toString(Math.round(median));
         }
         String cell = "%s (%s–%s)".formatted(round(median), round(values.get(0)), round(values.get(values.size() - 1)));
-        if (!variant.equals(Variant.SYNCED.toString()) && !variant.equals(Variant.REPLICATED.toString())) {
+        if (OWN.contains(variant)) {
             return cell;
         }
         return cell
-                + Stream.of(Variant.KAFKA.toString(), Variant.KAFKA_FSYNC.toString(), Variant.NOOP.toString(), RABBITMQ)
-                        .filter(peer -> Double.isFinite(measured.ratio(variant, peer, metric)))
-                        .map(peer -> " " + ratio(measured, variant, peer, metric, "tie"))
-                        .collect(Collectors.joining(","));
-    }
-
-    /** The ratio of the medians: bold, unless it is a tie. */
-    static String ratio(Measurement measured, String variant, String peer, String metric, String tie) {
-        double ratio = measured.ratio(variant, peer, metric);
-        if (!Double.isFinite(ratio)) {
-            return NOT_MEASURED;
-        }
-        String text = String.format(Locale.ROOT, "%.2f×", ratio);
-        return measured.ties(variant, peer, metric) ? text + " " + tie : "**" + text + "**";
+                + comparisons(measured, variant, metric)
+                        .map(compared -> (compared.variant().equals(OWN.get(0)) ? ": " : "; `replicated`: ")
+                                + compared.format(false))
+                        .collect(Collectors.joining());
     }
 
     /** The metric of the nodes' CPU cost that the table shows for this workload, if any. */

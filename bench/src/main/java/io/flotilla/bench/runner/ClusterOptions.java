@@ -92,6 +92,13 @@ public final class ClusterOptions {
         c2NeedsCores = true;
     }
 
+    /** Whether C2 is off in a cluster of this size because it is short of cores, and no option overrides that. */
+    public boolean disablesC2(int nodes) {
+        return c2NeedsCores
+                && isShortOfCores(nodes)
+                && jvmOptions.stream().noneMatch(option -> option.startsWith("-XX:TieredStopAtLevel="));
+    }
+
     public static boolean isShortOfCores(int nodes) {
         return nodes > 1 && Runtime.getRuntime().availableProcessors() < 2 * nodes;
     }
@@ -108,7 +115,7 @@ public final class ClusterOptions {
     public Cluster cluster(Variant variant, int size, Optional<Security> security) throws IOException {
         LoadClients system = variant.system();
         List<String> options = new ArrayList<>(jvmOptions);
-        if (c2NeedsCores && isShortOfCores(size)) {
+        if (disablesC2(size)) {
             options.add(0, "-XX:TieredStopAtLevel=1");
         }
         Home home = home(options);

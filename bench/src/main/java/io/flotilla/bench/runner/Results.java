@@ -16,6 +16,9 @@ import picocli.CommandLine.Option;
 
 /** Appends results to a JSON Lines file as they arrive, so that an interrupted run keeps its completed rounds. */
 public final class Results {
+    /** The JSON field that says whether the benchmark turned off the C2 compiler for a round of the table. */
+    public static final String C2_DISABLED = "c2_disabled";
+
     @Option(names = "--output", paramLabel = "FILE", description = "append one JSON object per round to this file")
     private @Nullable Path file;
 

@@ -159,8 +159,12 @@ public final class TableCommand extends Runner {
                     : runOnFreshCluster(row, variant);
             report("round " + round, row, variant, figure);
             List<String> options = arguments("--warm-up", "--duration", "--batch-size");
-            return Results.toJson(
-                    Results.round(row.name(), row.workload().unit(), variant.toString(), round, figure, options));
+            Map<String, Object> result =
+                    Results.round(row.name(), row.workload().unit(), variant.toString(), round, figure, options);
+            result.put(
+                    Results.C2_DISABLED,
+                    clusterOptions.disablesC2(row.workload().nodes()));
+            return Results.toJson(result);
         }
 
         private Figure runOnSharedCluster(TableRow row, SharedWorkload workload, Variant variant) throws IOException {

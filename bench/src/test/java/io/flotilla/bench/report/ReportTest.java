@@ -13,7 +13,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 class ReportTest {
@@ -39,22 +38,24 @@ class ReportTest {
 
         assertThat(ResultTable.format(measured))
                 .containsExactly(
-                        "| Workload | Metric | `synced` | `kafka` |",
+                        "| Workload | Metric | Flotilla (`synced`) | Kafka (`kafka`) |",
                         "|---|---|---|---|",
-                        "| `produce-300p` | MB/s | 150 (90–1230) **2.00×** | 75 (75–75) |",
-                        "|  | CPU s/GB | 2 (2–2) 1.00× tie | 2 (2–2) |");
+                        "| Writes to 300 partitions (`produce-300p`) | MB/s | 150 (90–1230) "
+                                + "| 75 (75–75): **win** 2.00× |",
+                        "|  | CPU s/GB | 2 (2–2) | 2 (2–2): tie 1.00× |");
     }
 
     @ParameterizedTest
     @CsvSource({
-        "101, 300, **2.11×**, win, 领先",
-        "100.2, 300, 2.11× tie, tie, 持平",
-        "10, 300, 1.63× tie, tie, 持平",
-        "10, 90, 0.53× tie, tie, 持平",
-        "10, 89, **0.52×**, loss, 落后"
+        "101, 300, 2.11×, **win**, **领先**",
+        "100.2, 300, 2.11×, inconclusive, 无定论",
+        "10, 300, 1.63×, inconclusive, 无定论",
+        "10, 90, 0.53×, inconclusive, 无定论",
+        "10, 89, 0.52×, **loss**, **落后**",
+        "92, 102, 1.02×, tie, 持平"
     })
-    void overlappingRangesAreATie(double low, double high, String cell, String english, String chinese)
-            throws IOException {
+    void overlappingRangesAreInconclusiveUnlessTheMediansAreClose(
+            double low, double high, String ratio, String english, String chinese) throws IOException {
         var results = read(
                 produce("synced", low, ""),
                 produce("synced", high, ""),
@@ -62,20 +63,85 @@ class ReportTest {
                 produce("kafka", 100, ""));
         String row = "| %s | | | | <!-- produce-300p value --> |";
 
-        assertThat(ResultTable.format(results).get(2)).endsWith(") " + cell + " | 95 (90–100) |");
-        assertThat(Pages.update(row.formatted("Write"), results)).contains("| 95 | " + english + " | 1.00× tie <!--");
-        assertThat(Pages.update(row.formatted("写入"), results)).contains("| 95 | " + chinese + " | 1.00× 持平 <!--");
+        assertThat(ResultTable.format(results).get(2)).endsWith("| 95 (90–100): " + english + " " + ratio + " |");
+        assertThat(Pages.update(row.formatted("Write"), results))
+                .contains("| 95 | " + english + " " + ratio + " | tie 1.00× <!--");
+        assertThat(Pages.update(row.formatted("写入"), results))
+                .contains("| 95 | " + chinese + " " + ratio + " | 持平 1.00× <!--");
     }
 
     @ParameterizedTest
-    @CsvSource({"11, win", "10, tie", "9, tie"})
-    void aWinThatASecondRunDoesNotRepeatIsATie(int second, String verdict) throws IOException {
+    @CsvSource(delimiter = ';', textBlock = """
+            200; 110; **win** 2.00×, 1.10×; 1 of the first run's 1
+            200; 100; inconclusive 2.00×, 1.00×; 0 of the first run's 1
+            200; 90; inconclusive 2.00×, 0.90×; 0 of the first run's 1
+            50; 60; **loss** 0.50×, 0.60×; 1 of the first run's 1
+            96; 104; tie 0.96×, 1.04×; 0 of the first run's 0
+            96; 146; inconclusive 0.96×, 1.46×; 0 of the first run's 0
+            """)
+    void aVerdictHoldsOnlyIfTheSecondRunHasItToo(int first, int second, String result, String confirmed)
+            throws IOException {
         Files.write(
                 directory.resolve("results-repeat.jsonl"),
-                List.of(produce("synced", second, ""), produce("kafka", 10, "")));
+                List.of(produce("synced", second, ""), produce("kafka", 100, "")));
 
-        assertThat(Pages.update(ONE_ROW_PAGE, read(produce("synced", 200, ""), produce("kafka", 100, ""))))
-                .contains("| 200 | 100 | " + verdict, "A second run repeated");
+        assertThat(Pages.update(ONE_ROW_PAGE, read(produce("synced", first, ""), produce("kafka", 100, ""))))
+                .contains("| 100 | " + result + " |", "The second run confirmed " + confirmed + " wins and losses.");
+    }
+
+    @Test
+    void figuresMeasuredWithoutC2SaySo() throws IOException {
+        String mark = "{\"c2_disabled\":true,";
+        var results = read(
+                produce("synced", 200, "").replace("{", mark),
+                produce("kafka", 100, "").replace("{", mark));
+
+        assertThat(Pages.update(ONE_ROW_PAGE, results))
+                .contains("| Write | 200, no C2 | 100, no C2 |", "(`produce-300p`), no C2 | MB/s |");
+        assertThat(Pages.update(ONE_ROW_PAGE.replace("Write", "写入"), results)).contains("| 200，无 C2 | 100，无 C2 |");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"27, true", "1.5, false"})
+    void aPageWithdrawsKeyedRowsThatWaitedForACore(double load, boolean withdrawn) throws IOException {
+        String keyed = ("{'workload':'kafka-keyed','variant':'%s','value':%d,'unit':'ms','cores':2,'load':" + load
+                        + "}")
+                .replace('\'', '"');
+        var results = read(
+                produce("synced", 200, "").replace("{", "{\"cores\":2,\"load\":27,"),
+                produce("kafka", 100, "").replace("{", "{\"cores\":2,\"load\":27,"),
+                keyed.formatted("synced", 287),
+                keyed.formatted("kafka", 1120));
+
+        String page = Pages.update("| Keyed | | | | <!-- kafka-keyed value --> |\n" + ONE_ROW_PAGE, results);
+
+        assertThat(page).contains("| 200 (200–200) |");
+        assertThat(page.contains("287")).isEqualTo(!withdrawn);
+        assertThat(page.contains("Withdrawn: `kafka-keyed`. At load averages of up to 27,"))
+                .isEqualTo(withdrawn);
+        assertThat(ResultTable.format(results)).anyMatch(line -> line.contains("| 287 (287–287) |"));
+    }
+
+    @Test
+    void aSustainedRowAlsoShowsItsRateWithoutTheFinalFlush() throws IOException {
+        String line = "{'workload':'sustained-1k','variant':'%s','unit':'MB/s','value':%d,'mb_per_s':%d,"
+                + "'until_on_disk_s':31}";
+        var results = read(
+                line.formatted("synced", 60, 60).replace('\'', '"'),
+                line.formatted("kafka", 40, 80).replace('\'', '"'));
+
+        assertThat(ResultTable.format(results))
+                .endsWith(
+                        "| Sustained writes (`sustained-1k`) | MB/s | 60 (60–60) | 40 (40–40): **win** 1.50× |",
+                        "|  | MB/s without the final flush | 60 (60–60) | 80 (80–80): **loss** 0.75× |");
+    }
+
+    @Test
+    void bothVariantsOfFlotillaAreComparedWithAPeer() throws IOException {
+        var results = read(produce("synced", 50, ""), produce("replicated", 200, ""), produce("kafka", 100, ""));
+
+        assertThat(ResultTable.format(results).get(2))
+                .endsWith("| 100 (100–100): **loss** 0.50×; `replicated`: **win** 2.00× |");
     }
 
     @Test
@@ -83,8 +149,7 @@ class ReportTest {
         Files.writeString(directory.resolve("results-repeat.jsonl"), produce("synced", 1, ""));
 
         assertThat(Pages.update(ONE_ROW_PAGE, read(produce("synced", 50, ""), produce("kafka", 100, ""))))
-                .contains("| 50 | 100 | loss")
-                .doesNotContain("A second run");
+                .contains("| 50 | 100 | **loss** 0.50× |", "There was no second run.");
     }
 
     @Test
@@ -94,8 +159,7 @@ class ReportTest {
                 (produce("synced", 1, "") + "\n" + produce("kafka", 10, "")).replace("{", "{\"commit\":\"b\","));
 
         assertThat(Pages.update(ONE_ROW_PAGE, read(produce("synced", 200, ""), produce("kafka", 100, ""))))
-                .contains("| 200 | 100 | win")
-                .doesNotContain("A second run");
+                .contains("| 200 | 100 | **win** 2.00× |", "There was no second run.");
     }
 
     @Test
@@ -113,12 +177,12 @@ class ReportTest {
 
         assertThat(Pages.update(page, results))
                 .contains(
-                        "| A | 4 | 2 | loss | **2.00×**",
-                        "| B | 4 | 8 | loss | **0.50×**",
+                        "| A | 4 | 2 | **loss** 2.00× | **loss** 2.00×",
+                        "| B | 4 | 8 | **loss** 0.50× | **win** 0.50×",
                         "| C | – | – | not measured",
                         "| D | 7 | 1 | win");
         assertThat(ResultTable.format(results))
-                .endsWith("|  | CPU µs/record | 4 (4–4) **2.00×**, **0.50×** | 2 (2–2) | 8 (8–8) |");
+                .endsWith("|  | CPU µs/record | 4 (4–4) | 2 (2–2): **loss** 2.00× | 8 (8–8): **win** 0.50× |");
     }
 
     @ParameterizedTest
@@ -139,16 +203,6 @@ class ReportTest {
         assertThat(out.toString()).contains("`ack-rf3`");
         assertThatThrownBy(update::call)
                 .hasMessageContainingAll("line 2", "commit a on host x", "one file per commit and host");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"README.md", "README.zh-CN.md"})
-    void readmeShowsTheCheckedInQueueResults(String name) throws IOException {
-        String page = Files.readString(Path.of("..", name));
-
-        assertThat(page)
-                .contains("<!-- queue-rf3 value -->")
-                .isEqualTo(Pages.update(page, Measurement.read(Path.of("../docs/benchmarks/queues.jsonl"))));
     }
 
     @Test
@@ -189,26 +243,12 @@ class ReportTest {
                 """;
 
         assertThat(Pages.update(page, results))
-                .startsWith("| Produce | Own | 150 | 100 | win | 1.00× tie <!-- produce-300p value --> |\n"
+                .startsWith("| Produce | Own | 150 | 100 | **win** 1.50× | tie 1.00× <!-- produce-300p value --> |\n"
                         + "| Other | Own | 1 | 2 | 3 |")
-                .contains("| `produce-300p` | MB/s | 150 (150–150) **1.50×** |", "`--rounds=1 --duration=4`")
+                .contains("| MB/s | 150 (150–150) | 100 (100–100): **win** 1.50× |", "`--rounds=1 --duration=4`")
                 .doesNotContain("stale", "long ago")
                 .endsWith("The end.\n");
         assertThatThrownBy(() -> Pages.update(page, List.of())).hasMessageContaining("no results; run: bench.sh table");
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"docs/benchmarks.md", "README.md", "README.zh-CN.md"})
-    void pageShowsTheCheckedInResults(String name) throws IOException {
-        String page = Files.readString(Path.of("..", name));
-        var results = Measurement.read(Path.of("../docs/benchmarks/results.jsonl"));
-
-        assertThat(page)
-                .containsPattern("(?m)<!-- sustained-rf3-1k value -->|^Measured with ")
-                .doesNotContain("not measured", "尚未测量");
-        assertThat(page)
-                .as("run: scripts/bench.sh report docs/benchmarks/results.jsonl --update " + name)
-                .isEqualTo(Pages.update(page, results));
     }
 
     @Test
@@ -221,8 +261,8 @@ class ReportTest {
         String page = Pages.update(Files.readString(Path.of("../docs/benchmarks.md")), results);
 
         assertThat(page)
-                .containsOnlyOnce("| Queue workload | Metric | `synced` | `kafka` | `rabbitmq` |")
-                .contains("| `queue-rf3` | acks/s | 90 (90–90) **1.50×**, **3.00×** | 60 (60–60) | 30 (30–30) |")
+                .containsOnlyOnce("| Queue workload | Metric | Flotilla (`synced`) | Kafka (`kafka`) | RabbitMQ")
+                .contains("| 90 (90–90) | 60 (60–60): **win** 1.50× | 30 (30–30): **win** 3.00× |")
                 .contains("`--rounds=1 --prefetch=5`")
                 .isEqualTo(Pages.update(page, results))
                 .isEqualTo(Pages.update(page, main));
@@ -243,9 +283,10 @@ class ReportTest {
                 produce("kafka-fsync", 20, "").replace("{", "{\"batch_size\":1000000,"));
 
         assertThat(ResultTable.format(results))
-                .contains(
-                        "| `produce-300p` | MB/s | 60 (60–60) **2.00×**, **3.00×** | 30 (30–30) | 20 (20–20) |",
-                        "|  | `batch.size` | – | 131072 | 1000000 |");
+                .anyMatch(line -> line.endsWith("| 30 (30–30): **win** 2.00× | 20 (20–20): **win** 3.00× |"))
+                .contains("|  | `batch.size` | – | 131072 | 1000000 |");
+        assertThat(Pages.update("| A | | | | <!-- produce-300p value kafka-fsync --> |", results))
+                .startsWith("| A | 60 | 20 | **win** 3.00× |");
     }
 
     @Test

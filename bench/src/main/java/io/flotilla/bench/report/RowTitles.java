@@ -1,0 +1,45 @@
+package io.flotilla.bench.report;
+
+import static java.util.Map.entry;
+
+import java.util.Map;
+import java.util.Optional;
+
+/** Plain names for the published workloads, whose ids are what bench.sh takes and what the results files hold. */
+final class RowTitles {
+    private static final Map<String, String> BY_WORKLOAD = Map.ofEntries(
+            entry("sustained-1k", "Sustained writes"),
+            entry("sustained-rf3-1k", "Sustained writes, three nodes"),
+            entry("produce-300p", "Writes to 300 partitions"),
+            entry("stub-publish", "gRPC writes, 100 records a call"),
+            entry("stub-publish-single", "gRPC writes, one record a call"),
+            entry("stub-publish-stream", "Streamed gRPC writes, one record a message"),
+            entry("stub-publish-stream-100", "Streamed gRPC writes, 100 records a message"),
+            entry("kafka-topic-zstd", "Writes that the broker compresses"),
+            entry("stub-read", "gRPC reads"),
+            entry("kafka-read-published", "Kafka's consumer reads what gRPC wrote"),
+            entry("kafka-read-compacted", "Kafka's consumer reads a compacted topic"),
+            entry("kafka-read-backlog", "Kafka's consumer reads small batches"),
+            entry("kafka-consume-1k-old", "Kafka's consumer reads records for the first time"),
+            entry("stub-publish-rf3", "gRPC writes, 100 records a call, three nodes"),
+            entry("kafka-produce-rf3-json", "Kafka's producer writes compressed JSON, three nodes"),
+            entry("ack-rf3", "Write latency, three nodes"),
+            entry("stub-read-rf3", "gRPC reads, three nodes"),
+            entry("kafka-keyed", "End-to-end latency of keyed records, three nodes"),
+            entry("kafka-keyed-catch-up", "End-to-end latency beside a reader of old records, three nodes"),
+            entry("kafka-keyed-max-rate", "Highest rate of keyed records, three nodes"),
+            entry("idle", "CPU of an idle node"),
+            entry("idle-rf3", "CPU of three idle nodes"),
+            entry("stub-commit-40k", "Disk traffic of 40 KB writes"),
+            entry("leader-kill", "Pause in writes when their broker is killed, three nodes"),
+            entry("queue-rf3", "Finishing jobs with each system's own client"),
+            entry("kafka-queue-rf3", "Finishing jobs with Kafka's share consumer"),
+            entry("queue-heap-100000", "Heap with 100,000 waiting jobs"),
+            entry("queue-heap-10000000", "Heap with ten million waiting jobs"));
+
+    private RowTitles() {}
+
+    static Optional<String> of(String workload) {
+        return Optional.ofNullable(BY_WORKLOAD.get(workload));
+    }
+}
