@@ -77,10 +77,11 @@ run_batch() {
       ;;
     mutant) step "$(($# - 1)) mutants" logged scripts/mutants.sh "${@:2}" ;;
     simulation)
+      # The seeds that CI runs.
       for name in "${@:2}"; do
-        family=()
-        [ "$name" = plain ] || family=("--$name")
-        step "simulation $name" logged scripts/simulate.sh --seeds 20 --from "$first_seed" "${family[@]}"
+        family=(--seeds 20)
+        [ "$name" = plain ] || family=(--seeds 5 "--$name")
+        step "simulation $name" logged scripts/simulate.sh --from "$first_seed" "${family[@]}"
       done
       ;;
     check) for name in "${@:2}"; do step "$name" logged "scripts/check-$name.sh"; done ;;
