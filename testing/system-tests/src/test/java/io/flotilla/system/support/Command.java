@@ -1,33 +1,64 @@
 package io.flotilla.system.support;
 
+import io.flotilla.cli.Main;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.OutputStream;
+import java.io.PrintStream;
+import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The result of running the flotilla command in a child JVM. The output includes stderr. */
+/**
+ * The result of a flotilla command. The output includes stderr. {@link #run} and {@link #runWithInput} use this JVM.
+ * The other methods start a child JVM, for tests of signals, JVM options and the standard streams.
+ */
 public record Command(int code, String output) {
     public static Command run(String... args) {
         return runWithInput("", args);
     }
 
-    /** Runs the command with this text on stdin, in UTF-8. */
-    public static Command runWithInput(String input, String... args) {
+    /** Runs the command with this text on stdin, in UTF-8. Commands run one at a time, as they share System.in. */
+    public static synchronized Command runWithInput(String input, String... args) {
+        InputStream stdin = System.in;
+        PrintStream stdout = System.out;
+        var output = new ByteArrayOutputStream();
+        var writer = new PrintWriter(output, true, StandardCharsets.UTF_8);
+        System.setIn(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
+        System.setOut(divertThisThread(output, stdout));
         try {
-            Process process = start(args);
-            try (OutputStream in = process.getOutputStream()) {
-                in.write(input.getBytes(StandardCharsets.UTF_8));
-            }
-            return end(process);
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            int code = Main.commandLine().setOut(writer).setErr(writer).execute(args);
+            writer.flush();
+            return new Command(code, output.toString(StandardCharsets.UTF_8));
+        } finally {
+            System.setIn(stdin);
+            System.setOut(stdout);
         }
     }
 
-    /** Starts the command. The caller must end the process. */
+    /** Some commands print raw bytes to System.out, where the test's other threads log meanwhile. */
+    private static PrintStream divertThisThread(OutputStream diverted, OutputStream others) {
+        Thread caller = Thread.currentThread();
+        OutputStream byThread = new OutputStream() {
+            @Override
+            public void write(int value) throws IOException {
+                write(new byte[] {(byte) value}, 0, 1);
+            }
+
+            @Override
+            public void write(byte[] bytes, int offset, int length) throws IOException {
+                (Thread.currentThread().equals(caller) ? diverted : others).write(bytes, offset, length);
+            }
+        };
+        return new PrintStream(byThread, false, StandardCharsets.UTF_8);
+    }
+
+    /** Starts the command in a child JVM. The caller must end the process. */
     public static Process start(String... args) {
         return start(NodeProcess.distribution() + "/*", "io.flotilla.cli.Main", args);
     }
