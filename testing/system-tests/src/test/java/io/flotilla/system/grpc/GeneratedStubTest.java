@@ -62,7 +62,7 @@ class GeneratedStubTest {
             assertThat(RecordSet.parseFrom(fetched.getBatches(0).getPayload()).getRecordsList())
                     .extracting(record -> record.getValue().toStringUtf8())
                     .containsExactly("one", "two", "three");
-            assertThat(RecordBatches.parseFrom(Files.readAllBytes(segment(acked)))
+            assertThat(RecordBatches.parseFrom(Files.readAllBytes(segment("stock", acked)))
                             .getBatchesList())
                     .isEqualTo(fetched.getBatchesList());
         }
@@ -80,7 +80,7 @@ class GeneratedStubTest {
                             "--decode=flotilla.v1.RecordBatches",
                             "-I" + SCHEMA,
                             "flotilla/v1/record.proto")
-                    .redirectInput(segment(acked).toFile())
+                    .redirectInput(segment("printed", acked).toFile())
                     .redirectErrorStream(true)
                     .start();
             String printed = new String(decode.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
@@ -115,8 +115,8 @@ class GeneratedStubTest {
     }
 
     /** The one segment that holds the acknowledged batch, found by its append time. */
-    private static Path segment(ProduceResponse acked) throws IOException {
-        for (Path file : Segments.of(CLUSTER.node(1))) {
+    private static Path segment(String topic, ProduceResponse acked) throws IOException {
+        for (Path file : Segments.of(CLUSTER.node(1), topic + "-0")) {
             List<RecordBatch> batches =
                     RecordBatches.parseFrom(Files.readAllBytes(file)).getBatchesList();
             if (batches.stream().anyMatch(batch -> batch.getAppendTimeMs() == acked.getAppendTimeMs())) {

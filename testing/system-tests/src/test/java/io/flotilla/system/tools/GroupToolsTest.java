@@ -16,36 +16,38 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the consumer group commands as processes against a cluster, with valid and invalid flags. */
+/** Runs the consumer group commands against a node, with valid and invalid flags. */
 @Tag("process")
+@Order(TestCluster.SHARED_ORDER)
 class GroupToolsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.ofNodes(1);
+    static final TestCluster CLUSTER = TestCluster.sharedNode();
 
     @TempDir
     Path folder;
 
     @BeforeAll
     static void sendTenRecords() {
-        CLUSTER.createTopic("songs", 1, 1);
-        assertThat(run("verifiable-producer --topic songs --max-messages 10").code())
+        CLUSTER.createTopic("tracks", 1, 1);
+        assertThat(run("verifiable-producer --topic tracks --max-messages 10").code())
                 .isZero();
     }
 
     @Test
     void consoleConsumerResumesAfterThePrintedRecords() {
-        Command first = run("console-consumer --topic songs --group printers --from-beginning --max-messages 4");
+        Command first = run("console-consumer --topic tracks --group printers --from-beginning --max-messages 4");
         assertThat(first.output().lines())
                 .contains("0", "3", "Processed a total of 4 messages")
                 .doesNotContain("4");
-        Command second = run("console-consumer --include so.* --group printers --max-messages 6");
+        Command second = run("console-consumer --include track.* --group printers --max-messages 6");
         assertThat(second.output().lines()).contains("4", "9").doesNotContain("3");
 
         assertThat(run("consumer-groups --list").output().lines()).contains("GROUP", "printers");
@@ -57,9 +59,10 @@ class GroupToolsTest {
                 .contains("group 'printers' has no active members")
                 .containsPattern("GROUP +TOPIC +PARTITION +CURRENT-OFFSET +LOG-END-OFFSET +LAG +LAG-SECONDS"
                         + " +CONSUMER-ID +HOST +CLIENT-ID")
-                .containsPattern("printers +songs +0 +10 +10 +0 +0\\.0 +- +- +-");
+                .containsPattern("printers +tracks +0 +10 +10 +0 +0\\.0 +- +- +-");
         assertThat(run("consumer-groups --describe --all-groups --output json").output())
-                .contains("\"currentOffset\" : 10", "\"lag\" : 0", "\"lagSeconds\" : 0.0");
+                .containsIgnoringWhitespaces(
+                        "\"currentOffset\" : 10, \"group\" : \"printers\", \"lag\" : 0, \"lagSeconds\" : 0.0,");
         assertThat(run("consumer-groups --describe --group printers --state").output())
                 .containsPattern("GROUP +COORDINATOR \\(ID\\) +ASSIGNMENT-STRATEGY +STATE +#MEMBERS")
                 .containsPattern("printers .*Empty +0");
@@ -72,10 +75,10 @@ class GroupToolsTest {
     @Test
     void recordsThatCouldNotBePrintedAreNotCommitted() {
         Command failed = Command.runOnFullDisk(
-                on("console-consumer --topic songs --group victims --from-beginning --max-messages 4".split(" ")));
+                on("console-consumer --topic tracks --group victims --from-beginning --max-messages 4".split(" ")));
         assertThat(failed.output()).contains("could not be written", "Processed a total of 0 messages");
         assertThat(failed.code()).isOne();
-        assertThat(run("console-consumer --topic songs --group victims --from-beginning --max-messages 4")
+        assertThat(run("console-consumer --topic tracks --group victims --from-beginning --max-messages 4")
                         .output()
                         .lines())
                 .contains("0", "3");
@@ -87,11 +90,11 @@ class GroupToolsTest {
 
     @Test
     void resetOffsetsChangesOffsetsOnlyWithExecute() throws IOException {
-        assertThat(run("consumer-groups --reset-offsets --group movers --to-offset 7 --topic songs:0 --execute")
+        assertThat(run("consumer-groups --reset-offsets --group movers --to-offset 7 --topic tracks:0 --execute")
                         .code())
                 .isZero();
         Command dry = run("consumer-groups --reset-offsets --group movers --shift-by -3 --all-topics");
-        assertThat(dry.output()).containsPattern("movers +songs +0 +4").contains("nothing was changed");
+        assertThat(dry.output()).containsPattern("movers +tracks +0 +4").contains("nothing was changed");
         assertThat(lag("movers")).isEqualTo(3);
         for (String scenario : List.of(
                 "--to-earliest 10",
@@ -114,7 +117,7 @@ class GroupToolsTest {
                 file,
                 exported.output()
                         .lines()
-                        .filter(line -> line.startsWith("songs,"))
+                        .filter(line -> line.startsWith("tracks,"))
                         .findFirst()
                         .orElseThrow());
         assertThat(run("consumer-groups --reset-offsets --group others --execute --output json --from-file " + file)
@@ -122,10 +125,10 @@ class GroupToolsTest {
                 .contains("\"newOffset\" : 5");
         assertThat(lag("others")).isEqualTo(5);
 
-        assertThat(run("consumer-groups --delete-offsets --group others --topic songs")
+        assertThat(run("consumer-groups --delete-offsets --group others --topic tracks")
                         .output())
-                .contains("songs-0", "forgotten");
-        Command unknown = run("consumer-groups --reset-offsets --group movers --to-latest --topic songs:9");
+                .contains("tracks-0", "forgotten");
+        Command unknown = run("consumer-groups --reset-offsets --group movers --to-latest --topic tracks:9");
         assertThat(unknown.code()).isOne();
         assertThat(unknown.output()).contains("no partition 9");
         assertThat(run("consumer-groups --reset-offsets --group movers --to-latest")
@@ -135,15 +138,15 @@ class GroupToolsTest {
 
     @Test
     void lagInSecondsGrowsWhileRecordsAreUnread() {
-        assertThat(run("consumer-groups --reset-offsets --group late --to-offset 7 --topic songs --execute")
+        assertThat(run("consumer-groups --reset-offsets --group lagging --to-offset 7 --topic tracks --execute")
                         .code())
                 .isZero();
-        PartitionLag before = lagOf("late");
+        PartitionLag before = lagOf("lagging");
         assertThat(before.records()).isEqualTo(3);
         assertThat(before.logEndOffset()).isEqualTo(10);
-        Await.until("time passes", TIMEOUT, () -> lagOf("late").ageMs() > before.ageMs());
-        assertThat(run("consumer-groups --describe --group late").output())
-                .containsPattern("late +songs +0 +7 +10 +3 +[0-9]+\\.[0-9] +- +- +-");
+        Await.until("time passes", TIMEOUT, () -> lagOf("lagging").ageMs() > before.ageMs());
+        assertThat(run("consumer-groups --describe --group lagging").output())
+                .containsPattern("lagging +tracks +0 +7 +10 +3 +[0-9]+\\.[0-9] +- +- +-");
     }
 
     private static PartitionLag lagOf(String group) {
@@ -152,14 +155,14 @@ class GroupToolsTest {
                 .describeConsumerGroupsWithLag(List.of(group))
                 .get(0)
                 .offsets()
-                .get(new TopicPartition("songs", 0))
+                .get(new TopicPartition("tracks", 0))
                 .lag()
                 .orElseThrow();
     }
 
     @Test
     void activeGroupIsDescribedButCannotBeResetOrDeleted() {
-        Process member = Command.start(on("verifiable-consumer", "--topic", "songs", "--group-id", "living"));
+        Process member = Command.start(on("verifiable-consumer", "--topic", "tracks", "--group-id", "living"));
         try {
             Await.untilNoneMissing(
                     TIMEOUT,
@@ -170,7 +173,7 @@ class GroupToolsTest {
             assertThat(run("consumer-groups --describe --group living --members --verbose")
                             .output())
                     .containsPattern("GROUP +CONSUMER-ID +GROUP-INSTANCE-ID +HOST +CLIENT-ID +#PARTITIONS")
-                    .contains("songs:0");
+                    .contains("tracks:0");
             assertThat(run("consumer-groups --describe --group living --members --output json")
                             .output())
                     .contains("\"connected\" : true");
@@ -200,7 +203,7 @@ class GroupToolsTest {
 
     @Test
     void consumerPerfTestRunsInAGroup() {
-        Command read = run("consumer-perf-test --topic songs --messages 10 --group measured --show-detailed-stats");
+        Command read = run("consumer-perf-test --topic tracks --messages 10 --group measured --show-detailed-stats");
         assertThat(read.code()).isZero();
         assertThat(read.output())
                 .contains("time, threadId, data.consumed.in.MB")

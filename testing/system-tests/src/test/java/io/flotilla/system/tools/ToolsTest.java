@@ -12,16 +12,18 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the producer and consumer commands as processes against a cluster, with valid and invalid flags. */
+/** Runs the producer and consumer commands against a node, with valid and invalid flags. */
 @Tag("process")
+@Order(TestCluster.SHARED_ORDER)
 class ToolsTest {
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.ofNodes(1);
+    static final TestCluster CLUSTER = TestCluster.sharedNode();
 
     @BeforeAll
     static void sendThreeRecords() {
@@ -56,7 +58,7 @@ class ToolsTest {
                 .contains("v2", "Processed a total of 1 messages")
                 .doesNotContain("v3");
 
-        Command json = run("console-consumer --topic songs --from-beginning --max-messages 1 --output json");
+        Command json = runInChildJvm("console-consumer --topic songs --from-beginning --max-messages 1 --output json");
         assertThat(json.output())
                 .containsPattern("(?m)^\\{\"topic\":\"songs\",\"partition\":0,\"offset\":0,.*\"value\":\"größe\"}$");
 
@@ -112,7 +114,7 @@ class ToolsTest {
 
     @Test
     void getOffsetsPrintsLinesOrJson() {
-        assertThat(run("get-offsets --topic songs --time earliest")).isEqualTo(new Command(0, "songs:0:0\n"));
+        assertThat(runInChildJvm("get-offsets --topic songs --time earliest")).isEqualTo(new Command(0, "songs:0:0\n"));
         assertThat(run("get-offsets --topic-partitions songs:0 --time -1")).isEqualTo(new Command(0, "songs:0:3\n"));
         assertThat(run("get-offsets --topic so.* --time max-timestamp --output json")
                         .output())
@@ -175,6 +177,11 @@ class ToolsTest {
 
     static Command run(String command) {
         return Command.run(on(command.split(" ")));
+    }
+
+    /** For what only a process shows: the encoding of stdout, and that nothing is logged to stderr. */
+    private static Command runInChildJvm(String command) {
+        return Command.end(Command.start(on(command.split(" "))));
     }
 
     private static String[] on(String... command) {
