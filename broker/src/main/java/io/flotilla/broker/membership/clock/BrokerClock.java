@@ -17,10 +17,16 @@ import org.slf4j.LoggerFactory;
  * {@link #expiryMs} does not advance, and {@link #wallMs} returns an estimate that is biased towards later times,
  * because data with too early a timestamp would expire too soon. The local and the peers' clocks are tracked as offsets
  * from the local monotonic clock, so a jump is detected at once. Thread-safe; lock-free while the clock is trusted.
+ *
+ * <p>A peer's last report can always count against a time. It counts for a new time only while it is
+ * {@linkplain #isCurrent current}, so that clocks that were wrong one after the other do not form a majority.
  */
 public final class BrokerClock implements Clock {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerClock.class);
     private static final long NONE = Long.MIN_VALUE;
+
+    /** A peer that has not reported its time for three polls is considered unreachable. */
+    private static final long SAMPLE_AGE_MS_MAX = 3 * PeerClockPoller.INTERVAL_MS;
 
     private final Clock system;
     private final Settings settings;
@@ -36,6 +42,10 @@ public final class BrokerClock implements Clock {
     private long lastOffsetMs;
     /** The offset when the clock was last trusted, or NONE. */
     private long trustedOffsetMs = NONE;
+    /** The offset that a majority of the known clocks last showed at the same time, or NONE. */
+    private long majorityOffsetMs = NONE;
+    /** The monotonic time at which this clock or a peer's was last seen to change. */
+    private long changedAtMs = NONE;
     /** The last trusted time, lowered to the earliest time that any clock has shown since. */
     private long heldMs;
 
@@ -61,7 +71,7 @@ public final class BrokerClock implements Clock {
         TRUSTED
     }
 
-    private record Sample(long offsetMs, long takenAtMs) {}
+    private record Sample(long offsetMs, long requestedAtMs) {}
 
     private record Reading(long wallMs, long expiryMs, boolean verified) {}
 
@@ -94,7 +104,7 @@ public final class BrokerClock implements Clock {
         return restoreHold ? 0 : expiryMs();
     }
 
-    /** Whether the estimate agrees with the last trusted time, or with a majority of the known clocks. */
+    /** Whether the estimate is the last trusted time or the majority's, and the last reports do not contradict it. */
     @Override
     public boolean isWallTimeVerified() {
         return agree(system.wallMs() - monotonicMs(), lockFreeOffsetMs) || check().verified();
@@ -134,15 +144,20 @@ public final class BrokerClock implements Clock {
         long nowMs = monotonicMs();
         samples.entrySet()
                 .removeIf(sample -> !polled.contains(sample.getKey())
-                        && nowMs - sample.getValue().takenAtMs() >= settings.settleMs());
+                        && nowMs - sample.getValue().requestedAtMs() >= settings.settleMs());
         trustAloneAtMs = Math.min(trustAloneAtMs, alone ? nowMs : nowMs + settings.settleMs());
         check();
     }
 
-    /** Records that the peer's wall clock showed {@code wallMs} at local monotonic time {@code atNanos}. */
-    synchronized void onPeerTime(int brokerId, long wallMs, long atNanos) {
-        long atMs = TimeUnit.NANOSECONDS.toMillis(atNanos);
-        samples.put(brokerId, new Sample(wallMs - atMs, atMs));
+    /** Records the peer's response to a request that was sent at local monotonic time {@code requestedAtNanos}. */
+    synchronized void onPeerTime(int brokerId, long wallMs, long requestedAtNanos) {
+        long requestedAtMs = TimeUnit.NANOSECONDS.toMillis(requestedAtNanos);
+        long nowMs = monotonicMs();
+        long offsetMs = wallMs - (requestedAtMs + (nowMs - requestedAtMs) / 2);
+        Sample previous = samples.put(brokerId, new Sample(offsetMs, requestedAtMs));
+        if (!agree(offsetMs, previous == null ? lastOffsetMs : previous.offsetMs())) {
+            changedAtMs = nowMs;
+        }
         check();
     }
 
@@ -159,8 +174,14 @@ public final class BrokerClock implements Clock {
         if (!agree(offsetMs, lastOffsetMs)) {
             jumpMs = offsetMs - lastOffsetMs;
             settledAtMs = nowMs + settings.settleMs();
+            changedAtMs = nowMs;
         }
         lastOffsetMs = offsetMs;
+        if (state == State.UNVERIFIED && samples.isEmpty() && nowMs < trustAloneAtMs) {
+            heldMs = Math.min(heldMs, localMs);
+            return new Reading(localMs, 0, false);
+        }
+        updateMajority(offsetMs, nowMs);
         transitionTo(nextState(offsetMs, nowMs), localMs, nowMs);
         if (state == State.TRUSTED) {
             trustedOffsetMs = offsetMs;
@@ -169,24 +190,53 @@ public final class BrokerClock implements Clock {
             return new Reading(localMs, localMs, true);
         }
         lockFreeOffsetMs = NONE;
-        long[] offsets = LongStream.concat(LongStream.of(offsetMs), peerOffsets())
-                .sorted()
-                .toArray();
-        heldMs = Math.min(heldMs, nowMs + offsets[0]);
-        long estimate = Math.max(offsets[offsets.length / 2], trustedOffsetMs);
-        long agreeing =
-                LongStream.of(offsets).filter(other -> agree(estimate, other)).count();
-        boolean verified =
-                agree(estimate, trustedOffsetMs) || (state != State.UNVERIFIED && 2 * agreeing > offsets.length);
-        return new Reading(nowMs + estimate, state == State.UNVERIFIED ? 0 : heldMs, verified);
+        long[] reported = sorted(offsetMs, peerOffsets());
+        heldMs = Math.min(heldMs, nowMs + reported[0]);
+        long estimate = estimate(sorted(offsetMs, presumedPeerOffsets(nowMs)));
+        boolean verified = agree(estimate, estimate(reported))
+                && (agree(estimate, trustedOffsetMs) || agree(estimate, majorityOffsetMs));
+        return new Reading(nowMs + estimate, heldMs, verified);
+    }
+
+    private void updateMajority(long offsetMs, long nowMs) {
+        long[] current = sorted(
+                offsetMs,
+                samples.values().stream()
+                        .filter(sample -> isCurrent(sample, nowMs))
+                        .mapToLong(Sample::offsetMs));
+        long median = current[current.length / 2];
+        if (isMajority(median, current)) {
+            majorityOffsetMs = median;
+        }
+    }
+
+    /** Whether the sample is recent, and no clock was seen to change since it was requested. */
+    private boolean isCurrent(Sample sample, long nowMs) {
+        return sample.requestedAtMs() > changedAtMs && nowMs - sample.requestedAtMs() <= SAMPLE_AGE_MS_MAX;
+    }
+
+    /** A peer without a current sample is presumed to show the majority's time, if there has been a majority. */
+    private LongStream presumedPeerOffsets(long nowMs) {
+        return samples.values().stream()
+                .mapToLong(sample ->
+                        majorityOffsetMs == NONE || isCurrent(sample, nowMs) ? sample.offsetMs() : majorityOffsetMs);
+    }
+
+    private long estimate(long[] sortedOffsets) {
+        return Math.max(sortedOffsets[sortedOffsets.length / 2], trustedOffsetMs);
+    }
+
+    /** Whether more than half of the known clocks are among {@code offsets} and agree with {@code offsetMs}. */
+    private boolean isMajority(long offsetMs, long[] offsets) {
+        return 2
+                        * LongStream.of(offsets)
+                                .filter(other -> agree(offsetMs, other))
+                                .count()
+                > 1 + samples.size();
     }
 
     private State nextState(long offsetMs, long nowMs) {
-        if (state == State.UNVERIFIED && samples.isEmpty() && nowMs < trustAloneAtMs) {
-            return State.UNVERIFIED;
-        }
-        long agreeing = 1 + peerOffsets().filter(peer -> agree(offsetMs, peer)).count();
-        if (2 * agreeing <= 1 + samples.size()) {
+        if (!agree(offsetMs, majorityOffsetMs) || !isMajority(offsetMs, sorted(offsetMs, peerOffsets()))) {
             return State.SKEWED;
         }
         // A jump pauses expiry even if the peers agree, because a faulty time server moves all clocks.
@@ -225,6 +275,10 @@ public final class BrokerClock implements Clock {
 
     private LongStream peerOffsets() {
         return samples.values().stream().mapToLong(Sample::offsetMs);
+    }
+
+    private static long[] sorted(long offsetMs, LongStream others) {
+        return LongStream.concat(LongStream.of(offsetMs), others).sorted().toArray();
     }
 
     private long monotonicMs() {

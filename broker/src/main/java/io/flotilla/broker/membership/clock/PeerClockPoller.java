@@ -21,7 +21,7 @@ public final class PeerClockPoller implements MetadataListener {
     private static final int PEERS_MAX = 4;
 
     /** The poll interval and the longest accepted round trip, so a sample is off by at most half of this. */
-    private static final long INTERVAL_MS = 2_000;
+    static final long INTERVAL_MS = 2_000;
 
     private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS);
 
@@ -93,7 +93,7 @@ public final class PeerClockPoller implements MetadataListener {
             return;
         }
         if (response.hasWallClockMs()) {
-            clock.onPeerTime(peer, response.getWallClockMs(), sentAtNanos + roundTripNanos / 2);
+            clock.onPeerTime(peer, response.getWallClockMs(), sentAtNanos);
         } else {
             clock.onPeerWithoutTime();
         }

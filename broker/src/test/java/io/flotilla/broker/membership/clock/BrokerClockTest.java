@@ -14,6 +14,7 @@ class BrokerClockTest implements Clock {
     private static final long YEAR_MS = 365 * 86_400_000L;
     private static final long SKEW_MS = 60_000;
     private static final long SETTLE_MS = 1_800_000;
+    private static final long POLL_MS = 2_000;
 
     private long elapsedMs;
     private long errorMs;
@@ -66,6 +67,7 @@ class BrokerClockTest implements Clock {
         assertThat(clock.expiryMs()).isZero();
         peersAreOffBy(0, 0);
         assertThat(clock.expiryMs()).isEqualTo(START_MS);
+        poll(0, 0);
 
         errorMs = 0;
         assertThat(clock.isExpiryPaused()).isTrue();
@@ -82,7 +84,8 @@ class BrokerClockTest implements Clock {
         peersAreOffBy(0);
         assertThat(clock.isWallTimeVerified()).as("one against one").isFalse();
 
-        peersAreOffBy(0, 0);
+        poll(0, 0);
+        poll(0, 0);
 
         assertThat(clock.isWallTimeVerified()).isTrue();
         assertThat(clock.wallMs()).isEqualTo(trueMs());
@@ -99,10 +102,124 @@ class BrokerClockTest implements Clock {
     }
 
     @Test
-    void oneWrongPeerOfTwoDoesNotPauseExpiry() {
-        peersAreOffBy(YEAR_MS, SKEW_MS);
+    void aJumpOfOnePeerOfTwoDoesNotInterruptExpiry() {
+        poll(0, 0);
+
+        poll(YEAR_MS, 0);
 
         assertThat(clock.isExpiryPaused()).isFalse();
+    }
+
+    @Test
+    void oneWrongPeerOfTwoDoesNotPauseExpiry() {
+        poll(YEAR_MS, SKEW_MS);
+        poll(YEAR_MS, SKEW_MS);
+
+        assertThat(clock.isExpiryPaused()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, POLL_MS, SETTLE_MS})
+    void aReportFromBeforeAJumpDoesNotConfirmTheJump(long reportAgeMs) {
+        poll(0, 0);
+        poll(0, YEAR_MS);
+        poll(0, YEAR_MS);
+        elapsedMs += reportAgeMs;
+
+        errorMs = YEAR_MS;
+
+        assertThat(clock.wallMs()).isEqualTo(trueMs());
+        assertThat(clock.isWallTimeVerified()).isFalse();
+        elapsedMs += SETTLE_MS;
+        poll(0); // broker 3 is unreachable
+        assertThat(clock.wallMs()).isEqualTo(trueMs());
+        assertThat(clock.expiryMs()).isLessThanOrEqualTo(trueMs());
+    }
+
+    @Test
+    void twoPeersThatAreWrongOneAfterTheOtherAreNoMajority() {
+        poll(0, 0);
+        poll(0, YEAR_MS);
+        poll(0, YEAR_MS);
+
+        for (int round = 0; round < 5; round++) {
+            poll(YEAR_MS);
+            assertThat(clock.wallMs()).isEqualTo(trueMs());
+        }
+    }
+
+    @Test
+    void aRestartedBrokerDoesNotAddUpReportsFromDifferentTimes() {
+        clock.onPeerTime(3, trueMs() + YEAR_MS, nanos());
+
+        poll(YEAR_MS);
+        poll(YEAR_MS);
+
+        assertThat(clock.isWallTimeVerified()).isFalse();
+    }
+
+    @Test
+    void theLastReportOfTheOnlyPeerDoesNotConfirmAJump() {
+        poll(0);
+        poll(YEAR_MS);
+
+        errorMs = YEAR_MS;
+
+        assertThat(clock.isWallTimeVerified()).isFalse();
+        elapsedMs += SETTLE_MS;
+        assertThat(clock.expiryMs()).isLessThanOrEqualTo(trueMs());
+    }
+
+    @Test
+    void aBrokerStopsStampingRecordsWithTheTimeOfADeadPeer() {
+        poll(0);
+        poll(YEAR_MS);
+        poll(YEAR_MS);
+
+        elapsedMs += 5 * POLL_MS;
+
+        assertThat(clock.wallMs()).isEqualTo(trueMs());
+        assertThat(clock.isExpiryPaused()).isTrue();
+    }
+
+    @Test
+    void aClockThatDriftsTowardsTheReportOfADeadPeerIsNotTrusted() {
+        poll(0, 4 * SKEW_MS);
+        for (int step = 0; step < 8; step++) {
+            errorMs += SKEW_MS / 2;
+            elapsedMs += 5 * POLL_MS;
+            poll(0);
+        }
+
+        assertThat(clock.expiryMs()).isLessThanOrEqualTo(trueMs());
+    }
+
+    @Test
+    void anIsolatedBrokerKeepsTrustingItsClock() {
+        poll(0, 0);
+
+        elapsedMs += 10 * SETTLE_MS;
+        poll();
+
+        assertThat(clock.isExpiryPaused()).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {YEAR_MS, -YEAR_MS})
+    void aCorrectionOfAllClocksIsTrustedAfterTheSettleTimeAlthoughOnePeerIsDown(long error) {
+        errorMs = error;
+        clock = start();
+        poll(error, error);
+
+        errorMs = 0;
+        poll(0);
+        poll(0);
+        assertThat(clock.isWallTimeVerified()).isTrue();
+        assertThat(clock.isExpiryPaused()).isTrue();
+        elapsedMs += SETTLE_MS;
+
+        assertThat(clock.expiryMs()).isEqualTo(trueMs());
+        assertThat(clock.wallMs()).isEqualTo(trueMs());
     }
 
     @Test
@@ -198,6 +315,13 @@ class BrokerClockTest implements Clock {
 
     private long trueMs() {
         return START_MS + elapsedMs;
+    }
+
+    /** The next poll of brokers 2 and 3, to which only the first {@code errorsMs.length} respond. */
+    private void poll(long... errorsMs) {
+        elapsedMs += POLL_MS;
+        clock.updatePeers(Set.of(2, 3), false);
+        peersAreOffBy(errorsMs);
     }
 
     private void peersAreOffBy(long... errorsMs) {

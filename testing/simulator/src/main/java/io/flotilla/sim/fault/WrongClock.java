@@ -7,8 +7,7 @@ import io.flotilla.sim.node.Node;
  * node also restarts, so that it sees no jump and can detect the skew only by comparing with its peers.
  */
 final class WrongClock implements Fault {
-    private static final long HOUR_MS = 3_600_000L;
-    private static final long YEAR_MS = 365 * 24 * HOUR_MS;
+    private static final long YEAR_MS = 365 * 86_400_000L;
 
     @Override
     public String kind() {
@@ -21,10 +20,8 @@ final class WrongClock implements Fault {
             return false;
         }
         Node node = context.victim();
-        // A broker keeps the last time of a dead peer. With equal errors, the two would form a majority that it trusts.
-        long errorMs = YEAR_MS + node.id() * HOUR_MS;
-        node.jumpClock(errorMs);
-        context.healAfter(context.between(3_000, 30_000), () -> node.jumpClock(-errorMs));
+        node.jumpClock(YEAR_MS);
+        context.healAfter(context.between(3_000, 30_000), () -> node.jumpClock(-YEAR_MS));
         if (context.random().nextBoolean() && node.running()) {
             node.kill();
             context.healAfter(context.between(10, 1_500), node::start);
