@@ -108,10 +108,10 @@ record CheckpointSweep(
 
     /** The keys of all these checkpoints, or of none. */
     private List<String> unlessNeeded(String generation, List<ObjectStore.Entry> objects, List<Pins.Pin> pins) {
-        long expiredMs = retained.stream().allMatch(CheckpointKey::isPartial)
-                ? ports.clock().expiryMs() - CheckpointHistory.retentionMs(ports)
-                : ports.clock().wallMs()
-                        - RUNNING_INTERVALS * ports.remote().settings().backupIntervalMs();
+        long recentMs = retained.stream().allMatch(CheckpointKey::isPartial)
+                ? CheckpointHistory.retentionMs(ports)
+                : RUNNING_INTERVALS * ports.remote().settings().backupIntervalMs();
+        long expiredMs = ports.clock().expiryMs() - recentMs;
         Optional<Pins.Pin> pin = pins.stream().filter(this::outlivesAdoption).findFirst();
         if (pin.isPresent() && !objects.isEmpty()) {
             LOG.warn(

@@ -259,6 +259,21 @@ class CheckpointSchedulerTest implements Clock {
     }
 
     @Test
+    void adoptedCheckpointsStayWhileTheClockIsNotTrusted() {
+        String adopted = new CheckpointKey(1, 0, 0, 1).in(new ObjectKeys("c1", "0-adopted"));
+        store.objects.put(adopted, new byte[1]);
+        expiryPaused = true;
+        start(MINUTE);
+        loop.pass(6 * MINUTE);
+        assertThat(store.objects).containsKey(adopted);
+
+        expiryPaused = false;
+        loop.pass(2 * MINUTE);
+
+        assertThat(store.objects).doesNotContainKey(adopted);
+    }
+
+    @Test
     void adoptedCheckpointsStayWhileTheirGenerationIsInUse() {
         String adopted = new CheckpointKey(1, 0, 0, 1).in(new ObjectKeys("c1", "0-adopted"));
         store.objects.put(adopted, new byte[1]);
