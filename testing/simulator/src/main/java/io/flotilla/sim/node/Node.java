@@ -40,7 +40,7 @@ public final class Node implements NodeView {
     private @Nullable NodeWiring run;
     private IncarnationId incarnation = NEVER_RAN;
     private long skewMs;
-    private long jumpsMs;
+    private final List<Long> skewsMs = new ArrayList<>(List.of(0L));
     private long exits;
     private long cleanings;
     private boolean leaving;
@@ -217,7 +217,7 @@ public final class Node implements NodeView {
     /** Moves the wall clock. */
     public void jumpClock(long ms) {
         skewMs += ms;
-        jumpsMs += Math.abs(ms);
+        skewsMs.add(skewMs);
     }
 
     /** Makes threads and disks slower by a factor, 1 for normal. */
@@ -333,9 +333,9 @@ public final class Node implements NodeView {
         return skewMs;
     }
 
-    /** The sum of the sizes of all jumps of its wall clock. */
-    public long jumpsMs() {
-        return jumpsMs;
+    /** Every skew that its wall clock has had, in order. */
+    List<Long> skewsMs() {
+        return skewsMs;
     }
 
     // ---- the view for invariant checks ------------------------------------------------------------------------------

@@ -33,6 +33,9 @@ public record NodeSettings(
         int groupPartitions,
         boolean cleans,
         ProducerStateBudget.Settings producers) {
+    /** Small clock jumps must not stop expiry. */
+    static final long CLOCK_SKEW_MS_MAX = 3_600_000;
+
     public static final String CLUSTER_ID = "simulated";
 
     private static final int SEGMENT_BYTES_MIN = 1_500;
@@ -107,7 +110,7 @@ public record NodeSettings(
                 Map.entry("controller.quorum.bootstrap.servers", controllers),
                 Map.entry("compression.type", compressionType(id, seed)),
                 Map.entry("log.dirs", "unused"),
-                Map.entry("broker.clock.skew.max.ms", "3600000"), // small clock jumps must not stop expiry
+                Map.entry("broker.clock.skew.max.ms", "" + CLOCK_SKEW_MS_MAX),
                 Map.entry("broker.clock.settle.ms", remote ? "40000" : "1800000"), // longer than a clock is wrong
                 Map.entry("network.memory.max.bytes", String.valueOf(64 << 20)),
                 // Simulated logs are small, so only small limits make responses wait for credit and for their turn.

@@ -93,6 +93,7 @@ public final class NodeWiring {
     private final ProducerStateBudget producers;
     private @Nullable MemoryBudget budget;
     private @Nullable Broker broker;
+    private @Nullable Clock brokerClock;
     private @Nullable ControllerWiring controller;
     private boolean stopping;
     private boolean changed;
@@ -174,6 +175,7 @@ public final class NodeWiring {
         NodeSecurity security = NodeSecurity.withoutTls(config.security(), ports.clock());
         BrokerContext context = new BrokerContext(config, ports, security);
         budget = context.budget();
+        brokerClock = context.clock();
         Broker made = new Broker(
                 context,
                 logs,
@@ -380,6 +382,11 @@ public final class NodeWiring {
     }
 
     /** Compacts every few seconds, so that a run has many compactions, and crashes interrupt some of them. */
+    /** The broker's estimate of the time; that of the machine until the broker exists. */
+    long brokerWallMs() {
+        return (brokerClock == null ? process.clock() : brokerClock).wallMs();
+    }
+
     private void clean(Clock clock) {
         LogCleaner cleaner = new LogCleaner(directories, KEY_BYTES, bytes -> !stopping, clock);
         new TaskThread(process).every(CLEANING_NANOS, () -> {

@@ -1,14 +1,12 @@
 package io.flotilla.sim.queue;
 
-import java.util.function.LongSupplier;
+import io.flotilla.sim.node.ClockHistory;
 
 /**
  * A lock excludes all others of its state epoch, and those of later epochs once it is committed. Its holder can accept
  * the record. A superseded receipt changes nothing; {@link RecordsAccounted} checks that for ACCEPT and REJECT.
- *
- * @param clockErrorMs bounds the difference between any two readings of brokers' clocks, less the time between them
  */
-record OneLiveLock(LongSupplier clockErrorMs) implements QueuePredicate {
+record OneLiveLock(ClockHistory clocks) implements QueuePredicate {
     @Override
     public void delivered(Delivery next) {
         for (Delivery held : next.record.deliveries) {
@@ -16,7 +14,12 @@ record OneLiveLock(LongSupplier clockErrorMs) implements QueuePredicate {
             boolean known = held.stateEpoch() == next.stateEpoch() || (held.isStored() && !held.request.session());
             if (held.lockId < next.lockId && known && !held.released) {
                 long earlyMs = Math.max(held.expiryMs(), held.renewal.untilMsFor(next)) - next.receivedMs;
-                check(earlyMs <= clockErrorMs.getAsLong(), "%s came %d ms before the end of %s", next, earlyMs, held);
+                check(
+                        earlyMs <= clocks.errorMsSince(held.request.sentMs()),
+                        "%s came %d ms before the end of %s",
+                        next,
+                        earlyMs,
+                        held);
             }
         }
     }
@@ -35,7 +38,7 @@ record OneLiveLock(LongSupplier clockErrorMs) implements QueuePredicate {
                 && !held.request.session()
                 && !held.released
                 && !held.rejected
-                && held.expiryMs() - nowMs > clockErrorMs.getAsLong();
+                && held.expiryMs() - nowMs > clocks.errorMsSince(held.request.sentMs());
         check(!live || ack.type() != Ack.ACCEPT, "%s was refused while its lock lasts", ack);
     }
 }

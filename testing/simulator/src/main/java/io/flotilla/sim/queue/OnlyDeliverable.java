@@ -5,25 +5,23 @@ import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.sim.check.PartitionHistory;
 import io.flotilla.sim.check.StoredBatch;
+import io.flotilla.sim.node.ClockHistory;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.LongSupplier;
 
 /**
  * A delivered record is committed, visible under the group's isolation level, within its delivery limit, and past its
  * delay and back-off.
- *
- * @param clockErrorMs as in {@link OneLiveLock}
  */
-record OnlyDeliverable(QueueLogs logs, LongSupplier clockErrorMs) implements QueuePredicate {
+record OnlyDeliverable(QueueLogs logs, ClockHistory clocks) implements QueuePredicate {
     @Override
     public void delivered(Delivery delivery) {
         RecordHistory record = delivery.record;
         check(delivery.count <= record.queue.group.deliveriesMax(), "%s exceeds the delivery limit", delivery);
         for (Delivery earlier : record.deliveries) {
             if (earlier.lockId < delivery.lockId) {
-                checkDue(delivery, earlier.backoff.untilMsFor(delivery), "back-off");
+                checkDue(delivery, earlier.request.sentMs(), earlier.backoff.untilMsFor(delivery), "back-off");
             }
         }
         logs.whenCurrent(record.queue, () -> checkRecord(delivery));
@@ -52,7 +50,8 @@ record OnlyDeliverable(QueueLogs logs, LongSupplier clockErrorMs) implements Que
         RecordReader stored = RecordReader.of(view);
         while (stored.next()) {
             if (stored.offset() == offset) {
-                checkDue(delivery, dueMs(stored, view.appendTimeMs(), group), "delay");
+                long sinceMs = Math.min(stored.timestampMs(), view.appendTimeMs());
+                checkDue(delivery, sinceMs, dueMs(stored, view.appendTimeMs(), group), "delay");
             }
         }
     }
@@ -70,8 +69,13 @@ record OnlyDeliverable(QueueLogs logs, LongSupplier clockErrorMs) implements Que
         return dueMs;
     }
 
-    private void checkDue(Delivery delivery, long dueMs, String wait) {
+    private void checkDue(Delivery delivery, long sinceMs, long dueMs, String wait) {
         long earlyMs = dueMs - delivery.receivedMs;
-        check(earlyMs <= clockErrorMs.getAsLong(), "%s came %d ms before the end of its %s", delivery, earlyMs, wait);
+        check(
+                earlyMs <= clocks.errorMsSince(sinceMs),
+                "%s came %d ms before the end of its %s",
+                delivery,
+                earlyMs,
+                wait);
     }
 }

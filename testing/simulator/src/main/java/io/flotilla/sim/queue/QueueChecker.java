@@ -16,6 +16,7 @@ import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.check.StoredBatch;
 import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.invariant.Predicate;
+import io.flotilla.sim.node.ClockHistory;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +29,6 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
@@ -47,11 +47,8 @@ public final class QueueChecker implements Predicate {
     private final Map<String, Map<PartitionId, SharePartitionHistory>> queues = new TreeMap<>();
     private final Map<String, Long> counts = new TreeMap<>();
 
-    /**
-     * @param ofQueue whether the only group is that of {@link TopicPlan#QUEUE}
-     * @param clockErrorMs the sum of all jumps of the brokers' clocks so far
-     */
-    public QueueChecker(ClusterView cluster, Random random, boolean ofQueue, LongSupplier clockErrorMs) {
+    /** @param ofQueue whether the only group is that of {@link TopicPlan#QUEUE} */
+    public QueueChecker(ClusterView cluster, Random random, boolean ofQueue, ClockHistory clocks) {
         this.logs = new QueueLogs(cluster);
         this.jobs = new JobsKept(logs, this::count);
         this.predicates = List.of(
@@ -59,8 +56,8 @@ public final class QueueChecker implements Predicate {
                 new AcceptStands(logs),
                 new LatestReceiptCounts(logs),
                 new RecordsAccounted(logs),
-                new OneLiveLock(clockErrorMs),
-                new OnlyDeliverable(logs, clockErrorMs),
+                new OneLiveLock(clocks),
+                new OnlyDeliverable(logs, clocks),
                 new KeyOrder(logs));
         for (int i = random.nextInt(3) == 0 && !ofQueue ? 2 : 1; i > 0; i--) {
             groups.add(GroupPlan.drawn(ofQueue ? TopicPlan.QUEUE : "workers-" + i, random));

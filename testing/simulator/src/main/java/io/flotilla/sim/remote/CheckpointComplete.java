@@ -1,5 +1,6 @@
 package io.flotilla.sim.remote;
 
+import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.broker.remote.backup.LogRestore;
 import io.flotilla.broker.remote.backup.SavedLogs;
 import io.flotilla.broker.remote.store.ObjectKeys;
@@ -18,6 +19,7 @@ import io.flotilla.sim.check.StoredBatch;
 import io.flotilla.sim.disk.SimulatedDisk;
 import io.flotilla.sim.invariant.Predicate;
 import io.flotilla.sim.node.NodeSettings;
+import io.flotilla.sim.world.OsProcess;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -34,17 +36,23 @@ import java.util.UUID;
  */
 final class CheckpointComplete implements Predicate {
     private final RemoteChecker checker;
-    /** Each partition's high watermark, by the latest time that any broker could have read. */
+    /** Each partition's high watermark, by the true time. */
     private final Map<PartitionId, NavigableMap<Long, Long>> committed = new TreeMap<>();
 
     private final Map<Long, Map<PartitionId, SavedLog>> savedLogs = new TreeMap<>();
+
+    /** The true time at which each checkpoint was first listed, by its number. Its successor began later. */
+    private final Map<Long, Long> listedMs = new TreeMap<>();
+
+    /** The earliest true time at which a checkpoint can have begun, by the time in its key. */
+    private final Map<Long, Long> beganMs = new TreeMap<>();
 
     CheckpointComplete(RemoteChecker checker) {
         this.checker = checker;
     }
 
     void onCommitted(PartitionId partition, long end) {
-        committed.computeIfAbsent(partition, first -> new TreeMap<>()).merge(checker.latestWallMs(), end, Math::max);
+        committed.computeIfAbsent(partition, first -> new TreeMap<>()).merge(checker.clocks.nowMs(), end, Math::max);
     }
 
     /** A stale log is a user's, is counted in the key, and equals the one in the preceding checkpoint. */
@@ -115,12 +123,20 @@ final class CheckpointComplete implements Predicate {
                 verifyRecords(name, log, checker.cluster.histories().of(partition));
             }
         });
+        verifyEnds(checkpoint);
+    }
+
+    private void verifyEnds(SavedCheckpoint checkpoint) {
+        CheckpointKey key = checkpoint.key();
+        long notBeforeMs = listedMs.getOrDefault(key.previous(), OsProcess.WALL_MS);
+        beganMs.merge(key.timeMs(), checker.clocks.earliestReadingMs(key.timeMs(), notBeforeMs), Math::min);
+        listedMs.putIfAbsent(key.number(), checker.clocks.nowMs());
         committed.forEach((partition, times) -> {
             SavedCheckpoint.Log log = checkpoint.logs().get(partition);
+            long timeMs =
+                    log != null && log.saved().hasStaleSinceMs() ? log.saved().getStaleSinceMs() : key.timeMs();
             var before = times.lowerEntry(
-                    log != null && log.saved().hasStaleSinceMs()
-                            ? log.saved().getStaleSinceMs()
-                            : checkpoint.key().timeMs());
+                    beganMs.computeIfAbsent(timeMs, time -> checker.clocks.earliestReadingMs(time, OsProcess.WALL_MS)));
             long end = log == null ? 0 : log.saved().getEndOffset();
             if (before != null
                     && checker.isLossless(partition)
@@ -130,7 +146,7 @@ final class CheckpointComplete implements Predicate {
                         "%s ends at %d in %s, but was committed to %d at %d",
                         partition,
                         end,
-                        checkpoint.key(),
+                        key,
                         before.getValue(),
                         before.getKey());
             }

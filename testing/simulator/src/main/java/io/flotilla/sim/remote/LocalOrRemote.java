@@ -57,7 +57,7 @@ final class LocalOrRemote implements Predicate {
                 + history.committed().tailMap(start).values().stream()
                         .mapToLong(StoredBatch::sizeBytes)
                         .sum();
-        long ageMs = checker.latestWallMs()
+        long ageMs = checker.clocks.latestTrustedMs()
                 - history.committedAt(start - 1)
                         .filter(batch -> !batch.isMarker())
                         .map(batch -> Math.min(

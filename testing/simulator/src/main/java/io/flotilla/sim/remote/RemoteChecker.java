@@ -23,9 +23,9 @@ import io.flotilla.sim.check.RunObserver;
 import io.flotilla.sim.check.StoredBatch;
 import io.flotilla.sim.check.StoredLog;
 import io.flotilla.sim.invariant.Predicate;
+import io.flotilla.sim.node.ClockHistory;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
-import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.World;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -63,9 +63,9 @@ public final class RemoteChecker implements Predicate, RunObserver {
 
     final ClusterView cluster;
     final SimulatedBucket bucket;
+    final ClockHistory clocks;
 
     private final World world;
-    private final List<Node> nodes;
     private final Manifests manifests = new Manifests(this::page);
     private final LocalOrRemote localOrRemote = new LocalOrRemote(this);
     private final ObjectsMatchLog objects = new ObjectsMatchLog(this);
@@ -82,13 +82,12 @@ public final class RemoteChecker implements Predicate, RunObserver {
     private final Set<PartitionId> lossy = new TreeSet<>();
     private final Deque<Long> pinned = new ArrayDeque<>();
     private boolean pinning = true;
-    private long largestSkewMs = Long.MIN_VALUE;
 
     public RemoteChecker(ClusterView cluster, SimulatedBucket bucket, World world, List<Node> nodes) {
         this.cluster = cluster;
         this.bucket = bucket;
         this.world = world;
-        this.nodes = nodes;
+        this.clocks = new ClockHistory(world, nodes);
         bucket.onChange(this::onBucketChange);
     }
 
@@ -113,7 +112,6 @@ public final class RemoteChecker implements Predicate, RunObserver {
 
     @Override
     public void afterEvent(ClusterView view, EventChanges changed) {
-        latestWallMs();
         if (changed.controller()) {
             cluster.partitions().stream()
                     .filter(partition -> !isLossless(partition))
@@ -325,14 +323,6 @@ public final class RemoteChecker implements Predicate, RunObserver {
     /** Whether the partition has never been allowed to lose records. */
     boolean isLossless(PartitionId partition) {
         return cluster.losses().mustKeep(partition) && !lossy.contains(partition);
-    }
-
-    /** No broker reads a later time. Its estimate can follow a peer's wrong clock after that was corrected. */
-    long latestWallMs() {
-        for (Node node : nodes) {
-            largestSkewMs = Math.max(largestSkewMs, node.skewMs());
-        }
-        return OsProcess.WALL_MS + world.nowNanos() / World.MS + largestSkewMs;
     }
 
     /** Whether the history has the batch or its original, or has missed its offsets. */

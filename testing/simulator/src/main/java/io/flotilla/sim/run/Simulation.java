@@ -21,6 +21,7 @@ import io.flotilla.sim.invariant.Predicate;
 import io.flotilla.sim.invariant.Predicates;
 import io.flotilla.sim.invariant.PublishedOnce;
 import io.flotilla.sim.kv.SimulatedKv;
+import io.flotilla.sim.node.ClockHistory;
 import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
@@ -206,10 +207,7 @@ public final class Simulation {
 
     private Queues queues(ClientContext context) {
         var checker = new QueueChecker(
-                cluster,
-                world.random("share groups"),
-                workload.jobs(),
-                () -> cluster.machines().stream().mapToLong(Node::jumpsMs).sum());
+                cluster, world.random("share groups"), workload.jobs(), new ClockHistory(world, cluster.machines()));
         predicates.add(checker);
         if (workload.jobs()) {
             List<PartitionName> names = IntStream.rangeClosed(

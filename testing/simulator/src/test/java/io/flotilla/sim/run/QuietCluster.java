@@ -4,6 +4,7 @@ import io.flotilla.model.image.Durability;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.RunObserver;
 import io.flotilla.sim.client.ClientContext;
+import io.flotilla.sim.client.LeaderAckProducer;
 import io.flotilla.sim.client.Operator;
 import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.node.Node;
@@ -36,6 +37,17 @@ public final class QuietCluster {
         cluster.machines().forEach(Node::start);
         operator.want(TOPIC);
         run(6, () -> {});
+    }
+
+    public List<Node> nodes() {
+        return cluster.machines();
+    }
+
+    /** Starts a producer with acks=1, and records what is committed in {@link ClusterView#histories}. */
+    public void produce() {
+        cluster.observers().add(cluster.histories());
+        ClientContext context = clients(new RunObserver() {});
+        new LeaderAckProducer(context, cluster, context.names().get(0), 100);
     }
 
     public ClientContext clients(RunObserver observer) {
