@@ -186,7 +186,8 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
      * the transfer completes or times out.
      */
     public CompletableFuture<QuorumChange> transferLeadership(int toNode, Duration timeout) {
-        return CompletableFuture.supplyAsync(() -> node.transferLeadership(toNode, timeout), runtime.pool());
+        return CompletableFuture.supplyAsync(() -> node.transferLeadership(toNode, timeout), runtime.pool())
+                .thenCompose(this::confirm);
     }
 
     /**
@@ -253,7 +254,7 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
                 .thenCompose(this::confirm);
     }
 
-    /** NOT_NEEDED is based on the latest configuration, which may be uncommitted, or that of a deposed leader. */
+    /** NOT_NEEDED may be based on an uncommitted configuration, or come from a leader that has been deposed. */
     private CompletableFuture<QuorumChange> confirm(QuorumChange change) {
         if (change.verdict() != QuorumChange.Verdict.NOT_NEEDED) {
             return CompletableFuture.completedFuture(change);
@@ -262,7 +263,8 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
                 .thenApply(outcome -> outcome instanceof SubmitOutcome.Applied
                         ? change
                         : new QuorumChange(
-                                QuorumChange.Verdict.UNCERTAIN, "no majority has confirmed the current voters"));
+                                QuorumChange.Verdict.UNCERTAIN,
+                                "no majority has confirmed the current leader and voters"));
     }
 
     /** Stops the Raft server gracefully and completes all pending submissions. Idempotent. */

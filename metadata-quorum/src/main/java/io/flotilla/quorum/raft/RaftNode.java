@@ -25,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.StartLeaderElectionRequestProto;
@@ -50,6 +51,7 @@ final class RaftNode {
     private static final Logger LOG = LoggerFactory.getLogger(RaftNode.class);
     private static final long SNAPSHOT_TIMEOUT_MS = 60_000;
     private static final Duration RESIGN_TIMEOUT = Duration.ofSeconds(1);
+    private static final long ELECTION_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /** The node counts as caught up while at most this many committed entries are unapplied. */
     private static final long APPLY_LAG_MAX = 1_000;
@@ -185,11 +187,11 @@ final class RaftNode {
 
     /** Blocks until the target is the leader or the timeout expires. */
     QuorumChange transferLeadership(int toNode, Duration timeout) {
-        if (leader().equals(OptionalInt.of(toNode))) {
-            return new QuorumChange(Verdict.NOT_NEEDED, "node " + toNode + " is already the leader");
-        }
         if (!leads()) {
             return notLeader();
+        }
+        if (toNode == id()) {
+            return new QuorumChange(Verdict.NOT_NEEDED, "node " + toNode + " is already the leader");
         }
         if (!membership.includes(toNode)) {
             return new QuorumChange(
@@ -298,25 +300,16 @@ final class RaftNode {
     }
 
     private QuorumChange handOver(int toNode, Duration timeout) {
-        TransferLeadershipRequest request = new TransferLeadershipRequest(
-                adminClient,
-                server.getId(),
-                division.getMemberId().getGroupId(),
-                adminCalls.getAndIncrement(),
-                Peers.id(toNode),
-                timeout.toMillis());
+        long deadlineNanos = runtime.clock().nanos() + timeout.toNanos();
         long term = division.getInfo().getCurrentTerm();
-        String error;
-        try {
-            RaftClientReply reply = server.transferLeadershipAsync(request).join();
-            if (reply.isSuccess()) {
-                return new QuorumChange(Verdict.DONE, "node " + toNode + " is the leader");
-            }
-            error = String.valueOf(reply.getException());
-        } catch (IOException | CompletionException e) {
-            error = String.valueOf(e.getMessage());
+        Optional<String> error = requestTransfer(toNode, timeout.toMillis());
+        if (error.filter(text -> text.contains("TIMED_OUT")).isPresent()) {
+            continueTransfer(toNode, term, deadlineNanos);
         }
-        LOG.info("Leadership transfer to node {} failed: {}", toNode, error);
+        if (error.isEmpty() || leader().equals(OptionalInt.of(toNode))) {
+            return new QuorumChange(Verdict.DONE, "node " + toNode + " is the leader");
+        }
+        LOG.info("Leadership transfer to node {} failed: {}", toNode, error.get());
         if (division.getInfo().getCurrentTerm() != term) {
             return new QuorumChange(
                     Verdict.FAILED,
@@ -326,6 +319,40 @@ final class RaftNode {
                 Verdict.FAILED,
                 "node " + toNode + " did not become the leader within " + timeout.toMillis()
                         + " ms; the current leader remains, try again");
+    }
+
+    /**
+     * Ratis does not cancel the timer of a completed transfer, which then fails a later one before its deadline. Blocks
+     * until a later term has a leader, or the deadline.
+     */
+    private void continueTransfer(int toNode, long term, long deadlineNanos) {
+        while (division.getInfo().getCurrentTerm() == term || leader().isEmpty()) {
+            long leftMs = TimeUnit.NANOSECONDS.toMillis(
+                    deadlineNanos - runtime.clock().nanos());
+            if (leftMs <= 0 || Thread.currentThread().isInterrupted()) {
+                return;
+            }
+            if (!leads() || requestTransfer(toNode, leftMs).isPresent()) {
+                LockSupport.parkNanos(ELECTION_POLL_NANOS);
+            }
+        }
+    }
+
+    /** Blocks until Ratis responds, and returns its error, if any. */
+    private Optional<String> requestTransfer(int toNode, long timeoutMs) {
+        TransferLeadershipRequest request = new TransferLeadershipRequest(
+                adminClient,
+                server.getId(),
+                division.getMemberId().getGroupId(),
+                adminCalls.getAndIncrement(),
+                Peers.id(toNode),
+                timeoutMs);
+        try {
+            RaftClientReply reply = server.transferLeadershipAsync(request).join();
+            return reply.isSuccess() ? Optional.empty() : Optional.of(String.valueOf(reply.getException()));
+        } catch (IOException | CompletionException e) {
+            return Optional.of(String.valueOf(e.getMessage()));
+        }
     }
 
     /** See {@link MetadataRaft#startElection}. Sends itself the request that a leader sends to transfer leadership. */

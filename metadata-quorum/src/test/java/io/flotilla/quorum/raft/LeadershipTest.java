@@ -2,6 +2,7 @@ package io.flotilla.quorum.raft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.quorum.raft.QuorumChange.Verdict;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.config.RaftConfig;
 import io.flotilla.testsupport.Await;
@@ -63,6 +64,65 @@ class LeadershipTest {
     }
 
     @Test
+    void aDeposedLeaderDoesNotClaimThatItAlreadyLeads() throws Exception {
+        try (Quorum quorum = Quorum.withoutElectionTimeouts(3, directory);
+                NetworkFaults network = new NetworkFaults()) {
+            Member old = quorum.leader();
+            Member next = quorum.followers().get(0);
+            old.apply("a");
+            awaitReplication(old);
+            network.isolate(old.id());
+            assertThat(next.raft().startElection(old.id())).isTrue();
+            Await.until("the next one leads", () -> next.raft().isLeader());
+
+            var change = old.raft().transferLeadership(old.id(), Quorum.TIMEOUT).join();
+
+            assertThat(change.verdict()).isEqualTo(Verdict.UNCERTAIN);
+        }
+    }
+
+    /** Ratis pitfall: the timer of a completed transfer fails whichever transfer is pending when it fires. */
+    @Test
+    void aTransferOutlastsTheTimeoutOfAnEarlierOne() throws Exception {
+        try (Quorum quorum = Quorum.withoutElectionTimeouts(3, directory);
+                NetworkFaults network = new NetworkFaults()) {
+            Member first = quorum.leader();
+            Member second = quorum.followers().get(0);
+            long expiredNanos =
+                    System.nanoTime() + Quorum.TIMEOUT.plusSeconds(1).toNanos();
+            transfer(first, second);
+            transfer(second, first);
+            network.delayTransfers();
+
+            var change = first.raft().transferLeadership(second.id(), Duration.ofMinutes(1));
+            Await.until("the first transfer's timer has fired", Await.LONG, () -> System.nanoTime() - expiredNanos > 0);
+            network.heal();
+
+            assertThat(change.join().verdict()).as(change.join().detail()).isEqualTo(Verdict.DONE);
+            assertThat(first.raft().leader()).hasValue(second.id());
+        }
+    }
+
+    private static void transfer(Member from, Member to) {
+        from.apply("before the transfer");
+        awaitReplication(from);
+        assertThat(from.raft()
+                        .transferLeadership(to.id(), Quorum.TIMEOUT)
+                        .join()
+                        .verdict())
+                .isEqualTo(Verdict.DONE);
+        Await.until("the target leads", () -> to.raft().isLeader());
+    }
+
+    private static void awaitReplication(Member leader) {
+        Await.until(
+                "all voters have the entry",
+                () -> leader.raft().status().members().stream()
+                        .allMatch(member ->
+                                member.matchIndex() == leader.raft().status().commitIndex()));
+    }
+
+    @Test
     void isolatedLeaderStepsDownAndAcknowledgesNoWrites() throws Exception {
         try (Quorum quorum = Quorum.of(3, directory);
                 NetworkFaults network = new NetworkFaults()) {
@@ -99,11 +159,7 @@ class LeadershipTest {
             Member old = quorum.leader();
             old.apply("a");
             List<Member> others = quorum.followers();
-            Await.until(
-                    "all voters have the entry",
-                    () -> old.raft().status().members().stream()
-                            .allMatch(member ->
-                                    member.matchIndex() == old.raft().status().commitIndex()));
+            awaitReplication(old);
             assertThat(others.get(0).raft().electionRank(old.id())).isZero();
             assertThat(others.get(1).raft().electionRank(old.id())).isEqualTo(1);
             assertThat(others.get(1).raft().startElection(others.get(0).id()))

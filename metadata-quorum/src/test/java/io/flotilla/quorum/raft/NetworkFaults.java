@@ -12,9 +12,11 @@ import org.apache.ratis.util.CodeInjectionForTesting;
 final class NetworkFaults implements AutoCloseable {
 
     private static final List<String> CALLS = List.of("RaftServerImpl.appendEntries", "RaftServerImpl.requestVote");
+    private static final String START_ELECTION = "RaftServerImpl.startLeaderElection";
 
     private final Set<String> isolated = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<String> losingCandidate = new CompletableFuture<>();
+    private final CompletableFuture<Boolean> healed = new CompletableFuture<>();
     private volatile boolean dropsVoteRequests;
     private volatile boolean everywhere;
     private volatile String newVoter = "";
@@ -50,6 +52,11 @@ final class NetworkFaults implements AutoCloseable {
         return losingCandidate;
     }
 
+    /** Until {@link #heal}, the target of a leadership transfer does not start its election. */
+    void delayTransfers() {
+        CodeInjectionForTesting.put(START_ELECTION, (local, remote, args) -> healed.join());
+    }
+
     void isolate(int id) {
         isolated.add(Integer.toString(id));
     }
@@ -79,10 +86,13 @@ final class NetworkFaults implements AutoCloseable {
         newVoter = "";
         everywhere = false;
         isolated.clear();
+        healed.complete(true);
     }
 
     @Override
     public void close() {
         CALLS.forEach(CodeInjectionForTesting::remove);
+        CodeInjectionForTesting.remove(START_ELECTION);
+        healed.complete(true);
     }
 }
