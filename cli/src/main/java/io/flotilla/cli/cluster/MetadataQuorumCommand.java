@@ -8,11 +8,14 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.QuorumAdmin;
 import io.flotilla.client.QuorumDescription;
 import io.flotilla.client.QuorumStep;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaException;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -84,6 +87,7 @@ public final class MetadataQuorumCommand {
                 cluster,
                 output,
                 change.timeoutMs,
+                new Goal(quorum -> isVoter(quorum, change.controllerId), "node " + change.controllerId + " is a voter"),
                 (quorum, patience) -> quorum.addController(change.controllerId, endpoint, patience));
     }
 
@@ -106,6 +110,9 @@ public final class MetadataQuorumCommand {
                 cluster,
                 output,
                 change.timeoutMs,
+                new Goal(
+                        quorum -> !isVoter(quorum, change.controllerId),
+                        "node " + change.controllerId + " is no longer a voter"),
                 (quorum, patience) -> quorum.removeController(change.controllerId, patience));
     }
 
@@ -124,7 +131,12 @@ public final class MetadataQuorumCommand {
                             description = "maximum time to wait; default: ${DEFAULT-VALUE}")
                     long timeoutMs)
             throws IOException, CommandFailure {
-        return change(cluster, output, timeoutMs, (quorum, patience) -> quorum.transferLeadership(to, patience));
+        return change(
+                cluster,
+                output,
+                timeoutMs,
+                new Goal(quorum -> quorum.leaderId() == to, "node " + to + " is the leader"),
+                (quorum, patience) -> quorum.transferLeadership(to, patience));
     }
 
     /** Performs a quorum change and waits for it. */
@@ -132,16 +144,40 @@ public final class MetadataQuorumCommand {
         QuorumStep make(QuorumAdmin quorum, QuorumAdmin.Patience patience);
     }
 
-    private int change(ClusterOptions cluster, OutputOptions output, long timeoutMs, Request request)
+    /** The state that a change brings about, and how to report it. */
+    private record Goal(Predicate<QuorumDescription> isReached, String detail) {}
+
+    private int change(ClusterOptions cluster, OutputOptions output, long timeoutMs, Goal goal, Request request)
             throws IOException, CommandFailure {
         PrintWriter progress = spec.commandLine().getErr();
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
-            QuorumStep end = request.make(
+            boolean needed = isNeeded(admin, goal);
+            QuorumStep last = request.make(
                     admin.quorum(),
                     new QuorumAdmin.Patience(Duration.ofMillis(timeoutMs), step -> progress.println(step.detail())));
+            // If the old leader is slow to respond, the broker asks the new one, which finds the change complete.
+            QuorumStep end = needed && last.state() == QuorumStep.State.NOT_NEEDED
+                    ? new QuorumStep(QuorumStep.State.DONE, goal.detail(), last.voters())
+                    : last;
             output.print(spec.commandLine().getOut(), () -> changed(end), () -> end);
         }
         return 0;
+    }
+
+    /** False also if the user may not describe the quorum. */
+    private static boolean isNeeded(Admin admin, Goal goal) {
+        try {
+            return !goal.isReached().test(admin.describeQuorum());
+        } catch (FlotillaException e) {
+            if (e.error().code() != ErrorCode.CLUSTER_AUTHORIZATION_FAILED) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private static boolean isVoter(QuorumDescription quorum, int id) {
+        return quorum.voters().stream().anyMatch(voter -> voter.id() == id);
     }
 
     private static Table changed(QuorumStep end) {

@@ -47,7 +47,8 @@ class QuorumGrowthTest {
             CLUSTER.createTopic("after-a-restart", 1, 2);
             assertThat(voters()).containsExactly(3, 4, 5);
 
-            Await.until("a transfer moves the leadership", TIMEOUT, QuorumGrowthTest::transferToAFollower);
+            int leader = leader();
+            transferTo(voters().stream().filter(id -> id != leader).findFirst().orElseThrow());
             load.awaitMore(RECORDS);
             load.verify().assertNoFailures().assertIntact();
         }
@@ -92,14 +93,11 @@ class QuorumGrowthTest {
         assertThat(CLUSTER.node(id).output()).contains("was removed from the metadata quorum");
     }
 
-    /** Returns false if an election intervened, as one can while the restarted voters are still slow. */
-    private static boolean transferToAFollower() {
-        int leader = leader();
-        int id = voters().stream().filter(voter -> voter != leader).findFirst().orElseThrow();
+    private static void transferTo(int id) {
         Command moved = Command.run(
                 "metadata-quorum", "transfer", "--bootstrap-server", CLUSTER.client(FIRST_BROKER), "--to", "" + id);
         assertThat(moved.code()).as(moved.output()).isZero();
-        assertThat(moved.output()).contains("[3, 4, 5]");
-        return moved.output().contains("node " + id + " is the leader") && leader() == id;
+        assertThat(moved.output()).contains("node " + id + " is the leader", "[3, 4, 5]");
+        assertThat(leader()).isEqualTo(id);
     }
 }
