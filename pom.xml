@@ -75,6 +75,8 @@
     <plexus.compiler.version>2.13.0</plexus.compiler.version>
     <!-- The newest patch release of the line that grpc-netty was built with; epoll comes from the same release. -->
     <netty.version>4.2.22.Final</netty.version>
+    <!-- BoringSSL. Remove this and its six entries below once Netty's own version has caught up. -->
+    <tcnative.version>2.0.87.Final</tcnative.version>
     <!-- google.rpc.ErrorInfo and RetryInfo: the error details that every gRPC client library knows. -->
     <google.common.protos.version>2.79.0</google.common.protos.version>
     <!-- The Raft implementation that replicates the metadata; 3.3.0 fixes log gaps of its predecessors. -->
@@ -160,6 +162,12 @@
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-simulator</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.grpc</groupId><artifactId>grpc-bom</artifactId><version>${grpc.version}</version><type>pom</type><scope>import</scope></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-classes</artifactId><version>${tcnative.version}</version></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version><classifier>linux-x86_64</classifier></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version><classifier>linux-aarch_64</classifier></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version><classifier>osx-x86_64</classifier></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version><classifier>osx-aarch_64</classifier></dependency>
+      <dependency><groupId>io.netty</groupId><artifactId>netty-tcnative-boringssl-static</artifactId><version>${tcnative.version}</version><classifier>windows-x86_64</classifier></dependency>
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-bom</artifactId><version>${protobuf.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.api.grpc</groupId><artifactId>proto-google-common-protos</artifactId><version>${google.common.protos.version}</version></dependency>
