@@ -1,5 +1,6 @@
 package io.flotilla.gateway.consume;
 
+import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 import java.util.concurrent.TimeUnit;
 
@@ -17,10 +18,15 @@ final class DeliveryPacer {
 
     private static final int FIRST_WINDOW_RECORDS = 1_024;
 
-    /** From FIRST_WINDOW_RECORDS to the default of max_unacked_records. */
-    private static final int FIRST_WINDOW_DOUBLINGS = 3;
+    /** A slow handler commits once per delivery, so those of the first window stay small. */
+    private static final int FIRST_DELIVERY_RECORDS_MAX = 64;
 
-    /** A client that acknowledges empty responses, and this many deliveries one by one, never waits for more. */
+    /** The doublings after which a first window that is still full grows further, and those that open it fully. */
+    private static final int FIRST_WINDOW_PAUSE_DOUBLINGS = 7;
+
+    private static final int FIRST_WINDOW_DOUBLINGS = 10;
+
+    /** A client that is busy while it is silent, and has acknowledged this many deliveries, never waits for more. */
     private static final int SAMPLES_OF_A_SERIAL_CLIENT = 3;
 
     private final SubscribeSettings settings;
@@ -32,8 +38,11 @@ final class DeliveryPacer {
     /** A client that has acknowledged no record, and is silent for longer, may be waiting for more. */
     private long silenceNanosMax;
 
-    /** The client acknowledges even responses without records, so it is most likely busy while it is silent. */
+    /** The client acknowledges even responses without records. */
     private boolean acknowledgesAll;
+
+    /** The first window had to widen before the client acknowledged a record. */
+    private boolean waitedAtStart;
 
     /** The client has acknowledged several deliveries at once, so its rate depends on the window. */
     private boolean collects;
@@ -48,7 +57,10 @@ final class DeliveryPacer {
     private long pendingGapNanos;
     private long samples;
 
-    /** The longest wait for an acknowledgement in the recent samples. Loses an eighth with each sample. */
+    /** The longest wait for an acknowledgement in the last sample. */
+    private long lastGapNanos;
+
+    /** The same for the recent samples. Loses an eighth with each. */
     private long gapNanos;
 
     DeliveryPacer(SubscribeSettings settings) {
@@ -63,16 +75,19 @@ final class DeliveryPacer {
 
     /** @param elapsedNanos since {@link AckWindow#progressNanos} */
     void onAck(long records, long deliveries, long elapsedNanos) {
+        waitedAtStart |= !started && elapsedNanos >= silenceNanosMax;
         started = true;
         collects |= deliveries > 1;
         pendingRecords += records;
         pendingNanos += elapsedNanos;
         pendingGapNanos = Math.max(pendingGapNanos, elapsedNanos);
         // A sample covers a whole delivery, because a client may write all its records and then acknowledge each.
-        if (deliveries > 0 || pendingRecords >= sizer.nextRecords()) {
+        // The second condition is for a client that is stuck on one partition, and so completes no delivery.
+        if (deliveries > 0 || pendingRecords >= settings.batchRecordsMax()) {
             sizer.onSample(pendingRecords, pendingNanos);
             samples++;
-            gapNanos = Math.max(gapNanos - gapNanos / 8, pendingGapNanos);
+            lastGapNanos = pendingGapNanos;
+            gapNanos = Math.max(gapNanos - gapNanos / 8, lastGapNanos);
             pendingRecords = 0;
             pendingNanos = 0;
             pendingGapNanos = 0;
@@ -105,7 +120,8 @@ final class DeliveryPacer {
         if (!started && overdueNanos >= 0) {
             // The client may instead be busy. Growing sizes suit it whether its time is per record or per delivery.
             int last = window.lastDeliveryRecords();
-            return unacked < (long) FIRST_WINDOW_RECORDS << doublings ? Math.min(room, last + (last + 1) / 2) : 0;
+            long limit = (long) FIRST_WINDOW_RECORDS << Math.max(0, doublings - FIRST_WINDOW_PAUSE_DOUBLINGS);
+            return unacked < limit ? Ints.min(room, last + (last + 1) / 2, FIRST_DELIVERY_RECORDS_MAX) : 0;
         }
         int size = sizer.nextRecords();
         // Only whole deliveries, or the small ones of the start would each be replaced by another small one.
@@ -144,8 +160,15 @@ final class DeliveryPacer {
             boolean widened = window.unackedRecords() > 2 * sizer.budget();
             return timeoutNanos + (widened ? silenceNanosMax + FIRST_WINDOW_DOUBLINGS * doublingNanos : 0);
         }
-        boolean singles = window.unackedRecords() <= window.unackedDeliveries();
-        return singles ? timeoutNanos : Math.max(timeoutNanos, DELIVERIES_PER_TIMEOUT * gapNanos);
+        if (window.unackedRecords() <= window.unackedDeliveries()) {
+            return timeoutNanos;
+        }
+        // With a budget of one record, a larger delivery is a probe of two.
+        return Math.max(sizer.budget() == 1 ? 2 * timeoutNanos : timeoutNanos, DELIVERIES_PER_TIMEOUT * gapNanos);
+    }
+
+    private boolean isBusyWhileSilent() {
+        return acknowledgesAll && !waitedAtStart;
     }
 
     private boolean awaitsFirstAck(AckWindow window) {
@@ -155,7 +178,7 @@ final class DeliveryPacer {
     private boolean mayWiden(AckWindow window) {
         return settings.paced()
                 && window.unackedRecords() > 0
-                && !(acknowledgesAll && samples >= SAMPLES_OF_A_SERIAL_CLIENT);
+                && !(isBusyWhileSilent() && samples >= SAMPLES_OF_A_SERIAL_CLIENT);
     }
 
     /** From 0 on, the client may be waiting for more records, and its window doubles every doublingNanos. */
@@ -164,7 +187,7 @@ final class DeliveryPacer {
         if (!started) {
             return silentNanos - silenceNanosMax;
         }
-        long usualNanos = acknowledgesAll ? Long.MAX_VALUE : 3 * Math.max(gapNanos, pendingGapNanos);
+        long usualNanos = isBusyWhileSilent() ? Long.MAX_VALUE : 3 * Math.max(lastGapNanos, pendingGapNanos);
         return silentNanos - Math.min(usualNanos, timeoutNanos(window) * 3 / 4);
     }
 }

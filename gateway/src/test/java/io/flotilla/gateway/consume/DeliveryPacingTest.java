@@ -8,6 +8,8 @@ import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.RecordAck;
 import io.flotilla.proto.v1.Subscribe;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -65,6 +67,7 @@ class DeliveryPacingTest {
 
             assertThat(committed()).isGreaterThanOrEqualTo(Math.min(20_000, nowMs() / recordMs));
         }
+        assertThat(sink.responses).allMatch(response -> response.getRecordsCount() <= 70);
     }
 
     @ParameterizedTest
@@ -82,6 +85,21 @@ class DeliveryPacingTest {
     }
 
     @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void probeOfTwoSlowRecordsDoesNotRemoveTheMember(int seed) {
+        var random = new Random(seed);
+        subscribe(5_000);
+
+        run(
+                36_000_000,
+                guidesLoop(records -> random.ints(records, 0, 5)
+                        .map(die -> die == 0 ? 30_000 : 6_000)
+                        .sum()));
+
+        assertThat(committed()).isGreaterThan(3_000);
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {3_000, 6_000, 9_900, 12_000, 40_000})
     void deliveriesGrowWhileTheirTimeDoesNot(int writeMs) {
         subscribe(20_000);
@@ -92,19 +110,20 @@ class DeliveryPacingTest {
     }
 
     @ParameterizedTest
-    @ValueSource(ints = {6_000, 40_000})
-    void deliveriesAlsoGrowForAProgramThatIgnoresEmptyResponses(int writeMs) {
+    @CsvSource({"6000, 31, 4000", "40000, 100, 10000"})
+    void deliveriesAlsoGrowForAProgramThatIgnoresEmptyResponses(int writeMs, long deliveries, int committedMin) {
         subscribe(20_000);
 
-        run(31L * writeMs, ignoringEmpty(guidesLoop(records -> writeMs)));
+        run(deliveries * writeMs, ignoringEmpty(guidesLoop(records -> writeMs)));
 
-        assertThat(committed()).isGreaterThan(8_000);
+        assertThat(committed()).isGreaterThan(committedMin);
     }
 
     @Test
     void deliveriesAlsoGrowIfTheWriteVariesAndEachRecordIsAcknowledged() {
         var random = new Random(1);
         subscribe(50_000);
+        ack(0);
 
         run(900_000, response -> {
             work(response.getRecordsCount() > 0 ? random.nextInt(6_000, 16_000) : 0);
@@ -145,6 +164,29 @@ class DeliveryPacingTest {
 
         assertThat(firstBatchMs).isBetween(0L, 2_500L);
         assertThat(committed()).isGreaterThanOrEqualTo(20L * batch);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, 0, 100", "false, 0, 100", "true, 30000, 0", "false, 30000, 0"})
+    void programThatCollectsRecordsAndAcknowledgesEachKeepsItsRate(boolean acksEmpty, int writeMs, int recordMs) {
+        subscribe(100_000);
+        List<ConsumedRecord> batch = new ArrayList<>();
+
+        run(1_500_000, response -> {
+            batch.addAll(response.getRecordsList());
+            if (batch.size() >= 1_000) {
+                work(writeMs);
+                for (ConsumedRecord record : batch) {
+                    work(recordMs);
+                    ackRecord(record);
+                }
+                batch.clear();
+            } else if (acksEmpty && response.getRecordsCount() == 0) {
+                ack(0);
+            }
+        });
+
+        assertThat(committed()).isGreaterThan(1_200_000L * 1_000 / (writeMs + 1_000 * recordMs));
     }
 
     @ParameterizedTest
@@ -207,7 +249,7 @@ class DeliveryPacingTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 60000", "20000, 65000"})
+    @CsvSource({"0, 60000", "20000, 72000"})
     void programThatNeverAcknowledgesIsRemovedWhileRecordsKeepArriving(int backlog, int limitMs) {
         subscribe(backlog + 1);
 
