@@ -14,7 +14,7 @@ set -euo pipefail
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 releases=(c89dc943ae0d0f229878b40fe3aedb92caad2f3a fc2caed7ef73b779c80787a5d3e24b30a91502e3
-  4f9dc501f5f01ea2fa1e579d55ef235ec699c9a6 4f48bef238354204347cf9b87d8c0c4b7d2e49ef)
+  4f9dc501f5f01ea2fa1e579d55ef235ec699c9a6 4f48bef238354204347cf9b87d8c0c4b7d2e49ef 6c0e92035318bffd7f3f495eb1f1b7fed1fc9373)
 release=${releases[-1]}
 
 image=false

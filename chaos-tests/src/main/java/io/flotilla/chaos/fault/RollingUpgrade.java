@@ -2,6 +2,7 @@ package io.flotilla.chaos.fault;
 
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.client.Admin;
+import io.flotilla.model.image.FeatureRange;
 import java.io.IOException;
 
 /** Upgrades each node in turn from the last release to the image under test, then raises the feature level. */
@@ -18,9 +19,10 @@ public record RollingUpgrade() implements Fault {
         nemesis.inject(
                 new Mop.Fault("feature upgrade", nemesis.cluster().nodeIds(), "from level " + level, true),
                 () -> {
-                    if (admin.upgradeFeatures(0) <= level) {
-                        throw new IllegalStateException(
-                                "the upgrade had no effect: the feature level is still " + level);
+                    int raised = admin.upgradeFeatures(0);
+                    if (raised != FeatureRange.CURRENT.max()) {
+                        throw new IllegalStateException("the upgrade ended at feature level " + raised + " instead of "
+                                + FeatureRange.CURRENT.max());
                     }
                 },
                 nemesis::awaitFailover,

@@ -9,6 +9,8 @@ import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 
 /** Writes and uses the tiered topic and the checkpoints of a fixture. Releases have them since 0.4.0. */
@@ -35,6 +37,18 @@ final class ReleasedBucket {
     /** Waits for a checkpoint of all that is written so far. */
     static void awaitCheckpoint(Path home) {
         RemoteFixture.awaitCheckpoint(home.resolve(ReleasedData.BUCKET));
+    }
+
+    /**
+     * What the last checkpoint holds. Its copy of a compacted log can have records that the cleaner has removed since.
+     */
+    static List<String> checkpointContent(Path fixture) throws IOException {
+        List<String> content = new ArrayList<>(Files.readAllLines(fixture.resolve(ReleasedData.CONTENT)));
+        Path superseded = fixture.resolve("superseded.txt");
+        if (Files.exists(superseded)) {
+            content.addAll(content.indexOf("partition compacted-0 start=0 end=15") + 1, Files.readAllLines(superseded));
+        }
+        return content;
     }
 
     /** Starts a node from the last checkpoint, in an empty directory. The caller closes it. */

@@ -30,7 +30,7 @@ class ReleasedDataTest {
     Path home;
 
     @ParameterizedTest
-    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1", "4f9dc50, 14, 1", "4f48bef, 15, 1"})
+    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1", "4f9dc50, 14, 1", "4f48bef, 15, 1", "6c0e920, 16, 1"})
     void releasedDataIsIntactAcceptsWritesAndSurvivesAFeatureUpgrade(String release, int level, long producerId)
             throws IOException {
         Path fixture = unpack(release);
@@ -88,13 +88,12 @@ class ReleasedDataTest {
     }
 
     @ParameterizedTest
-    @CsvSource("4f48bef")
+    @CsvSource({"4f48bef", "6c0e920"})
     void releasedCheckpointIsRestored(String release) throws IOException {
         Path fixture = unpack(release);
         try (var data = ReleasedBucket.restore(home)) {
             data.awaitReady();
-            assertThat(data.content())
-                    .containsExactlyElementsOf(Files.readAllLines(fixture.resolve(ReleasedData.CONTENT)));
+            assertThat(data.content()).containsExactlyElementsOf(ReleasedBucket.checkpointContent(fixture));
             assertThat(data.configs()).containsAll(Files.readAllLines(fixture.resolve(ReleasedData.CONFIGS)));
             assertThat(data.security()).isEqualTo(Files.readAllLines(fixture.resolve(ReleasedData.SECURITY)));
             assertThat(new ReleasedCoordinators(data).state())

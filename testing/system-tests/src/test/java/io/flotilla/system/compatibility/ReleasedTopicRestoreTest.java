@@ -11,19 +11,22 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
-/** Restores the topics of a checkpoint that version 0.4.0 wrote, one by one, into a new cluster. */
+/** Restores the topics of a checkpoint that a release wrote, one by one, into a new cluster. */
 @Tag("process")
 class ReleasedTopicRestoreTest {
-    private static final Path FIXTURE = Path.of("src", "test", "resources", "released", "4f48bef");
+    private static final Path FIXTURES = Path.of("src", "test", "resources", "released");
 
-    @Test
-    void everyTopicHasTheRecordsAndOffsetsThatTheReleaseServed(@TempDir Path released, @TempDir Path home)
-            throws IOException {
-        ReleasedData.tar("-xzf", FIXTURE.resolve(ReleasedData.ARCHIVE).toString(), "-C", released.toString());
-        List<String> content = Files.readAllLines(FIXTURE.resolve(ReleasedData.CONTENT));
+    @ParameterizedTest
+    @ValueSource(strings = {"4f48bef", "6c0e920"})
+    void everyTopicHasTheRecordsAndOffsetsThatTheReleaseServed(
+            String release, @TempDir Path released, @TempDir Path home) throws IOException {
+        Path fixture = FIXTURES.resolve(release);
+        ReleasedData.tar("-xzf", fixture.resolve(ReleasedData.ARCHIVE).toString(), "-C", released.toString());
+        List<String> content = ReleasedBucket.checkpointContent(fixture);
         Files.createDirectory(home.resolve(ReleasedData.BUCKET));
         try (var data = new ReleasedData(home, Map.of())) {
             data.awaitReady();

@@ -18,7 +18,8 @@ public record Release(Path directory) {
     public static final String SECOND = "fc2caed";
     public static final String THIRD = "4f9dc50";
     public static final String FOURTH = "4f48bef";
-    public static final List<String> ALL = List.of(FIRST, SECOND, THIRD, FOURTH);
+    public static final String FIFTH = "6c0e920";
+    public static final List<String> ALL = List.of(FIRST, SECOND, THIRD, FOURTH, FIFTH);
 
     /**
      * Never released: unloading a copy of Netty's native library unbinds the native methods of this JVM's own Netty.
