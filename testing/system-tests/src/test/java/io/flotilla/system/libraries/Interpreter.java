@@ -11,7 +11,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** What runs a library. The two Pythons have the oldest and the newest grpcio. */
-enum Interpreter {
+public enum Interpreter {
     DEBIAN_PYTHON("/usr/bin/python3"),
     CONDA_PYTHON(Repository.ROOT.resolve("target/python-grpcio/bin/python").toString()),
     NODE("node");
@@ -25,14 +25,14 @@ enum Interpreter {
     }
 
     /** Skips the test if the libraries are not set up, except in CI. */
-    static void requireAll() {
+    public static void requireAll() {
         boolean ready =
                 Files.exists(Path.of(CONDA_PYTHON.command)) && Files.exists(Repository.ROOT.resolve("sdk/node/dist"));
         assumeTrue(ready || System.getenv("CI") != null, "run scripts/check-examples.sh first");
     }
 
     /** The first code block in this language after the heading. */
-    String snippet(String page, String heading) throws IOException {
+    public String snippet(String page, String heading) throws IOException {
         String language = this == NODE ? "js" : "python";
         Matcher block = Pattern.compile("(?s)# " + heading + "\n.*?```" + language + "\n(.*?)```")
                 .matcher(Files.readString(Repository.ROOT.resolve(page)));
@@ -41,7 +41,7 @@ enum Interpreter {
     }
 
     /** Writes a program into the folder, and returns the command that runs it. */
-    String program(Path folder, String source) throws IOException {
+    public String program(Path folder, String source) throws IOException {
         return command + " "
                 + Files.writeString(Files.createTempFile(folder, "program", this == NODE ? ".mjs" : ".py"), source);
     }
