@@ -135,8 +135,8 @@ old_number=${old%-SNAPSHOT} new_number=${new%-SNAPSHOT}
 check_version
 check_checkout
 if is_snapshot "$new"; then version_only=true; fi
-# The packages of a tag can always be built again.
-if ! $version_only && [ -z "$tagged" ]; then check_ready; fi
+# The packages of a tagged release can always be built again.
+if ! $version_only && { [ -z "$tagged" ] || [ "$new" != "$old" ]; }; then check_ready; fi
 
 # A second work tree has nothing of an earlier build, and keeps a failure out of the checkout.
 rm -rf "$work"

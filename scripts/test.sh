@@ -4,7 +4,7 @@
 #
 # Usage: test.sh [--checks] [--compatibility] [--system] [--all | --shard [N] [--list] | --fast] [--no-containers] [--minutes M]
 #                [--seeds N] [--mutants] [--kafka] [--packages] [--keep-going] [--jdk DIR]
-#        test.sh (--changed [BASE] | --stale) [--within MINUTES] [--list] [--keep-going] [--jdk DIR]
+#        test.sh (--changed [BASE] | --stale) [--within MINUTES] [--list] [--keep-going]
 #
 # The full suite includes the first three options, and adds the slow tests, all multi-process tests, the examples, the web console, the
 # container tests and the simulator. It needs a container engine, and root for the tests with ssh hosts, network faults or disk faults.
@@ -38,7 +38,7 @@ set -euo pipefail
 ci_setting() { read_properties "$FLOTILLA_ROOT/.ci/shard" | sed -n "s/^$1=//p" | grep . || die ".ci/shard has no line '$1=N'"; }
 
 shard='' list=false all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false with_packages=false
-checks=false compatibility=false system=false keep_going=false whole_shard='' plan='' changed='' base='' within=''
+checks=false compatibility=false system=false keep_going=false jdk='' whole_shard='' plan='' changed='' base='' within=''
 while [ $# -gt 0 ]; do
   case "$1" in
     --changed)
@@ -72,7 +72,8 @@ while [ $# -gt 0 ]; do
     --kafka) full=true kafka=true; shift ;;
     --packages) full=true with_packages=true; shift ;;
     --jdk)
-      export JAVA_HOME=${2:?--jdk needs a folder}
+      jdk=${2:?--jdk needs a folder}
+      export JAVA_HOME=$jdk
       [ -x "$JAVA_HOME/bin/javac" ] || die "--jdk $JAVA_HOME: there is no JDK in it"
       shift 2
       ;;

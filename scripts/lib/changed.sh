@@ -69,6 +69,7 @@ run_batch() {
     class)
       plan=$*
       fetch_missing_peers || say "could not download Kafka's jars"
+      if needs_releases; then step "releases" build_releases; fi
       step "$(printf '%s\n' "${@:2}" | sed 's/.*[.]//' | paste -sd' ' -)" run_classes "${@:2}"
       ;;
     scenario)
@@ -123,6 +124,7 @@ left_out() {
 test_changed() {
   local command="scripts/test.sh $changed${base:+ $base}" unproven='' unable='' first_seed
   [ -e .git ] || die "$changed needs a git checkout"
+  [ -z "$jdk" ] || die "$changed skips what has passed on any JDK; to test on $jdk, run test.sh --jdk without $changed"
   if [ "$changed" = --stale ]; then within=${within:-0}; else within=${within:-10}; fi
   [[ $within =~ ^(0|[1-9][0-9]{0,3})$ ]] || die "--within $within: must be a whole number of minutes, or 0 for no limit"
   mkdir -p target && touch "$local_record"

@@ -173,7 +173,16 @@ fetch_other_peers() {
   if $kafka && runs_class FlinkExactlyOnceTest; then fetch_flink; fi
 }
 
-# A test compiles the releases that it lacks, but all of them together could exceed its timeout.
+# Whether a selected class runs a release.
+needs_releases() {
+  local name
+  while read -r name; do
+    ! runs_class "${name##*.}" || return 0
+  done < <(awk '!/^#/ && $3 == "class" && $5 ~ /(^|,)releases/ { print $4 }' .ci/plan)
+  false
+}
+
+# Before the tests: a test compiles the releases that it lacks, but all of them together could exceed its timeout.
 build_releases() { scripts/build-release.sh --list | logged xargs -n 1 scripts/build-release.sh; }
 
 start_engine() {
@@ -234,7 +243,7 @@ tools_lane() {
   # Last, so that the build has usually downloaded what both Maven processes need.
   step "format" check_format
   if $full; then step "Kafka's jars" fetch_peers; fi
-  if $full && runs_class ReleasedClientsTest; then step "releases" build_releases; fi
+  if $full && needs_releases; then step "releases" build_releases; fi
 }
 
 tests_lane() {
