@@ -60,7 +60,7 @@
     <skipTests>false</skipTests>
     <!-- The scenarios need a container engine and take minutes. -->
     <skipChaosTests>true</skipChaosTests>
-    <!-- The class archive halves the startup time of nodes and tools, but takes as long to create as the code takes to compile. -->
+    <!-- The class archive shortens the startup of nodes and tools, but takes as long to create as the code takes to compile. -->
     <skipClassArchive>true</skipClassArchive>
     <!-- Only the modules whose types applications use have Javadoc. -->
     <skipJavadoc>true</skipJavadoc>

@@ -3,7 +3,7 @@
 #
 # Usage: build.sh [--archive] [--chaos] [--bench]
 #
-#   --archive  also create the class archive, which halves the startup time of nodes and tools
+#   --archive  also create the class archive, which shortens the startup of nodes and tools
 #   --chaos    also build the chaos harness and the simulator
 #   --bench    also build the benchmark, and the class archive that its nodes use
 #
