@@ -578,6 +578,7 @@ final class RaftNode {
     void close(boolean takeFinalSnapshot) {
         machine.release();
         try (lock) {
+            CacheEviction.of(division.getRaftLog()).close();
             server.close();
             // In any other state the close has not finished, and entries may still be applied.
             if (takeFinalSnapshot
