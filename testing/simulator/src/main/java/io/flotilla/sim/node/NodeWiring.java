@@ -142,25 +142,7 @@ public final class NodeWiring {
 
     private void open() {
         Random random = node.random();
-        for (Drive drive : node.drives()) {
-            directories.add(LogDirectory.open(
-                    drive.disk(),
-                    new DirectorySettings(
-                            NodeSettings.CLUSTER_ID,
-                            node.id(),
-                            new DirectoryId(new UUID(random.nextLong(), random.nextLong())),
-                            new LogConfig(
-                                    env.settings().segmentBytes(),
-                                    INDEX_INTERVAL_BYTES,
-                                    producers.limits(),
-                                    LogConfig.DEFAULT.segmentMs(),
-                                    new RetentionPolicy(RETENTION_MS, RetentionPolicy.UNLIMITED, DELETE_DELAY_MS)),
-                            env.settings().freeBytesMin()),
-                    drive.flushExecutor(new TaskThread(process, node.delays()::syncNanos)),
-                    drive.flushExecutor(sync -> process.at(node.delays().syncNanos(), sync)),
-                    Runnable::run,
-                    cause -> onFailure(drive, cause)));
-        }
+        openDirectories(random);
         LogManager logs = new LogManager(directories);
         logs.recover(directory -> Runnable::run).toCompletableFuture().join();
         boolean parks = env.world().random("share memory").nextInt(3) > 0;
@@ -200,6 +182,28 @@ public final class NodeWiring {
         listenForClients(made, security);
         scheduleMaintenance(made, context.clock());
         made.start();
+    }
+
+    private void openDirectories(Random random) {
+        for (Drive drive : node.drives()) {
+            directories.add(LogDirectory.open(
+                    drive.disk(),
+                    new DirectorySettings(
+                            NodeSettings.CLUSTER_ID,
+                            node.id(),
+                            new DirectoryId(new UUID(random.nextLong(), random.nextLong())),
+                            new LogConfig(
+                                    env.settings().segmentBytes(),
+                                    INDEX_INTERVAL_BYTES,
+                                    producers.limits(),
+                                    LogConfig.DEFAULT.segmentMs(),
+                                    new RetentionPolicy(RETENTION_MS, RetentionPolicy.UNLIMITED, DELETE_DELAY_MS)),
+                            env.settings().freeBytesMin()),
+                    drive.flushExecutor(new TaskThread(process, node.delays()::syncNanos)),
+                    drive.flushExecutor(sync -> process.at(node.delays().syncNanos(), sync)),
+                    Runnable::run,
+                    cause -> onFailure(drive, cause)));
+        }
     }
 
     private void listenForClients(Broker made, NodeSecurity security) {
@@ -381,12 +385,12 @@ public final class NodeWiring {
         });
     }
 
-    /** Compacts every few seconds, so that a run has many compactions, and crashes interrupt some of them. */
     /** The broker's estimate of the time; that of the machine until the broker exists. */
     long brokerWallMs() {
         return (brokerClock == null ? process.clock() : brokerClock).wallMs();
     }
 
+    /** Compacts every few seconds, so that a run has many compactions, and crashes interrupt some of them. */
     private void clean(Clock clock) {
         LogCleaner cleaner = new LogCleaner(directories, KEY_BYTES, bytes -> !stopping, clock);
         new TaskThread(process).every(CLEANING_NANOS, () -> {
