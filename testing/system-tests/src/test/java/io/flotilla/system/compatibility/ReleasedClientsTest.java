@@ -28,33 +28,6 @@ class ReleasedClientsTest extends MixedEncodingsTest {
     private static final String PRINT =
             "def process(records):\n    for record in records: print(record.value.decode(), flush=True)\n";
 
-    /** Writes and acknowledges 1,000 records at a time, and prints how long it waited for each batch. */
-    private static final String COLLECTS_RECORDS = """
-            requests, batch, since = queue.Queue(), [], None
-            requests.put(ConsumeRequest(subscribe=Subscribe(group="collector", topics=["orders"])))
-            for response in stub.Consume(iter(requests.get, None)):
-                since = since or time.monotonic()
-                batch += response.records
-                if len(batch) >= 1000:
-                    print(time.monotonic() - since, flush=True)
-                    time.sleep(8)
-                    batch = []
-                if not batch or not response.records:
-                    requests.put(ConsumeRequest(ack=response.delivery_id))
-            """;
-
-    private static final String COLLECTS_JOBS = """
-            requests, batch = queue.Queue(), []
-            requests.put(ReceiveStreamRequest(subscribe=QueueSubscription(group="jobs", topics=["jobs"])))
-            for response in stub.ReceiveStream(iter(requests.get, None)):
-                if response.confirmed_request:
-                    print(sum(not result.HasField("error") for result in response.results), "accepted", flush=True)
-                batch += response.records
-                if len(batch) >= 100:
-                    requests.put(ReceiveStreamRequest(acknowledgements=[Acknowledgement(receipt=j.receipt) for j in batch]))
-                    batch = []
-            """;
-
     @Override
     List<String> releases() {
         return Release.ALL;
@@ -92,8 +65,8 @@ class ReleasedClientsTest extends MixedEncodingsTest {
             publish(programs, prefix, "orders", 2_000);
             publish(programs, prefix, "jobs", 3);
 
-            String copy =
-                    "requests = queue.Queue()\ndef process(records): return [PublishRecord(value=r.value) for r in records]\n";
+            String copy = "requests = queue.Queue()\n"
+                    + "def process(records): return [PublishRecord(value=r.value) for r in records]\n";
             var copier = programs.onTheGuidesStub(copy + programs.snippet("Exactly-once processing"), prefix);
             await(copier, "it has committed", () -> committed(prefix + "-billing") == 2_000);
             String read = PRINT + programs.snippet("Reading").replace("\"orders\"", "\"invoices\"");
@@ -155,13 +128,13 @@ class ReleasedClientsTest extends MixedEncodingsTest {
             publish(programs, "paced", "jobs", 100);
             String loop = programs.snippet("Consuming in a group");
 
-            var writer =
-                    programs.onTheGuidesStub("def process(records): time.sleep(6 if records else 0)\n" + loop, "paced");
+            String imports = "from slow_consumers import *\n";
+            var writer = programs.onTheGuidesStub(imports + "process = write_in_bulk\n" + loop, "paced");
             var slow = programs.onTheGuidesStub(
-                    "def process(records): time.sleep(0.15 * len(records))\n" + loop.replace("\"billing\"", "\"slow\""),
-                    "paced");
-            var collector = programs.onTheGuidesStub(COLLECTS_RECORDS, "paced");
-            var worker = programs.onTheGuidesStub(COLLECTS_JOBS, "paced");
+                    imports + "process = handle_each\n" + loop.replace("billing", "slow"), "paced");
+            var collector =
+                    programs.onTheGuidesStub(imports + "collect_records(stub, 'paced-orders', 'collector')", "paced");
+            var worker = programs.onTheGuidesStub(imports + "collect_jobs(stub, 'paced-jobs')", "paced");
 
             await(worker, "it has accepted its batch", () -> worker.output().contains("100 accepted"));
             await(collector, "it has committed two batches", () -> committed("collector") >= 2_000);
@@ -194,9 +167,10 @@ class ReleasedClientsTest extends MixedEncodingsTest {
     /** The values count from 0. */
     private static void publish(ReleasedPrograms programs, String prefix, String topic, int records)
             throws IOException {
-        String batches =
-                "batches = [[PublishRecord(value=b'%%d' %% i) for i in range(n, min(n + 1000, %1$d))] for n in range(0, %1$d, 1000)]\n"
-                        .formatted(records);
+        String batches = """
+                values = [PublishRecord(value=str(i).encode()) for i in range(%d)]
+                batches = [values[n:n + 1000] for n in range(0, len(values), 1000)]
+                """.formatted(records);
         String program = programs.snippet("Retries without duplicates").replace("\"orders\"", "\"" + topic + "\"");
         programs.onTheGuidesStub(batches + program, prefix).finish();
     }

@@ -84,7 +84,7 @@ final class ReleasedPrograms implements AutoCloseable {
 
     private ClientProcess start(String command) throws IOException {
         var program = new ClientProcess(
-                "env PYTHONPATH=" + root.resolve("sdk/python") + " " + command,
+                "env PYTHONPATH=" + root.resolve("sdk/python") + ":testing/system-tests/src/test/clients " + command,
                 Files.createTempFile(root, "program", ".out"));
         running.add(program);
         return program;
