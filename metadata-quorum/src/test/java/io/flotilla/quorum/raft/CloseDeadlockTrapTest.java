@@ -8,10 +8,12 @@ import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.server.raftlog.RaftLogBase;
+import org.apache.ratis.util.AwaitToRun;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +35,8 @@ class CloseDeadlockTrapTest {
                     .start(new JournalCore());
             RaftLog log = ((RaftServer.Division) field(RaftNode.class, "division", node)).getRaftLog();
             var lock = (ReentrantReadWriteLock) field(RaftLogBase.class, "lock", log);
-            overfillCache(log);
+            AwaitToRun eviction = CacheEviction.of(log);
+            Thread evicting = (Thread) ((AtomicReference<?>) field(AwaitToRun.class, "daemon", eviction)).get();
             CompletableFuture<Void> closed;
 
             // The lock is fair, so the close gets it before the eviction does.
@@ -41,8 +44,11 @@ class CloseDeadlockTrapTest {
             try {
                 closed = CompletableFuture.runAsync(() -> node.close(false));
                 Await.until("the close waits for the lock", lock::hasQueuedThreads);
-                CacheEviction.of(log).signal();
-                Await.until("the eviction waits too, or has stopped", () -> lock.getQueueLength() > 1 || !evicts(log));
+                overfillCache(log);
+                eviction.signal();
+                Await.until(
+                        "the eviction waits too, or has stopped",
+                        () -> lock.getQueueLength() > 1 || !evicting.isAlive());
             } finally {
                 lock.readLock().unlock();
             }
@@ -56,12 +62,6 @@ class CloseDeadlockTrapTest {
         Field limit = cache.getClass().getDeclaredField("maxCachedSegments");
         limit.setAccessible(true);
         limit.setInt(cache, -1);
-    }
-
-    private static boolean evicts(RaftLog log) {
-        String name = CacheEviction.of(log).toString();
-        return Thread.getAllStackTraces().keySet().stream()
-                .anyMatch(thread -> thread.getName().equals(name));
     }
 
     private static Object field(Class<?> type, String name, Object owner) throws ReflectiveOperationException {
