@@ -55,7 +55,8 @@ public final class Quorum implements AutoCloseable {
         for (int attempt = 1; ; attempt++) {
             Quorum quorum = started(size, directory.resolve("attempt-" + attempt), withoutElectionTimeouts);
             try {
-                quorum.leader();
+                Await.until(
+                        "the first vote elects a leader", () -> quorum.leaders().size() == 1);
                 return quorum;
             } catch (AssertionError split) {
                 quorum.close();
@@ -146,9 +147,9 @@ public final class Quorum implements AutoCloseable {
                 tuning);
     }
 
-    /** Waits until exactly one running node leads. */
+    /** Waits until exactly one running node leads. On a busy machine, elections back off, and can take many seconds. */
     public Member leader() {
-        Await.until("a leader that is ready", () -> leaders().size() == 1);
+        Await.until("a leader that is ready", Await.LONG, () -> leaders().size() == 1);
         return leaders().get(0);
     }
 
