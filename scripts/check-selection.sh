@@ -143,6 +143,7 @@ check_changed() {
   write broker/kv/Code.java
   FAIL=unit.Default refuses 'not started (4 items' scripts/test.sh --changed
   FAIL=kv.Short refuses 'class: Short' scripts/test.sh --changed
+  FAIL=kv.Short refuses 'or failed (1 items' env SECONDS=700 scripts/test.sh --changed # the default tests took all the time
   SKIP=kv.Short SLOW=200 passes scripts/test.sh --changed
   says 'skipped tests for lack of root or tools (1 items'
   says 'for lack of time (1 items, 490 s)'

@@ -93,6 +93,8 @@ run_batch() {
 fitting() {
   local left=$((within * 60 - SECONDS - start_seconds)) releases=0 release
   [ "$within" != 0 ] || left=1000000
+  # On a slow machine the default tests take all the time, and the command would pass without any test of the touched features.
+  if $first_batch && [ "$left" -lt $batch_seconds ]; then left=$batch_seconds; fi
   for release in $(scripts/build-release.sh --list); do
     [ -d "target/releases/${release:0:7}/lib" ] || releases=$releases_seconds
   done
@@ -100,12 +102,13 @@ fitting() {
 }
 
 run_queue() {
-  local batch names passed
+  local batch names passed first_batch=true
   while $held || $keep_going; do
     batch=$(fitting | awk 'NR == 1 { kind = $2 } $2 == kind' | fit $batch_seconds 0 in-order)
     [ -n "$batch" ] || break
     read -ra names <<<"$(awk 'NR == 1 { printf "%s", $2 } { printf " %s", $3 }' <<<"$batch")"
     run_batch "${names[@]}"
+    first_batch=false
     queue=$(except "$(item_names <<<"$batch")" 2 <<<"$queue")
     passed=$(items_passed)
     unproven+=$(except "$passed" 2 <<<"$batch")$'\n'
