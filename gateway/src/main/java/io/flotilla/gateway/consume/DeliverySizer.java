@@ -42,7 +42,8 @@ final class DeliverySizer {
     }
 
     /** The client took this long for these records. The budget grows as in TCP's slow start, and shrinks at once. */
-    void onSample(long records, long nanos) {
+    void onSample(long records, long elapsedNanos) {
+        double nanos = (double) elapsedNanos;
         boolean comparable = records >= 2 * referenceRecords || 2 * records <= referenceRecords;
         if (comparable && referenceRecords > 0) {
             double recordNanos = (nanos - referenceNanos) / (records - referenceRecords);
