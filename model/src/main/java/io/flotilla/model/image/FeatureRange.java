@@ -7,7 +7,7 @@ import java.util.Optional;
 /** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
     /** The levels that this version supports. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 16);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 17);
 
     /** From this level on: reassignments, planned leader changes and dynamic broker configs. */
     public static final int OPERATIONS = 2;
@@ -166,6 +166,9 @@ public record FeatureRange(int min, int max) {
 
     /** From this level on: every broker accepts compressed batches in Kafka's encoding from gRPC producers. */
     public static final int KAFKA_PRODUCE = 16;
+
+    /** From this level on: the metadata holds the values of the server keys that concern the whole cluster. */
+    public static final int CLUSTER_SETTINGS = 17;
 
     public FeatureRange {
         if (min < 1 || max < min) {
