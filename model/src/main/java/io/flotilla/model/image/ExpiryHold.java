@@ -48,11 +48,11 @@ public record ExpiryHold(Map<String, String> savedDefaults) {
     }
 
     /**
-     * The topic as its logs see it: during a hold, with neither retention nor compaction. Local retention and the
-     * deletion of a queue's finished jobs lose nothing, so they continue.
+     * The topic as its logs see it: during a hold or its own restore, with neither retention nor compaction. Local
+     * retention and the deletion of a queue's finished jobs lose nothing, so they continue.
      */
     public static TopicImage applyTo(TopicImage topic, MetadataImage image) {
-        if (!isIn(image) || image.isInternalTopic(topic.name())) {
+        if (!(isIn(image) || topic.isRestoring()) || image.isInternalTopic(topic.name())) {
             return topic;
         }
         Optional<String> never = Optional.of(Long.toString(Long.MAX_VALUE));

@@ -22,6 +22,20 @@ class ExpiryHoldTest {
     }
 
     @Test
+    void topicIsHeldWhileItIsBeingRestored() {
+        var restore = new TopicRestore("0-a/1", new TopicId(new UUID(2, 2)), false);
+        TopicImage complete = topic("orders").withRestore(restore.completed());
+
+        LogSettings held = ExpiryHold.applyTo(topic("orders").withRestore(restore), MetadataImage.EMPTY)
+                .settings()
+                .log();
+
+        assertThat(held.retentionMs()).hasValue(-1);
+        assertThat(held.compaction().lagMsMin()).hasValue(Long.MAX_VALUE);
+        assertThat(ExpiryHold.applyTo(complete, MetadataImage.EMPTY)).isEqualTo(complete);
+    }
+
+    @Test
     void internalTopicIsStillCompacted() {
         TopicImage offsets = topic("__consumer_offsets");
 
