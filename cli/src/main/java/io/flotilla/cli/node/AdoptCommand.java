@@ -52,14 +52,17 @@ final class AdoptCommand implements Callable<Integer> {
             List<RemoteStorageDescription.Pin> pins = expiryOnly ? List.of() : admin.listBlockingPins();
             if (dryRun) {
                 if (!expiryOnly && !storage.inherited().isEmpty()) {
-                    say("Adopting would delete the checkpoints of the generations " + storage.inherited()
+                    say("Adopting would delete the checkpoints in the folders " + storage.inherited()
                             + ". Whether their clusters have stopped is checked only then.");
                 }
                 report(pins);
                 return 0;
             } else if (!expiryOnly) {
                 List<String> adopted = admin.adoptRemoteStorage();
-                say(adopted.isEmpty() ? "There is no earlier generation." : "Adopted the generations " + adopted + ".");
+                say(
+                        adopted.isEmpty()
+                                ? "There is no earlier folder to adopt."
+                                : "Adopted the folders " + adopted + ".");
                 if (!adopted.isEmpty() && pins.isEmpty()) {
                     say("The next sweeps delete their checkpoints.");
                 }
@@ -76,7 +79,7 @@ final class AdoptCommand implements Callable<Integer> {
 
     private void report(List<RemoteStorageDescription.Pin> pins) {
         if (!pins.isEmpty()) {
-            say("No object of a generation is deleted while it has a pin. To remove the pins:");
+            say("No object in a folder is deleted while the folder has a pin. To remove the pins:");
         }
         for (var pin : pins) {
             say("  flotilla backup unpin --config FILE --checkpoint " + pin.checkpoint() + " --name " + pin.name());
@@ -109,7 +112,7 @@ final class AdoptCommand implements Callable<Integer> {
         say(preview.lines.isEmpty() ? "No record is due to expire." : "Retention will delete records of these topics:");
         preview.lines.forEach(line -> say("  " + line));
         if (savedDefaults.isEmpty()) {
-            say("The checkpoint had no settings, so check that the brokers' retention is the original's.");
+            say("The backup had no settings, so check that the brokers' retention is the original's.");
         }
         say("The offsets of groups that were empty for offsets.retention.minutes expire too.");
         if (!preview.doubtful.isEmpty() && !force) {
