@@ -8,7 +8,7 @@ import java.util.Map;
  *
  * @param generation the folder to which it writes; empty if it writes to none
  * @param inherited the earlier generations that await adoption
- * @param expiryHeld whether nothing expires, as from the restore of a checkpoint until its adoption
+ * @param expiryHeld whether nothing expires, as from the restore of a cluster until its adoption
  * @param savedDefaults during a hold, the original cluster's cleanup.policy, retention.bytes and retention.ms; empty if
  *     they were not saved
  * @param hiddenTopics during a hold, the number of topics that the caller may not describe

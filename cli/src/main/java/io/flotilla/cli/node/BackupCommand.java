@@ -396,7 +396,6 @@ public final class BackupCommand {
                 var file = new NodeFile(node.file, node.overrides, System.getenv());
                 RestoreOptions options = more.toRestore(source.checkpoint, generation);
                 sayRestored(config, new CheckpointRestore(file, bucket(store, config), options, this::say).run());
-                say("Nothing will expire until you run flotilla backup adopt.");
             }
         } else if (rejoin) {
             new NodeRestore(config, source.backup).rejoin();
@@ -424,6 +423,7 @@ public final class BackupCommand {
     private void sayRestored(NodeConfig config, int generation) {
         say("Restored node " + config.nodeId() + " in generation " + generation
                 + ". Start the nodes once all of them are restored.");
+        say("Nothing will expire until you run flotilla backup adopt.");
     }
 
     private void require(boolean holds, String command, String usageError) {

@@ -75,6 +75,11 @@ public final class ControllerState implements ReplicatedCore {
         return new StateSnapshot(image, appliedTerm, appliedIndex)::writeTo;
     }
 
+    /** As {@link #capture()}, with other metadata. */
+    public CapturedState captureAs(MetadataImage replacement) {
+        return new StateSnapshot(replacement, appliedTerm, appliedIndex)::writeTo;
+    }
+
     /** The initial state of a quorum whose metadata comes from no log. */
     public static CapturedState capture(MetadataImage image) {
         return new StateSnapshot(image, 0, 0)::writeTo;

@@ -244,7 +244,7 @@ public final class CheckpointRestore {
         if (isVoter) {
             UUID quorum = quorumId(plan);
             // From the first broker's settings, because all voters must write the same metadata.
-            MetadataImage held = RestoredSettings.of(saved, -1).hold().addTo(assigned);
+            MetadataImage held = RestoredSettings.of(saved, -1).applyTo(assigned);
             if (options.readOnly()) {
                 held = held.withBrokerConfigs(held.brokerConfigs()
                         .with(BrokerConfigsImage.MARKS, BrokerConfigsImage.READ_ONLY_MARK, Optional.of("true")));

@@ -3,6 +3,7 @@ package io.flotilla.server.backup;
 import com.google.common.io.Closer;
 import com.google.common.primitives.Ints;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.ExpiryHold;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
@@ -22,6 +23,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -235,18 +237,26 @@ public final class ClusterBackup implements AutoCloseable {
      */
     void formatVoter(Path directory, int nodeId, List<Voter> voters, int generation) throws IOException {
         Survivor source = newest.voter();
-        String inputs = List.of(source.identity().quorumId(), source.term(), source.index(), generation, voters)
+        // An earlier release sets no hold, so its voters must not join these.
+        String inputs = List.of(
+                        source.identity().quorumId(),
+                        source.term(),
+                        source.index(),
+                        generation,
+                        voters,
+                        ExpiryHold.MARK)
                 .toString();
         UUID quorum = UUID.nameUUIDFromBytes(inputs.getBytes(StandardCharsets.UTF_8));
         while (generation() < generation) {
             newest.state().beginHistory(quorum.toString());
         }
+        MetadataImage held = new RestoredSettings(Optional.empty(), image()).applyTo(image());
         newest.storage()
                 .formatVoter(
                         directory,
                         new NodeIdentity(clusterId(), nodeId, quorum),
                         voters,
-                        newest.state().capture());
+                        newest.state().captureAs(held));
     }
 
     @Override

@@ -23,7 +23,8 @@ import java.util.regex.Pattern;
 /**
  * The static settings that a checkpoint saves, as they apply to one restored node.
  *
- * @param saved those of the same broker, or else of the first; empty for a checkpoint of version 0.4.0
+ * @param saved those of the same broker, or else of the first; empty for an offline backup, and for a checkpoint of
+ *     version 0.4.0
  */
 public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage image) {
     /** Keys that describe the host, its addresses, its files or its share of the hardware, and not the data. */
@@ -152,7 +153,8 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
         return values;
     }
 
-    ExpiryHold hold() {
+    /** The metadata with which a restored cluster starts, from either kind of backup. */
+    MetadataImage applyTo(MetadataImage restored) {
         Map<String, String> defaults = new TreeMap<>();
         if (saved.isPresent()) {
             LogDefaults.of(ServerProperties.of("the checkpoint", values(), Map.of())).ofTopics().stream()
@@ -161,6 +163,6 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
                             .isPresent())
                     .forEach(setting -> defaults.put(setting.key(), setting.value()));
         }
-        return new ExpiryHold(defaults);
+        return new ExpiryHold(defaults).addTo(restored);
     }
 }

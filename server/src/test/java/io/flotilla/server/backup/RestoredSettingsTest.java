@@ -76,9 +76,9 @@ class RestoredSettingsTest {
 
     @Test
     void holdHasTheDefaultsThatDecideExpiry() throws IOException {
-        ExpiryHold hold = saved("log.retention.hours=2").hold();
+        MetadataImage held = saved("log.retention.hours=2").applyTo(MetadataImage.EMPTY);
 
-        assertThat(ExpiryHold.of(hold.addTo(MetadataImage.EMPTY)).orElseThrow().savedDefaults())
+        assertThat(ExpiryHold.of(held).orElseThrow().savedDefaults())
                 .isEqualTo(Map.of("retention.ms", "7200000", "retention.bytes", "-1", "cleanup.policy", "delete"));
     }
 

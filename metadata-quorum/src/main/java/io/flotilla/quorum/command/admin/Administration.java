@@ -2,6 +2,7 @@ package io.flotilla.quorum.command.admin;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.ExpiryHold;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
@@ -108,7 +109,8 @@ public final class Administration {
             case GROW_OFFSETS_TOPIC -> FeatureRange.KAFKA_PARITY;
             case REBALANCE, UNREGISTER_BROKER -> FeatureRange.BROKER_REMOVAL;
             case MIRROR -> FeatureRange.MIRRORS;
-            case REMOTE_STORAGE -> FeatureRange.REMOTE_STORAGE;
+            // The restore of an offline backup sets a hold at any level, and this operation ends it.
+            case REMOTE_STORAGE -> ExpiryHold.isIn(image) ? 0 : FeatureRange.REMOTE_STORAGE;
             case TOPIC_RESTORE -> FeatureRange.TOPIC_RESTORE;
             default -> FeatureRange.OPERATIONS;
         };

@@ -8,12 +8,15 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.NodeProcess;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
@@ -100,6 +103,49 @@ class ReleasedDataTest {
                     .isEqualTo(Files.readAllLines(fixture.resolve(ReleasedCoordinators.STATE)));
             ReleasedMirror.assertPaused(data);
         }
+    }
+
+    /** This build stops the node cleanly, as a backup requires, and leaves its feature level alone. */
+    @ParameterizedTest
+    @CsvSource({"c89dc94, 2", "4f9dc50, 14", "6c0e920, 16"})
+    void offlineRestoreIsHeldAndAdoptedAtTheReleasedLevel(String release, int level) throws IOException {
+        Path fixture = unpack(release);
+        try (var data = new ReleasedData(home, Map.of())) {
+            data.awaitReady();
+            data.node().stop();
+        }
+        var properties = ReleasedData.properties(
+                home, Map.of("log.dirs", home.resolve("restored").toString()));
+        String config = Files.write(
+                        home.resolve("restored.properties"),
+                        properties.entrySet().stream().map(Object::toString).toList())
+                .toString();
+        String backup = home.resolve("backup").toString();
+        backup("create", "--config", config, "--override", "log.dirs=" + home.resolve("data"), "--to", backup);
+        backup("restore", "--config", config, "--from", backup, "--generation", "1");
+
+        try (var data = new ReleasedData(new NodeProcess(home, properties))) {
+            data.awaitReady();
+            assertThat(data.content())
+                    .containsExactlyElementsOf(Files.readAllLines(fixture.resolve(ReleasedData.CONTENT)));
+            assertThat(data.admin().describeRemoteStorage().expiryHeld()).isTrue();
+            String address = data.config(Map.of()).get("bootstrap.servers");
+            assertThat(backup("adopt", "--bootstrap-server", address, level < 16 ? "--force" : "--expiry-only"))
+                    .contains("Expiry has resumed")
+                    .doesNotContain("cannot find out");
+            Await.until(
+                    "the hold has ended",
+                    ReleasedData.TIMEOUT,
+                    () -> !data.admin().describeRemoteStorage().expiryHeld());
+            assertThat(data.admin().describeFeatures().level()).isEqualTo(level);
+        }
+    }
+
+    private static String backup(String... args) {
+        var command =
+                Command.run(Stream.concat(Stream.of("backup"), Stream.of(args)).toArray(String[]::new));
+        assertThat(command.code()).as(command.output()).isZero();
+        return command.output();
     }
 
     @Test

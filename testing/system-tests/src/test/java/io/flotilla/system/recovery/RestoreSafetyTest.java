@@ -16,17 +16,22 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
 import io.flotilla.system.support.Command;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.RemoteFixture;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A restore deletes nothing, and starts no cluster that differs from the original without saying so. */
 @Tag("slow")
@@ -53,7 +58,7 @@ class RestoreSafetyTest extends RestoreFixture {
         assertThat(succeeds(adopt(copy)))
                 .contains("short: up to 1 records", "Adopted", "Expiry has resumed")
                 .doesNotContain("bills");
-        awaitEmpty(copy, new TopicPartition("short", 0));
+        awaitStart(copy, new TopicPartition("short", 0), 1);
         assertThat(read(copy.cluster(), "bills", 0, 1)).containsExactly("old");
     }
 
@@ -76,8 +81,33 @@ class RestoreSafetyTest extends RestoreFixture {
         assertThat(read(copy.cluster(), "bills", 0, 1)).containsExactly("old");
 
         succeeds(adopt(copy, "--force"));
-        awaitEmpty(copy, BILLS);
+        awaitStart(copy, BILLS, 1);
         assertThat(held(copy)).isZero();
+    }
+
+    @Test
+    void offlineRestoreHoldsExpiryUnderADynamicDefaultAndATopicsOwnRetention(@TempDir Path backup) throws IOException {
+        var cluster = open(InProcessCluster.ofNodes(1, Map.of("log.retention.check.interval.ms", "3600000")));
+        Site site = new Site(cluster, new BackupTool(cluster));
+        site.cluster().start().createTopic(new NewTopic("bills", 1, 1));
+        site.cluster().createTopic(new NewTopic("own", 1, 1).withConfigs(Map.of("retention.ms", "60000")));
+        alterDefault(site, "log.retention.ms=60000");
+        writeMonthOldRecords(site, "bills", 1, 100);
+        writeMonthOldRecords(site, "own", 1, 100);
+        site.cluster().stop(1);
+        succeeds(site.tool().create(1, backup));
+        site.tool().loseDisk(1);
+
+        site.tool().configure(1, false, Map.of("log.retention.check.interval.ms", "1", "log.retention.ms", "-1"));
+        String restored = succeeds(site.tool().restore(1, backup, "--generation", "1", "--keep-voters"));
+        site.cluster().start();
+
+        assertThat(succeeds(adopt(site, "--dry-run"))).contains("bills: up to 100 records", "own: up to 100 records");
+        assertThat(restored).contains("Nothing will expire until you run flotilla backup adopt");
+        alterDefault(site, "log.retention.ms=-1");
+        assertThat(succeeds(adopt(site))).contains("Expiry has resumed").doesNotContain("bills");
+        awaitStart(site, new TopicPartition("own", 0), 100);
+        assertThat(read(site.cluster(), "bills", 0, 100)).hasSize(100);
     }
 
     @Test
@@ -295,6 +325,21 @@ class RestoreSafetyTest extends RestoreFixture {
         RemoteFixture.expireHeartbeats(bucket);
     }
 
+    private static void writeMonthOldRecords(Site site, String topic, int partitions, int count) {
+        long monthAgoMs = Instant.now().minus(Duration.ofDays(30)).toEpochMilli();
+        try (var producer = new Producer(site.cluster().config(Map.of()))) {
+            IntStream.range(0, count)
+                    .mapToObj(i -> producer.send(record(topic, i % partitions, monthAgoMs, "old")))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+    }
+
+    private static void alterDefault(Site site, String config) {
+        String command = "configs --alter --entity-type brokers --entity-default --add-config " + config;
+        succeeds(Command.run((command + " --bootstrap-server " + site.cluster().address(1)).split(" ", -1)));
+    }
+
     private static ProducerRecord record(String topic, int partition, long timestampMs, String value) {
         return new ProducerRecord(topic, partition, timestampMs, null, value.getBytes(UTF_8), List.of());
     }
@@ -309,7 +354,7 @@ class RestoreSafetyTest extends RestoreFixture {
         return Scrape.of(site.cluster().layout().http(1)).value("flotilla_restore_expiry_held");
     }
 
-    private static void awaitEmpty(Site site, TopicPartition partition) {
+    private static void awaitStart(Site site, TopicPartition partition, long offset) {
         Await.until(
                 partition + " has expired",
                 TIMEOUT,
@@ -317,6 +362,6 @@ class RestoreSafetyTest extends RestoreFixture {
                                 .admin()
                                 .listOffsets(Map.of(partition, OffsetSpec.earliest()))
                                 .get(partition)
-                        == 1);
+                        == offset);
     }
 }
