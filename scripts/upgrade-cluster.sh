@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Upgrades a cluster of start-cluster.sh --hosts to this version, one node at a time. After each restart it waits until every
 # replica is in sync. A node that exits or does not catch up gets its previous version back, and the upgrade stops.
-# Rerunning it skips the nodes that already run this version.
+# If it is interrupted, run it again: it resumes at the node that it was restarting, and skips those that run this version.
 #
 # Usage: upgrade-cluster.sh --hosts HOST,HOST,... [--package PATH] [--timeout SECONDS] [--dir DIR]
 #                           [--user USER] [--identity FILE] [--ssh-option OPTION]...
@@ -86,12 +86,15 @@ require_others() {
   done
 }
 
-# restart ID LAUNCHER: fails as soon as the node exits.
+# restart ID LAUNCHER
 restart() {
-  local host=${node_at[$1]} waiter
-  on_host "$host" stop false "$stop_seconds" "$1" >/dev/null || return
   FLOTILLA_HEAP=${FLOTILLA_HEAP:-${old_heap[$1]}} FLOTILLA_OPTS=${FLOTILLA_OPTS:-${old_options[$1]}} \
-    on_host "$host" start "$1" "$2" || return
+    on_host "${node_at[$1]}" restart "$1" "$2" "$stop_seconds"
+}
+
+# caught_up ID: fails as soon as the node exits.
+caught_up() {
+  local waiter
   (trap - EXIT && in_sync "$1") &
   waiter=$!
   while kill -0 "$waiter" 2>/dev/null; do
@@ -101,50 +104,84 @@ restart() {
   wait "$waiter" && ! exited "$1"
 }
 
-name_package
-declare -A old_launcher=() old_heap=() old_options=()
-pending=() upgraded=()
-for id in $(found_ids); do
-  host=${node_at[$id]}
-  [ "${node_state[$id]}" = running ] ||
-    die "nothing was changed: node $id on $host is down; start it with the start-cluster.sh of the version that it ran"
-  on_host "$host" settings "$id" >"$work/settings" || die "nothing was changed"
-  { read -r "old_launcher[$id]" && read -r "old_heap[$id]" && read -r "old_options[$id]"; } <"$work/settings"
-  [ -n "${old_launcher[$id]}" ] || die "nothing was changed: the package of node $id on $host is gone, so it could not be rolled back"
-  [ "${node_client[$id]}" != - ] || controller_ready "$id" ||
-    die "nothing was changed: curl $scheme://${node_http_at[$id]}/health/ready fails for controller $id"
-  [[ ${old_launcher[$id]} == */"$package_name"/* ]] || pending+=("$id")
-done
-if [ ${#pending[@]} = 0 ]; then
-  say "every node already runs $package_name"
-  exit 0
-fi
-
-voters=$(current_voters "$endpoints") || die "nothing was changed"
-for id in $voters; do
-  [ -n "${node_at[$id]:-}" ] || die "nothing was changed: controller $id is on none of these hosts; list all hosts of the cluster"
-done
-brokers=$(tool cluster describe --bootstrap-server "$endpoints" | awk '$4 == "serving"' | wc -l) || die "nothing was changed"
-tool cluster ready --bootstrap-server "$endpoints" --brokers "$brokers" --full-isr --timeout-ms "${timeout}000" ||
-  die "nothing was changed: every replica must be in sync before an upgrade"
-make_package
-each_host copy_package "${reachable[@]}" || die "no node was restarted"
-
-for id in "${pending[@]}"; do
-  require_others "$id"
-  started=$(now_ms) previous=${old_launcher[$id]%/*/flotilla}
-  say "node $id on ${node_at[$id]}: ${previous##*/} -> $package_name"
-  if restart "$id" "$package_name/scripts/flotilla"; then
+# upgrade ID: the node's record stays on its host until the node is in sync, with either version.
+upgrade() {
+  local id=$1 host=${node_at[$1]} started previous=${old_launcher[$1]%/*/flotilla}
+  started=$(now_ms)
+  if [ "${node_state[$id]}" = running ] && [ -z "${restarted[$id]:-}" ]; then require_others "$id"; fi
+  say "node $id on $host: ${previous##*/} -> $package_name"
+  on_host "$host" begin_upgrade "$id" "$(for_each_line "${old_launcher[$id]}" "${old_heap[$id]}" "${old_options[$id]}" "$brokers")"
+  if { [ -n "${restarted[$id]:-}" ] || restart "$id" "$package_name/scripts/flotilla"; } && caught_up "$id"; then
+    on_host "$host" end_upgrade "$id"
     say "node $id is in sync after $(seconds_since "$started") s"
     upgraded+=("$id")
-    continue
+    return 0
   fi
   exited "$id" 2>/dev/null || require_others "$id"
   say "node $id failed; rolling it back to ${previous##*/}"
   # The new settings may be the cause.
-  FLOTILLA_HEAP='' FLOTILLA_OPTS='' restart "$id" "${old_launcher[$id]}" ||
-    die "node $id did not recover with its previous version either; see ${node_home[$id]} on ${node_at[$id]}"
+  { FLOTILLA_HEAP='' FLOTILLA_OPTS='' restart "$id" "${old_launcher[$id]}" && caught_up "$id"; } ||
+    die "node $id did not recover with its previous version either; see ${node_home[$id]} on $host"
+  on_host "$host" end_upgrade "$id"
   die "the upgrade stopped: node $id was rolled back and is in sync; upgraded nodes: ${upgraded[*]:-none}"
+}
+
+# require_in_sync: sets brokers, the number of those that serve.
+require_in_sync() {
+  local id voters unchanged="nothing was changed"
+  [ ${#upgraded[@]} = 0 ] || unchanged="the upgrade stopped after node ${upgraded[*]}"
+  for id in $(found_ids); do
+    [ "${node_client[$id]}" != - ] || controller_ready "$id" ||
+      die "$unchanged: curl $scheme://${node_http_at[$id]}/health/ready fails for controller $id"
+  done
+  voters=$(current_voters "$endpoints") || die "$unchanged"
+  for id in $voters; do
+    [ -n "${node_at[$id]:-}" ] || die "$unchanged: controller $id is on none of these hosts; list all hosts of the cluster"
+  done
+  brokers=$(tool cluster describe --bootstrap-server "$endpoints" | awk '$4 == "serving"' | wc -l) || die "$unchanged"
+  tool cluster ready --bootstrap-server "$endpoints" --brokers "$brokers" --full-isr --timeout-ms "${timeout}000" ||
+    die "$unchanged: every replica must be in sync before an upgrade"
+}
+
+name_package
+# By node id; restarted has the nodes that run this package.
+old_launcher=() old_heap=() old_options=() restarted=()
+interrupted=() pending=() upgraded=()
+for id in $(found_ids); do
+  host=${node_at[$id]}
+  on_host "$host" upgrade_record "$id" >"$work/record" || die "nothing was changed"
+  if on_host "$host" settings "$id" >"$work/settings" 2>"$work/errors"; then
+    node_state[id]=running
+    { read -r "old_launcher[$id]" && read -r "old_heap[$id]" && read -r "old_options[$id]"; } <"$work/settings"
+    [[ ${old_launcher[$id]} != */"$package_name"/* ]] || restarted[id]=yes
+  elif [ $? = 1 ]; then
+    node_state[id]=down
+  else
+    die "nothing was changed: $(<"$work/errors")"
+  fi
+  if [ -s "$work/record" ]; then
+    { read -r "old_launcher[$id]" && read -r "old_heap[$id]" && read -r "old_options[$id]" && read -r brokers; } <"$work/record"
+    interrupted+=("$id")
+    continue
+  fi
+  [ "${node_state[$id]}" = running ] ||
+    die "nothing was changed: node $id on $host is down; start it with the start-cluster.sh of the version that it ran"
+  [ -n "${old_launcher[$id]}" ] || die "nothing was changed: the package of node $id on $host is gone, so it could not be rolled back"
+  [ -n "${restarted[$id]:-}" ] || pending+=("$id")
 done
-say "upgraded ${#upgraded[@]} of ${#node_at[@]} nodes. To enable the new features, after which there is no way back:"
+
+if [ $((${#interrupted[@]} + ${#pending[@]})) -gt 0 ]; then
+  [ ${#interrupted[@]} -gt 0 ] || require_in_sync
+  make_package
+  each_host copy_package "${reachable[@]}" || die "no node was restarted"
+  # The cluster cannot be in sync before these nodes are back.
+  for id in "${interrupted[@]}"; do
+    say "resuming the interrupted upgrade of node $id"
+    upgrade "$id"
+  done
+  if [ ${#interrupted[@]} -gt 0 ] && [ ${#pending[@]} -gt 0 ]; then require_in_sync; fi
+  for id in "${pending[@]}"; do upgrade "$id"; done
+  result="upgraded ${#upgraded[@]} of ${#node_at[@]} nodes"
+fi
+say "${result:-every node already runs $package_name}. To enable the new features, after which there is no way back:"
 say "  $bin_dir/flotilla features --bootstrap-server ${endpoints%%,*}$(shell_words ${command_config[@]+"${command_config[@]}"}) --upgrade"

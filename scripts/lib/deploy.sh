@@ -30,13 +30,23 @@ name_package() {
   package_file=$run_dir/packages/$package_name.tar
 }
 
+# prune_packages: keeps the two newest, and those that a host has, because a rollback needs them. Removes what a killed run left.
+prune_packages() {
+  local file
+  # shellcheck disable=SC2012  # name_package chose the names
+  { ls -t "$run_dir"/packages/flotilla-*.tar 2>/dev/null || true; } | sed 1,2d | while IFS= read -r file; do
+    [[ ${packages_at[*]:-} == *" $(basename "$file" .tar) "* ]] || rm -f "$file"
+  done
+  find "$run_dir/packages" -maxdepth 1 -name 'stage.*' -mmin +60 -exec rm -rf {} +
+}
+
 # make_package: writes package_file unless it is there; sets package_sha256.
 # Linux only: --hosts.
 make_package() {
   local stage
   if ! [ -f "$package_file" ]; then
     mkdir -p "$(dirname "$package_file")"
-    rm -f "$(dirname "$package_file")"/flotilla-*
+    prune_packages
     stage=$(mktemp -d "$(dirname "$package_file")/stage.XXXXXX")
     mkdir "$stage/lib" "$stage/scripts"
     cp -L "$package_lib"/*.jar "$stage/lib"

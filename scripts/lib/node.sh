@@ -284,7 +284,10 @@ host_write() {
 }
 
 # host_start ID LAUNCHER: LAUNCHER is the flotilla command, absolute or relative to the cluster's directory.
-host_start() {
+# The node is then no longer that of an interrupted upgrade.
+host_start() { start_node "$@" && host_end_upgrade "$1"; }
+
+start_node() {
   local home launcher=$2
   home=$(node_dir "$1")
   if node_running "$1"; then
@@ -349,6 +352,26 @@ host_settings() {
   for name in FLOTILLA_HEAP FLOTILLA_OPTS; do
     printf '%s\n' "$(tr '\0\n' '\n ' <"/proc/$pid/environ" | sed -n "s/^$name=//p")"
   done
+}
+
+# host_begin_upgrade ID TEXT: records what upgrade-cluster.sh needs to resume, until host_end_upgrade ID.
+host_begin_upgrade() { write_private "$(node_dir "$1")/upgrading" "$2" && sync "$(node_dir "$1")/upgrading" "$(node_dir "$1")"; }
+host_end_upgrade() { rm -f "$(node_dir "$1")/upgrading"; }
+
+# host_upgrade_record ID: prints the record, once the host_restart of an interrupted run has ended.
+# Linux only: upgrade-cluster.sh.
+host_upgrade_record() { if [ -f "$(node_dir "$1")/upgrading" ]; then flock "$(node_dir "$1")" cat "$(node_dir "$1")/upgrading"; fi; }
+
+# host_restart ID LAUNCHER SECONDS: one command, so that the node starts even if the caller is interrupted.
+# Linux only: upgrade-cluster.sh.
+host_restart() {
+  trap '' HUP PIPE
+  exec 9<"$(node_dir "$1")"
+  flock 9
+  host_stop false "$3" "$1" >/dev/null || ! node_running "$1" || return
+  trap - PIPE
+  start_node "$1" "$2" 9<&- || return
+  flock -u 9
 }
 
 # host_alive ID...: if a node has exited, prints the end of its log and fails.

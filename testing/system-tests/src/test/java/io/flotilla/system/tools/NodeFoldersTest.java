@@ -115,9 +115,22 @@ class NodeFoldersTest {
                 .contains("there is no cluster in " + folder.resolve("misspelt"), "--dir");
     }
 
+    @Test
+    void newPackageKeepsThoseThatTheHostsHaveAndTheNewest() throws Exception {
+        Shell.Run run = Shell.run(Map.of("SCRIPTS", Shell.SCRIPTS.toString(), "DIR", folder.toString()), """
+                for file in lib lib/hosts lib/deploy; do . "$SCRIPTS/$file.sh"; done
+                cd "$DIR"; mkdir lib packages; touch lib/flotilla-cli-9.jar
+                for day in 1 2 3 4 5; do touch -d "2020-01-0$day" "packages/flotilla-$day.tar"; done
+                run_dir=$DIR package_lib=$DIR/lib packages_at=(' flotilla-1 ')
+                name_package; make_package; echo packages/* | sed 's/-9-[0-9a-f]*/-9/; s#packages/##g'
+                """);
+
+        assertThat(run).isEqualTo(new Shell.Run(0, "flotilla-1.tar flotilla-4.tar flotilla-5.tar flotilla-9.tar\n"));
+    }
+
     /** Starts a process that has a node's arguments. */
     private Process startByHand(Path node) throws IOException {
-        Path launcher = Files.writeString(folder.resolve("flotilla"), "#!/bin/bash\nread -r\n");
+        Path launcher = Files.writeString(Files.createTempFile(folder, "flotilla", ""), "#!/bin/bash\nread -r\n");
         assertThat(launcher.toFile().setExecutable(true)).isTrue();
         String properties = node.resolve("server.properties").toString();
         return new ProcessBuilder(launcher.toString(), "server", properties).start();
