@@ -3,11 +3,14 @@
 # Nodes whose directory was moved or deleted while they ran are stopped first, all at once.
 #
 # Usage: stop-cluster.sh [--dir DIR] [--node N [--forget]] [--timeout SECONDS] [--kill] [--disable] [--dry-run]
-#                        [--hosts HOST,... [--user USER] [--identity FILE] [--ssh-option OPTION]...]
+#                        [--keep-quorum | --yes] [--hosts HOST,... [--user USER] [--identity FILE] [--ssh-option OPTION]...]
 #
 #   --dir DIR          cluster directory (default run/cluster; with --hosts, flotilla in the user's home)
 #   --node N           stop only this node. For a rolling restart, stop each node in turn and run start-cluster.sh, which
 #                      waits until all replicas are back in sync
+#   --keep-quorum      refuse if the metadata quorum would be left without a majority. By default, the script warns of that
+#                      when it stops only a part of the cluster, and on a terminal asks first
+#   --yes              do not ask
 #   --forget           after flotilla brokers --decommission N, or remove-controller for a dedicated controller: the scripts no
 #                      longer expect the node. Its files move to DIR/forgotten-node-N. List all hosts; its own may be gone
 #   --timeout SECONDS  shutdown time allowed before a node is killed (default 30)
@@ -23,7 +26,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib/secrets.sh
 . "$FLOTILLA_SCRIPTS/lib/secrets.sh"
 
-only='' forget=false timeout=30 kill=false disable=false
+only='' forget=false timeout=30 kill=false disable=false keep_quorum=false ask=true
 while [ $# -gt 0 ]; do
   case "$1" in
     --node) only=${2:?--node needs a number}; shift 2 ;;
@@ -31,6 +34,8 @@ while [ $# -gt 0 ]; do
     --kill) kill=true; shift ;;
     --disable) disable=true; shift ;;
     --forget) forget=true disable=true; shift ;;
+    --keep-quorum) keep_quorum=true; shift ;;
+    --yes) ask=false; shift ;;
     --dry-run) dry_run=true; shift ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     *) cluster_option "$1" "${2:-}"; shift 2 ;;
@@ -58,14 +63,59 @@ running() {
   done | paste -sd' ' -
 }
 
-# require_removed: exits unless the running cluster confirms that the node is neither a broker nor a voter.
-require_removed() {
-  local endpoints='' id registered voters connection
+# running_endpoints: the client endpoints of the running brokers, except that of node $1.
+running_endpoints() {
+  local id
   for id in $(found_ids); do
-    if [ "$id" != "$only" ] && [ "${node_state[$id]}" = running ] && [ "${node_client[$id]}" != - ]; then
-      endpoints+=${endpoints:+,}${node_client[$id]}
+    if [ "$id" != "${1:-}" ] && [ "${node_state[$id]}" = running ] && [ "${node_client[$id]}" != - ]; then say "${node_client[$id]}"; fi
+  done | paste -sd, -
+}
+
+# quorum_loss VOTERS LIVE: says so if the nodes to stop leave no majority, unless they are the whole cluster. Both are ids between
+# spaces. A voter that is down, or whose host may be an unreachable one, is not live.
+quorum_loss() {
+  local id count=0 remaining=0 leaving='' partial=$keep_quorum
+  for id in $1; do
+    count=$((count + 1))
+    if [ -n "$only" ] || [ -z "${node_at[$id]:-}" ]; then partial=true; fi
+    if [ "${node_state[$id]:-}" = running ] && [ "${only:-$id}" = "$id" ]; then
+      leaving+=" $id"
+    elif [[ $2 == *" $id "* ]] && [ "${node_state[$id]:-}" != down ]; then
+      if [ -n "${node_at[$id]:-}" ] || { $remote && [ ${#unreachable[@]} = 0 ]; }; then remaining=$((remaining + 1)); fi
     fi
   done
+  if $partial && [ -n "$leaving" ] && [ $((2 * remaining)) -le "$count" ]; then
+    say "without node$leaving, $remaining of $count voters remain, so the metadata quorum has no majority: no partition can get a new" \
+      "leader, and no topic can change, until voters return"
+  fi
+}
+
+# guard_quorum: decides by the nodes' files and processes. --keep-quorum also asks the cluster, since a process may hang.
+guard_quorum() {
+  local loss status answer voters live
+  loss=$(quorum_loss "$voter_ids" "$voter_ids")
+  if $keep_quorum && [ -z "$loss" ] && [ -n "$(running controller)$(running broker,controller)" ]; then
+    [ -n "$(running_endpoints)" ] || die "nothing was stopped: --keep-quorum needs a running broker to ask; list all hosts"
+    open_secrets
+    require_secrets
+    status=$(tool metadata-quorum describe --status --bootstrap-server "$(running_endpoints)") ||
+      die "nothing was stopped: the quorum does not respond; see $bin_dir/cluster-status.sh$(again)"
+    voters=$(sed -n 's/^CurrentVoters://p' <<<"$status" | tr -c 0-9 ' ') live=$(sed -n 's/^LiveVoters://p' <<<"$status" | tr -c 0-9 ' ')
+    loss=$(quorum_loss "$voters" "${live:-$voters}")
+  fi
+  [ -n "$loss" ] || return 0
+  if $keep_quorum; then die "nothing was stopped: $loss. Start the other voters first, or omit --keep-quorum"; fi
+  say "warning: $loss" >&2
+  if $ask && [ -t 0 ] && [ -t 2 ]; then
+    read -r -p "Stop anyway? [y/N] " answer || true
+    [[ $answer == [yY]* ]] || die "nothing was stopped"
+  fi
+}
+
+# require_removed: exits unless the running cluster confirms that the node is neither a broker nor a voter.
+require_removed() {
+  local endpoints registered voters connection
+  endpoints=$(running_endpoints "$only")
   [ -n "$endpoints" ] || die "nothing was changed: --forget needs another running broker; start the cluster, and list all its hosts"
   open_secrets
   require_secrets
@@ -93,7 +143,7 @@ if $dry_run; then
   done
   exit 0
 fi
-if $forget; then require_removed; fi
+if $forget; then require_removed; else guard_quorum; fi
 
 started=$(now_ms) stopped=0 any_moved=false held=true
 each_host stop_moved ${reachable[@]+"${reachable[@]}"} || held=false

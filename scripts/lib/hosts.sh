@@ -195,6 +195,10 @@ inspect_hosts() {
   for id in "${!forgotten[@]}"; do
     if [ "${node_state[$id]:-}" = down ]; then unset "node_at[$id]"; fi
   done
+  voter_ids=' '
+  for id in $(tr ',' '\n' <<<"${stored_voters:-$(for_each_line "${node_voters[@]}" | sed -n '/@/p' | sed -n 1p)}" | sed 's/@.*//'); do
+    [ -n "${forgotten[$id]:-}" ] || voter_ids+="$id "
+  done
 }
 
 found_host() { read -r "java_at[$(index_of "$1")]" "dir_at[$(index_of "$1")]" <<<"$2"; }

@@ -116,6 +116,34 @@ class NodeFoldersTest {
     }
 
     @Test
+    void stopWarnsBeforeTheQuorumLosesItsMajorityAndCanRefuse() throws Exception {
+        threeVoters();
+        Process first = startByHand(folder.resolve("node-1"));
+        Process second = startByHand(folder.resolve("node-2"));
+        try {
+            String stop = STOP + folder + " --node 2";
+            Shell.Run refused = Shell.run(Map.of(), stop + " --keep-quorum");
+            assertThat(refused.code()).as(refused.output()).isEqualTo(1);
+            assertThat(refused.output()).contains("nothing was stopped", "1 of 3 voters");
+
+            Shell.Run declined = Shell.run(Map.of(), "echo n | script -qec '" + stop + "' /dev/null");
+            assertThat(declined.code()).as(declined.output()).isEqualTo(1);
+            assertThat(declined.output()).contains("[y/N]", "nothing was stopped");
+            assertThat(second.isAlive()).isTrue();
+
+            Shell.Run warned = Shell.run(Map.of(), stop);
+            assertThat(warned.code()).as(warned.output()).isZero();
+            assertThat(warned.output()).contains("warning: ", "1 of 3 voters", "stopped 1 of 3 nodes");
+            assertThat(Shell.run(Map.of(), STOP + folder).output())
+                    .contains("stopped 1 of 3 nodes")
+                    .doesNotContain("voters");
+        } finally {
+            first.destroyForcibly();
+            second.destroyForcibly();
+        }
+    }
+
+    @Test
     void newPackageKeepsThoseThatTheHostsHaveAndTheNewest() throws Exception {
         Shell.Run run = Shell.run(Map.of("SCRIPTS", Shell.SCRIPTS.toString(), "DIR", folder.toString()), """
                 for file in lib lib/hosts lib/deploy; do . "$SCRIPTS/$file.sh"; done
