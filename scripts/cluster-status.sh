@@ -40,6 +40,7 @@ for id in $(found_ids); do
 done
 [ ${#node_at[@]} -gt 0 ] ||
   die "there is no cluster in $cluster_dir$(if $remote; then echo " on ${hosts[*]}"; fi); $bin_dir/start-cluster.sh starts one"
+if $secure; then say "secrets  $secrets"; fi
 [ "$running" -gt 0 ] || exit 1
 
 flotilla=$FLOTILLA_SCRIPTS/flotilla endpoints=$(found_endpoints)

@@ -2,18 +2,20 @@
 # Issues a TLS certificate (EC P-256) for a client or a node, and prints the path of the PEM file with its key and
 # certificate. An existing file is replaced, which rotates the certificate; the old one stays valid until it expires.
 #
-# Usage: make-certificate.sh --secrets DIR (--client NAME | --node ID --host HOST) [--days N]
+# Usage: make-certificate.sh --secrets DIR (--client NAME | --node ID --host HOST) [--days N] [--new-ca]
 #
-#   --secrets DIR  directory of the certificate authority (ca.key, ca.pem), which is created if there is none
+#   --secrets DIR  directory of the certificate authority (ca.key, ca.pem), which is created if there is none. For a cluster,
+#                  the folder that start-cluster.sh prints as "secrets"
 #   --client NAME  write DIR/NAME.pem for the principal User:CN=NAME, and DIR/NAME.properties for --command-config
 #   --node ID      write DIR/node-ID.pem; to use it, copy it to node.pem in the node's directory
 #   --host HOST    the name or IP address at which clients and other nodes reach the node
 #   --days N       validity in days (default 365); a negative number gives an expired certificate
+#   --new-ca       create a CA in a local cluster's default folder even though a cluster of --hosts has one on this machine
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-secrets='' client='' node='' host='' days=365
+secrets='' client='' node='' host='' days=365 new_ca=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --secrets) secrets=${2:?--secrets needs a directory}; shift 2 ;;
@@ -21,6 +23,7 @@ while [ $# -gt 0 ]; do
     --node) node=${2:?--node needs a number}; shift 2 ;;
     --host) host=${2:?--host needs a name or an address}; shift 2 ;;
     --days) days=${2:?--days needs a number}; shift 2 ;;
+    --new-ca) new_ca=true; shift ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     *) die "unknown option '$1'; see --help" ;;
   esac
@@ -51,6 +54,15 @@ fi
 command -v openssl >/dev/null || die "openssl not found; install it (Debian: apt-get install openssl)"
 
 secrets=$(realpath -m -- "$secrets")
+# The manual's examples name this folder, but a cluster of --hosts keeps its CA elsewhere.
+if ! $new_ca && [[ $secrets == */cluster/secrets ]] && ! [ -e "$secrets/ca.pem" ] && ! [ -e "$secrets/ca.key" ]; then
+  others=''
+  for file in "$run_dir"/secrets/*/ca.pem; do
+    if [ -f "$file" ]; then others+=$'\n'"  --secrets ${file%/*}"; fi
+  done
+  [ -z "$others" ] || die "$secrets has no CA, and no running cluster would trust a new one. To create one anyway, add --new-ca." \
+    "For a cluster of --hosts, use its folder:$others"
+fi
 mkdir -p "$(dirname "$secrets")"
 umask 077
 mkdir -p "$secrets"
@@ -82,6 +94,7 @@ if ! [ -e ../ca.pem ] && ! [ -e ../ca.key ]; then
     $'basicConstraints=critical,CA:TRUE,pathlen:0\nkeyUsage=critical,keyCertSign,cRLSign' -selfsign -keyfile ca.key
   mv ca.key ../ca.key
   mv ca.crt ../ca.pem
+  $new_ca || say "warning: created a new CA in $secrets; a running cluster does not trust it, so to renew a certificate, check --secrets" >&2
 fi
 for file in ca.key ca.pem; do
   [ -f "../$file" ] || die "$secrets/$file is missing; restore it, because a new CA would not be trusted by the cluster"

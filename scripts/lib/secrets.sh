@@ -65,7 +65,7 @@ record_cluster_id() { if $secure && $remote && ! $dry_run && [ -w "$secrets" ]; 
 issue_certificates() {
   local id
   if [ ${#node_at[@]} = 0 ]; then
-    certificate --client admin
+    certificate --client admin --new-ca
     if $dry_run; then say "here$ mv $secrets/admin.properties $secrets/client.properties"; else
       mv "$secrets/admin.properties" "$secrets/client.properties"
     fi

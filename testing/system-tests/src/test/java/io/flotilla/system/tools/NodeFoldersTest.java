@@ -156,6 +156,25 @@ class NodeFoldersTest {
         assertThat(run).isEqualTo(new Shell.Run(0, "flotilla-1.tar flotilla-4.tar flotilla-5.tar flotilla-9.tar\n"));
     }
 
+    @Test
+    void renewalDoesNotCreateACaInPlaceOfThatOfAHostsCluster() throws Exception {
+        Files.createDirectories(folder.resolve("package/lib"));
+        Map<String, String> state = Map.of("XDG_STATE_HOME", folder.toString());
+        String make = "cd " + folder + "; package/bin/make-certificate.sh --node 1 --host a --secrets ";
+        Path hosts = folder.resolve("flotilla/secrets/a-flotilla-12345678");
+        Shell.Run created = Shell.run(state, "cp -R " + Shell.SCRIPTS + " " + folder + "/package/bin; " + make + hosts);
+        assertThat(created.output()).contains("created a new CA");
+
+        Shell.Run refused = Shell.run(state, make + "run/cluster/secrets");
+        assertThat(refused.code()).as(refused.output()).isEqualTo(1);
+        assertThat(refused.output()).contains("--secrets " + hosts, "--new-ca");
+        assertThat(folder.resolve("run")).doesNotExist();
+
+        assertThat(Shell.run(state, make + hosts)).isEqualTo(new Shell.Run(0, hosts + "/node-1.pem\n"));
+        assertThat(Shell.run(state, make + "run/cluster/secrets --new-ca").code())
+                .isZero();
+    }
+
     /** Starts a process that has a node's arguments. */
     private Process startByHand(Path node) throws IOException {
         Path launcher = Files.writeString(Files.createTempFile(folder, "flotilla", ""), "#!/bin/bash\nread -r\n");
