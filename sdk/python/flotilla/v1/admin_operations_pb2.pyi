@@ -101,18 +101,20 @@ class ConfigChange(_message.Message):
     def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
 
 class ConfigEntry(_message.Message):
-    __slots__ = ["key", "read_only", "source", "synonyms", "value"]
+    __slots__ = ["inherited_value", "key", "read_only", "source", "synonyms", "value"]
+    INHERITED_VALUE_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     READ_ONLY_FIELD_NUMBER: _ClassVar[int]
     SOURCE_FIELD_NUMBER: _ClassVar[int]
     SYNONYMS_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
+    inherited_value: str
     key: str
     read_only: bool
     source: ConfigSource
     synonyms: _containers.RepeatedCompositeFieldContainer[ConfigEntry]
     value: str
-    def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ..., source: _Optional[_Union[ConfigSource, str]] = ..., read_only: bool = ..., synonyms: _Optional[_Iterable[_Union[ConfigEntry, _Mapping]]] = ...) -> None: ...
+    def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ..., source: _Optional[_Union[ConfigSource, str]] = ..., read_only: bool = ..., synonyms: _Optional[_Iterable[_Union[ConfigEntry, _Mapping]]] = ..., inherited_value: _Optional[str] = ...) -> None: ...
 
 class ConfigResource(_message.Message):
     __slots__ = ["name", "type"]

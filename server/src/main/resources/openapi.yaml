@@ -1009,6 +1009,7 @@ components:
               value: {type: string}
               source: {type: string, enum: [DYNAMIC_TOPIC, DYNAMIC_BROKER, DYNAMIC_DEFAULT_BROKER, STATIC_BROKER, DEFAULT]}
               read_only: {type: boolean}
+              inherited_value: {type: string, description: "Only with the source DYNAMIC_TOPIC: the value once the config is deleted."}
     Explanation:
       type: object
       required: [topic, partition, findings, decisions, complete]

@@ -46,10 +46,12 @@ import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -266,8 +268,31 @@ public final class Admin implements AutoCloseable {
      * @throws FlotillaException UNKNOWN_TOPIC_OR_PARTITION or BROKER_ID_NOT_REGISTERED if the resource does not exist
      */
     public List<ConfigEntry> describeConfigs(ConfigResource resource) {
+        return configs(resource, false).stream().map(OperationMessages::entry).toList();
+    }
+
+    /**
+     * As {@link #describeConfigs}, but also returns the values that others override, and those of the broker configs
+     * that a topic's fall back to. A value that a topic overrides may have the source UNKNOWN.
+     */
+    public List<ConfigEntry> describeConfigSynonyms(ConfigResource resource) {
+        Set<ConfigEntry> entries = new LinkedHashSet<>();
+        for (var entry : configs(resource, true)) {
+            entry.getSynonymsList().forEach(synonym -> entries.add(OperationMessages.entry(synonym)));
+            if (entry.getSynonymsCount() == 0) {
+                entries.add(OperationMessages.entry(entry));
+            } else if (entry.hasInheritedValue()) {
+                entries.add(
+                        new ConfigEntry(entry.getKey(), entry.getInheritedValue(), ConfigEntry.Source.UNKNOWN, false));
+            }
+        }
+        return List.copyOf(entries);
+    }
+
+    private List<io.flotilla.proto.v1.ConfigEntry> configs(ConfigResource resource, boolean withSynonyms) {
         DescribeConfigsRequest request = DescribeConfigsRequest.newBuilder()
                 .addResources(OperationMessages.message(resource))
+                .setIncludeSynonyms(withSynonyms)
                 .setMinRevision(revision.get())
                 .build();
         DescribeConfigsResult result = calls.call(
@@ -276,7 +301,7 @@ public final class Admin implements AutoCloseable {
         if (result.hasError()) {
             throw Errors.ofMessage(result.getError()).exception();
         }
-        return result.getEntriesList().stream().map(OperationMessages::entry).toList();
+        return result.getEntriesList();
     }
 
     /** Adds partitions to at most 1,000 topics. Each succeeds or fails independently; results are in request order. */

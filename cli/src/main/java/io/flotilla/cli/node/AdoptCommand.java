@@ -102,9 +102,9 @@ final class AdoptCommand implements Callable<Integer> {
             return;
         }
         Map<String, String> savedDefaults = storage.savedDefaults();
-        ExpiryPreview preview;
+        AdoptionPreview preview;
         try {
-            preview = new ExpiryPreview(admin, savedDefaults, new SystemClock().wallMs());
+            preview = new AdoptionPreview(admin, savedDefaults, new SystemClock().wallMs());
         } catch (FlotillaException e) {
             requireForce(String.valueOf(e.getMessage()), "retry");
             return;

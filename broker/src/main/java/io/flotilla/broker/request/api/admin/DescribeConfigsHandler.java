@@ -178,6 +178,7 @@ final class DescribeConfigsHandler {
         overrides.forEach((key, value) -> entries.computeIfPresent(
                 key,
                 (same, behind) -> behind.toBuilder()
+                        .setInheritedValue(behind.getValue())
                         .setValue(value)
                         .setSource(ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC)
                         .build()));

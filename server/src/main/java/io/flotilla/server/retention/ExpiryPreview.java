@@ -1,0 +1,166 @@
+package io.flotilla.server.retention;
+
+import io.flotilla.client.Admin;
+import io.flotilla.client.OffsetSpec;
+import io.flotilla.client.TopicDescription;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.InternalTopic;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+
+/**
+ * Counts the records that retention rules would delete, and the groups that have not read them. The counts are of
+ * offsets, so they include transaction markers and compacted records. One thread; methods block, and throw a
+ * FlotillaException if a partition is offline.
+ */
+public final class ExpiryPreview {
+    private final Admin admin;
+    private final long nowMs;
+    private final GroupPositions groups;
+
+    /** @param notes receives each reason why groups may be missing, once */
+    public ExpiryPreview(Admin admin, long nowMs, Consumer<String> notes) {
+        this.admin = admin;
+        this.nowMs = nowMs;
+        this.groups = new GroupPositions(admin, notes);
+    }
+
+    /** The users' topics that the caller may describe, by name. */
+    public static List<TopicDescription> topics(Admin admin) {
+        return new TreeMap<>(admin.describeTopics())
+                .values().stream()
+                        .filter(topic -> InternalTopic.named(topic.name()).isEmpty())
+                        .toList();
+    }
+
+    /**
+     * Describes what the topic loses.
+     *
+     * @param rulesOn by broker id. Any replica can lead, so the strictest counts
+     * @param lines receives nothing if it loses no record
+     */
+    public void describe(TopicDescription topic, IntFunction<RetentionRules> rulesOn, Consumer<String> lines) {
+        Map<RetentionRules, List<TopicPartition>> byRules = new LinkedHashMap<>();
+        topic.partitions()
+                .forEach(partition -> partition.replicas().stream()
+                        .map(rulesOn::apply)
+                        .reduce(RetentionRules::strictest)
+                        .filter(rules -> !rules.keepsAll())
+                        .ifPresent(rules -> byRules.computeIfAbsent(rules, first -> new ArrayList<>())
+                                .add(new TopicPartition(topic.name(), partition.partition()))));
+        var loss = new Loss(topic, line -> lines.accept(topic.name() + ": " + line));
+        byRules.forEach(loss::add);
+        loss.describeUnread();
+    }
+
+    /** What one topic loses. */
+    private final class Loss {
+        private final TopicDescription topic;
+        private final Consumer<String> lines;
+        private final Map<TopicPartition, Long> starts = new TreeMap<>();
+
+        /** The records below these offsets are at stake. */
+        private final Map<TopicPartition, Long> cuts = new TreeMap<>();
+
+        Loss(TopicDescription topic, Consumer<String> lines) {
+            this.topic = topic;
+            this.lines = lines;
+        }
+
+        void add(RetentionRules rules, List<TopicPartition> partitions) {
+            starts.putAll(offsets(partitions, OffsetSpec.earliest()));
+            Map<TopicPartition, Long> ends = offsets(partitions, OffsetSpec.latest());
+            String what = rules.retainingGroups().isEmpty() ? " records" : " finished jobs";
+            if (rules.ms() >= 0 && rules.ms() <= nowMs) {
+                Map<TopicPartition, Long> kept = new TreeMap<>(ends);
+                offsets(partitions, OffsetSpec.forTimestamp(nowMs - rules.ms()))
+                        .forEach((partition, first) ->
+                                kept.computeIfPresent(partition, (same, end) -> first < 0 ? end : first));
+                cut(kept, rules, "up to ", what + " are older than retention.ms=" + rules.ms());
+            }
+            if (rules.bytes() >= 0) {
+                Map<TopicPartition, Long> sizes = leaderSizes();
+                Map<TopicPartition, Long> kept = new TreeMap<>(ends);
+                kept.replaceAll((partition, end) -> {
+                    long size = Math.max(1, sizes.getOrDefault(partition, Long.MAX_VALUE));
+                    double share = Math.min(1, (double) rules.bytes() / (double) size);
+                    return end - Math.round(share * (double) (end - start(partition)));
+                });
+                boolean known = sizes.keySet().containsAll(partitions);
+                cut(
+                        kept,
+                        rules,
+                        known ? "about " : "up to ",
+                        what + " exceed retention.bytes=" + rules.bytes() + (known ? "" : " (their size is unknown)"));
+            }
+            if (rules.compacts()) {
+                cut(ends, rules, "of ", what + ", compaction keeps only the last of each key");
+            }
+        }
+
+        private long start(TopicPartition partition) {
+            return starts.getOrDefault(partition, 0L);
+        }
+
+        private void cut(Map<TopicPartition, Long> firstKept, RetentionRules rules, String before, String after) {
+            long records = 0;
+            for (var kept : firstKept.entrySet()) {
+                long offset = Math.min(kept.getValue(), groups.firstUnfinished(rules.retainingGroups(), kept.getKey()));
+                records += Math.max(0, offset - start(kept.getKey()));
+                cuts.merge(kept.getKey(), offset, Math::max);
+            }
+            if (records > 0) {
+                lines.accept(before + records + after);
+            }
+        }
+
+        /** Empty without Describe on the cluster. */
+        private Map<TopicPartition, Long> leaderSizes() {
+            Map<Integer, Integer> leaders = topic.partitions().stream()
+                    .collect(Collectors.toMap(partition -> partition.partition(), partition -> partition.leader()));
+            Map<TopicPartition, Long> sizes = new TreeMap<>();
+            try {
+                for (var broker : admin.describeLogDirs(List.of(), List.of(topic.name()))) {
+                    broker.dirs().stream()
+                            .flatMap(directory -> directory.replicas().stream())
+                            .filter(log ->
+                                    !log.future() && leaders.getOrDefault(log.partition(), -1) == broker.brokerId())
+                            .forEach(log -> sizes.put(
+                                    new TopicPartition(topic.name(), log.partition()),
+                                    log.sizeBytes() + log.remoteBytes()));
+                }
+            } catch (FlotillaException unavailable) {
+                return Map.of();
+            }
+            return sizes;
+        }
+
+        void describeUnread() {
+            cuts.entrySet().removeIf(cut -> cut.getValue() <= start(cut.getKey()));
+            if (cuts.isEmpty()) {
+                return;
+            }
+            groups.readersOf(topic.name()).forEach((group, positions) -> {
+                long unread = 0;
+                for (var cut : cuts.entrySet()) {
+                    long next = Math.max(start(cut.getKey()), positions.getOrDefault(cut.getKey(), 0L));
+                    unread += Math.max(0, cut.getValue() - next);
+                }
+                if (unread > 0) {
+                    lines.accept("group " + group + " has not read " + unread + " of them");
+                }
+            });
+        }
+    }
+
+    private Map<TopicPartition, Long> offsets(List<TopicPartition> partitions, OffsetSpec spec) {
+        return admin.listOffsets(partitions.stream().collect(Collectors.toMap(partition -> partition, any -> spec)));
+    }
+}
