@@ -155,6 +155,11 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
 
     /** The metadata with which a restored cluster starts, from either kind of backup. */
     MetadataImage applyTo(MetadataImage restored) {
+        return new ExpiryHold(retentionDefaults()).addTo(restored);
+    }
+
+    /** The static defaults of {@link ExpiryHold#KEYS}; empty if they were not saved. */
+    public Map<String, String> retentionDefaults() {
         Map<String, String> defaults = new TreeMap<>();
         if (saved.isPresent()) {
             LogDefaults.of(ServerProperties.of("the checkpoint", values(), Map.of())).ofTopics().stream()
@@ -163,6 +168,6 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
                             .isPresent())
                     .forEach(setting -> defaults.put(setting.key(), setting.value()));
         }
-        return new ExpiryHold(defaults).addTo(restored);
+        return defaults;
     }
 }

@@ -54,6 +54,7 @@ final class RecordCopy {
     private final AtomicLongArray copied;
 
     private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
+    private final RecordTally tally = new RecordTally();
     private long reportedNanos;
 
     RecordCopy(
@@ -94,6 +95,11 @@ final class RecordCopy {
             throw first;
         }
         return IntStream.range(0, starts.length()).mapToObj(starts::get).toList();
+    }
+
+    /** The number and the times of the records that this object has copied, for the operator. */
+    String describeCopied() {
+        return tally.toString();
     }
 
     /** @param cause of a delay, or empty */
@@ -165,6 +171,7 @@ final class RecordCopy {
                         batch,
                         batches.nextOffset());
                 batches.addStored(batch);
+                tally.add(partition.number(), partition.start(), batch);
             }
             return true;
         }

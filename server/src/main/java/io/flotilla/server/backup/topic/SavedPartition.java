@@ -125,8 +125,13 @@ final class SavedPartition {
 
     /** The time from which retention counts the age of its first records; empty if it has none. */
     OptionalLong oldestMs() {
+        return timeMsFrom(0);
+    }
+
+    /** As {@link #oldestMs}, for the records from this offset on. */
+    OptionalLong timeMsFrom(long offset) {
         long[] timeMs = {-1};
-        read(0, false, (batch, unknown) -> {
+        read(offset, false, (batch, unknown) -> {
             if (batch.recordCount() > 0) {
                 timeMs[0] = LogSegment.capped(batch.maxTimestampMs(), batch.appendTimeMs());
             }

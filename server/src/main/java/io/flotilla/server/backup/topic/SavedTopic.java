@@ -18,6 +18,8 @@ import io.flotilla.proto.internal.v1.StoredTransaction;
 import io.flotilla.proto.internal.v1.TransactionalIdValue;
 import io.flotilla.server.backup.BucketBackup;
 import io.flotilla.server.backup.BucketBackup.Loaded;
+import io.flotilla.server.backup.RestoredSettings;
+import io.flotilla.server.retention.RetentionRules;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -80,6 +82,14 @@ final class SavedTopic {
 
     TopicImage image() {
         return topic;
+    }
+
+    /** As they were at the time of the checkpoint, on its first broker. */
+    RetentionRules rules() {
+        Map<String, String> configs =
+                new TreeMap<>(RestoredSettings.of(saved, -1).retentionDefaults());
+        configs.putAll(topic.effectiveConfigs());
+        return RetentionRules.of(configs);
     }
 
     List<SavedLog> logs(String topicName) {

@@ -1,8 +1,10 @@
 package io.flotilla.server.backup.topic;
 
+import com.google.common.collect.Maps;
 import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.remote.backup.Pins;
+import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
@@ -21,18 +23,23 @@ import io.flotilla.proto.v1.Topic;
 import io.flotilla.server.backup.BucketBackup;
 import io.flotilla.server.backup.BucketBackup.Entry;
 import io.flotilla.server.backup.BucketBackup.Loaded;
+import io.flotilla.server.backup.topic.LossSearch.Loss;
 import io.flotilla.server.input.ErrorMessages;
+import io.flotilla.server.retention.ConfigLayers;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Restores one topic from a checkpoint. The cluster holds all progress, so an interrupted run can be repeated, from any
@@ -280,6 +287,15 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                         + (starts.get(partition.number()) - 1) + " of " + name + ".");
             }
         }
+        long offsets = partitions.stream()
+                .mapToLong(partition -> partition.end() - partition.start())
+                .sum();
+        if (offsets == 0) {
+            notes.accept("Warning: the checkpoint has no records of this topic.");
+        } else {
+            notes.accept("Copied " + records.describeCopied()
+                    + (resumed ? " in this run; with earlier runs, the topic has " + offsets + " offsets." : "."));
+        }
         notes.accept("Restored topic " + request.as() + ", with " + partitions.size() + " partitions. It is writable.");
     }
 
@@ -324,12 +340,11 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                 .putAllConfigs(topic.image().configs())
                 .putAllConfigs(request.configs());
         if (!resumed) {
-            Map<String, String> effective = admin.restores()
-                    .begin(begin.clone().setValidateOnly(true).build())
-                    .getEffectiveConfigsMap();
-            new ConfigChecks(partitions, effective, request.configs())
-                    .run(clock.wallMs())
-                    .forEach(notes);
+            check(
+                    request,
+                    topic,
+                    partitions,
+                    begin.clone().setValidateOnly(true).build());
         }
         ByteString id = admin.restores().begin(begin.build()).getTopicId();
         if (resumed && !request.configs().isEmpty()) {
@@ -349,6 +364,50 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                         ? " Its replication factor is " + placed + " instead of " + replicas + ", for lack of brokers."
                         : ""));
         return id;
+    }
+
+    /** Throws if the restored topic would have fewer records than the operator expects, now or once it is complete. */
+    private void check(
+            Request request, SavedTopic topic, List<SavedPartition> partitions, BeginTopicRestoreRequest trial)
+            throws IOException {
+        Map<String, String> effective = admin.restores().begin(trial).getEffectiveConfigsMap();
+        Optional<Loss> deletion = Optional.empty();
+        Optional<Loss> compaction = Optional.empty();
+        try {
+            var search = new LossSearch(bucket, topic);
+            compaction = search.compaction();
+            deletion = search.deletion();
+        } catch (ObjectStoreException | CompletionException e) {
+            notes.accept(
+                    "Warning: cannot tell whether earlier checkpoints have more records: " + ErrorMessages.describe(e));
+        }
+        Stream.concat(deletion.stream(), compaction.stream())
+                .forEach(loss -> notes.accept("Warning: this checkpoint " + loss.missing()
+                        + ". The last checkpoint before the loss is " + loss.before()
+                        + "; to get them, give --checkpoint "
+                        + loss.before().id() + ", with --as if the topic exists by then."));
+        String id = topic.checkpoint().entry().id();
+        if (deletion.isPresent()
+                && request.checkpoint().isEmpty()
+                && partitions.stream().allMatch(partition -> partition.start() == partition.end())) {
+            throw new IOException("checkpoint " + id + " has no records of topic '" + request.topic()
+                    + "'. Give --checkpoint " + deletion.get().before().id() + " to restore the lost ones, or"
+                    + " --checkpoint " + id + " to restore the empty topic");
+        }
+        // Any broker can get a replica, and apply its own defaults.
+        Set<Map<String, String>> onBrokers = new LinkedHashSet<>(List.of(effective));
+        for (ConfigLayers broker : ConfigLayers.ofBrokers(admin).values()) {
+            Map<String, String> configs = new TreeMap<>(effective);
+            configs.putAll(
+                    Maps.filterKeys(broker.values(), key -> !trial.getTopic().containsConfigs(key)));
+            onBrokers.add(configs);
+        }
+        Set<String> warnings = new LinkedHashSet<>();
+        for (Map<String, String> configs : onBrokers) {
+            warnings.addAll(new ConfigChecks(partitions, configs, request.configs())
+                    .run(clock.wallMs(), topic.rules().compacts() && compaction.isEmpty()));
+        }
+        warnings.forEach(notes);
     }
 
     /** Deleting a queue deletes its dead-letter topic too, without which its jobs cannot fail. */

@@ -16,6 +16,7 @@ import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigEntry;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
+import io.flotilla.client.OffsetSpec;
 import io.flotilla.client.Producer;
 import io.flotilla.client.QueueAdmin;
 import io.flotilla.client.RestoreAdmin;
@@ -45,6 +46,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -428,6 +430,113 @@ class TopicRestoreTest {
         assertThat(site.pins("history")).isEmpty();
         succeeds(site.restore("history", "--topic-config", "retention.ms=-1"));
         assertThat(site.read("history")).isEqualTo(records);
+    }
+
+    @Test
+    void mistakenRetentionIsReportedWithTheLastCheckpointBeforeTheLoss() throws Exception {
+        create("ledger", 1, Map.of());
+        send("ledger", Collections.nCopies(300, "entry").toArray(String[]::new));
+        List<String> records = site.read("ledger");
+        site.awaitCheckpoint();
+        alter(ConfigResource.topic("ledger"), ConfigChange.set("retention.ms", "7"));
+        awaitStart("ledger", 300);
+        alter(ConfigResource.topic("ledger"), ConfigChange.delete("retention.ms"));
+        site.deleteAfterCheckpoint("ledger");
+
+        String refusal = fails(site.restore("ledger"));
+
+        assertThat(refusal).contains("has no records", "up to 300 records");
+        assertThat(site.cluster.admin().listTopics()).doesNotContain("ledger");
+        assertThat(succeeds(site.restore(
+                        "ledger", "--checkpoint", beforeLoss(refusal), "--topic-config", "retention.ms=-1")))
+                .containsPattern("300 records from 20\\S+Z to 20\\S+Z")
+                .doesNotContain("before the loss");
+        assertThat(site.read("ledger")).isEqualTo(records);
+    }
+
+    @Test
+    void restoreAfterDeletedRecordsSaysWhatIsMissing() throws Exception {
+        create("trimmed", 1, Map.of());
+        send("trimmed", "a", "b", "c");
+        site.awaitCheckpoint();
+        site.cluster.admin().deleteRecords(Map.of(new io.flotilla.client.TopicPartition("trimmed", 0), 2L));
+        site.deleteAfterCheckpoint("trimmed");
+
+        String output = succeeds(site.restore("trimmed"));
+
+        assertThat(output).contains("up to 2 records", " 1 records from", "Retention deletes restored records from");
+        assertThat(succeeds(site.restore("trimmed", "--as", "whole", "--checkpoint", beforeLoss(output))))
+                .contains(" 3 records from");
+    }
+
+    @Test
+    void ordinaryExpiryIsNoLoss() throws Exception {
+        create("metrics", 1, Map.of("retention.ms", "3000"));
+        send("metrics", "expires");
+        site.awaitCheckpoint();
+        awaitStart("metrics", 1);
+        alter(ConfigResource.topic("metrics"), ConfigChange.set("retention.ms", "600000"));
+        send("metrics", "stays");
+        site.deleteAfterCheckpoint("metrics");
+
+        assertThat(succeeds(site.restore("metrics")))
+                .contains(" 1 records from")
+                .doesNotContain("before the loss");
+    }
+
+    @Test
+    void compactionThatTheTopicDidNotHaveMustBeChangedOrAccepted() throws Exception {
+        create("versions", 1, Map.of());
+        try (var producer = site.producer(Map.of())) {
+            producer.send(new ProducerRecord<>("versions", "key", "first")).get();
+            producer.send(new ProducerRecord<>("versions", "key", "second")).get();
+        }
+        String id = site.awaitCheckpoint();
+        alter(ConfigResource.topic("versions"), ConfigChange.set("cleanup.policy", "compact"));
+        site.deleteAfterCheckpoint("versions");
+
+        assertThat(fails(site.restore("versions"))).contains("before the loss", "--topic-config cleanup.policy=delete");
+        alter(ConfigResource.allBrokers(), ConfigChange.set("log.cleanup.policy", "compact"));
+        try {
+            assertThat(fails(site.restore("versions", "--checkpoint", id)))
+                    .contains("--topic-config cleanup.policy=delete");
+        } finally {
+            alter(ConfigResource.allBrokers(), ConfigChange.delete("log.cleanup.policy"));
+        }
+        assertThat(succeeds(site.restore("versions", "--topic-config", "cleanup.policy=delete")))
+                .contains(" 2 records from");
+    }
+
+    @Test
+    void defaultOfAnyBrokerThatWouldDeleteRestoredRecordsIsRefused(@TempDir Path store) throws Exception {
+        try (var two = new TopicRestoreFixture(2, store, Map.of("log.retention.ms", "-1"))) {
+            two.cluster.createTopic(new NewTopic("archive", 1, 2));
+            try (var producer = two.producer(Map.of())) {
+                producer.send(new ProducerRecord<>("archive", 0, 1_000L, "key", "old"))
+                        .get();
+            }
+            two.deleteAfterCheckpoint("archive");
+
+            for (int broker = 1; broker <= 2; broker++) {
+                var resource = ConfigResource.broker(broker);
+                two.cluster.admin().alterConfigs(Map.of(resource, List.of(ConfigChange.set("log.retention.ms", "9"))));
+                assertThat(fails(two.restore("archive"))).contains("retention.ms=9", "retention.ms=-1");
+                two.cluster.admin().alterConfigs(Map.of(resource, List.of(ConfigChange.delete("log.retention.ms"))));
+            }
+        }
+    }
+
+    private static String beforeLoss(String output) {
+        assertThat(output).contains("The last checkpoint before the loss is ");
+        return output.replaceFirst("(?s).*before the loss is (\\S+).*", "$1");
+    }
+
+    private static void awaitStart(String topic, long offset) {
+        var earliest = Map.of(new io.flotilla.client.TopicPartition(topic, 0), OffsetSpec.earliest());
+        Await.until(
+                topic + " starts at " + offset,
+                TIMEOUT,
+                () -> site.cluster.admin().listOffsets(earliest).containsValue(offset));
     }
 
     @Test
