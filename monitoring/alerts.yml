@@ -98,6 +98,13 @@ groups:
         annotations:
           summary: "The clock of {{ $labels.instance }} has jumped or other brokers do not confirm it; nothing expires there"
           runbook: docs/operate/monitoring.md#wrong-clock
+      - alert: FlotillaConfigDrift
+        expr: flotilla_config_drift > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has another value than the cluster for {{ $labels.keys }}"
+          runbook: docs/operate/cluster-settings.md#drift
       - alert: FlotillaConsumerLag
         expr: flotilla_consumer_group_lag_seconds > 900
         for: 10m

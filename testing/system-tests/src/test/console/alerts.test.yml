@@ -18,6 +18,21 @@ tests:
               summary: 1 voters do not respond; another failure may stop the metadata quorum
               runbook: docs/operate/monitoring.md#voter-down
       - {eval_time: 11m, alertname: FlotillaVoterDown, exp_alerts: []}
+  - name: a file that differs for longer than a rolling edit takes
+    interval: 1m
+    input_series:
+      - series: flotilla_config_drift{instance="a",keys="log.cleanup.policy"}
+        values: 1x35 stale
+    alert_rule_test:
+      - {eval_time: 29m, alertname: FlotillaConfigDrift, exp_alerts: []}
+      - eval_time: 31m
+        alertname: FlotillaConfigDrift
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, keys: log.cleanup.policy}
+            exp_annotations:
+              summary: a has another value than the cluster for log.cleanup.policy
+              runbook: docs/operate/cluster-settings.md#drift
+      - {eval_time: 37m, alertname: FlotillaConfigDrift, exp_alerts: []}
   - name: a transaction that stays open for 20 minutes
     interval: 1m
     input_series:

@@ -16,6 +16,7 @@ import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.ValidValues;
 import io.flotilla.server.config.ServerKey;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -34,8 +35,11 @@ final class ConfigReference {
             A node reads these from [server.properties](input-files.md#properties) at startup. An environment variable
             such as `FLOTILLA_LOG_DIRS` overrides its key, here `log.dirs`.
 
-            | Key | Default | Description |
-            |---|---|---|
+            A `node` key applies to the node that reads it. A `cluster` key has one value for the whole cluster, which
+            [the quorum holds](../operate/cluster-settings.md).
+
+            | Key | Default | Scope | Description |
+            |---|---|---|---|
             %s
             ## Dynamic broker keys
 
@@ -44,7 +48,7 @@ final class ConfigReference {
             | Key | Default | Set for | Description |
             |---|---|---|---|
             %s
-            These server keys can also be set for one broker or all:
+            Every `cluster` key can also be set for all brokers. These server keys can be set for one broker or all:
             %s.
 
             ## Topic keys
@@ -79,6 +83,7 @@ final class ConfigReference {
                         .map(ConfigReference::brokerRow)),
                 Stream.of(BrokerConfigKey.values())
                         .filter(BrokerConfigKey::overridesServerKey)
+                        .filter(key -> BrokerConfigKey.validateKey(0, key.key()).isEmpty())
                         .map(key -> code(key.key()))
                         .collect(Collectors.joining(",\n")),
                 rows(Stream.of(TopicConfigKey.values()).map(ConfigReference::topicRow)),
@@ -90,6 +95,7 @@ final class ConfigReference {
         return List.of(
                 code(key.key()),
                 key.defaultValue().map(value -> brokerDefault(key.key(), value)).orElse("required"),
+                key.scope().name().toLowerCase(Locale.ROOT),
                 key.documentation());
     }
 

@@ -23,6 +23,7 @@ import io.flotilla.server.http.Router;
 import io.flotilla.server.http.api.HttpApi;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.jmx.JmxReporter;
+import io.flotilla.server.metrics.ConfigDriftMetrics;
 import io.flotilla.server.network.InternalNetwork;
 import io.flotilla.server.network.Listener;
 import io.flotilla.server.runtime.FatalFaultHandler;
@@ -126,6 +127,7 @@ final class Node implements AutoCloseable {
             }
             pages.onRoleStarted("controller", controller::health, controller.metrics());
         }
+        pages.addMetrics(new ConfigDriftMetrics(config.nodeId(), this::image));
         openJmx(threads, clock, brokerRole);
         PeerTransport replication = brokerRole == null ? null : brokerRole.newReplicationTransport();
         // Opened before log recovery ends, so that the quorum can form: after a power loss, recovery takes minutes.
@@ -192,6 +194,14 @@ final class Node implements AutoCloseable {
     }
 
     /** The HTTP listener opens before the roles start, so that monitoring can tell log recovery from a dead process. */
+    /** The broker's metadata, or else the controller's. */
+    private MetadataImage image() {
+        return Optional.ofNullable(broker)
+                .map(BrokerRole::image)
+                .or(() -> Optional.ofNullable(controller).flatMap(ControllerRole::currentImage))
+                .orElse(MetadataImage.EMPTY);
+    }
+
     private HttpApi openHttp(NodeThreads threads, Clock clock, NodeSecurity security) {
         HttpApi api = new HttpApi(
                 config.httpApi(),

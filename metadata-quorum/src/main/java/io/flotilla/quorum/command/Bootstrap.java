@@ -8,11 +8,13 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.BootstrapCommand;
+import io.flotilla.quorum.command.admin.StoreSettings;
 import io.flotilla.quorum.command.decision.Decision;
+import io.flotilla.quorum.command.decision.Draft;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Sets the cluster id, history id, feature level and initial users of a new cluster. */
+/** Sets the cluster id, history id, feature level, initial users and settings of a new cluster. */
 final class Bootstrap {
     private Bootstrap() {}
 
@@ -44,6 +46,9 @@ final class Bootstrap {
                 return Decision.reject(ErrorCode.INVALID_REQUEST, "an initial user is invalid: " + e.getMessage());
             }
         }
-        return Decision.accept(records);
+        Draft draft = new Draft(image);
+        draft.add(records);
+        StoreSettings.register(draft, command.getStaticConfig(), false);
+        return draft.accept();
     }
 }

@@ -30,6 +30,7 @@ final class Causes {
                 "broker " + command.getReportLostReplicas().getBrokerId() + " reported its log corrupt or missing";
             case ALTER_TOPIC_CONFIGS -> principal(command) + " changed the topic's configs";
             case SET_STATIC_CONFIGS -> "the active controller applied the defaults of its server.properties";
+            case REGISTER_CONTROLLER -> "the controllers agreed on a new value in their server.properties";
             case ADMINISTER ->
                 command.getTerm() != 0 && command.getAdminister().hasElectLeaders()
                         ? LEADER_BALANCING

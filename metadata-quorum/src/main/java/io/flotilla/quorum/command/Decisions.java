@@ -11,6 +11,7 @@ import io.flotilla.quorum.command.admin.BrokerConfigs;
 import io.flotilla.quorum.command.admin.CreateTopics;
 import io.flotilla.quorum.command.admin.DeleteTopics;
 import io.flotilla.quorum.command.admin.MoveReplicas;
+import io.flotilla.quorum.command.admin.StoreSettings;
 import io.flotilla.quorum.command.broker.AllocateProducerIds;
 import io.flotilla.quorum.command.broker.AlterPartition;
 import io.flotilla.quorum.command.broker.BeginShutdown;
@@ -64,6 +65,9 @@ public final class Decisions {
             case REPORT_LOST_REPLICAS -> ReportLostReplicas.decide(image, command.getReportLostReplicas());
             case ALTER_TOPIC_CONFIGS -> AlterTopicConfigs.decide(image, command.getAlterTopicConfigs());
             case SET_STATIC_CONFIGS -> BrokerConfigs.setStatic(image, command.getSetStaticConfigs());
+            case REGISTER_CONTROLLER -> StoreSettings.registerController(image, command.getRegisterController());
+            case UNREGISTER_CONTROLLERS ->
+                StoreSettings.unregisterControllers(image, command.getUnregisterControllers());
             case ADMINISTER -> Administration.decide(image, command);
             case BALANCE_LEADERS -> BalanceLeaders.decide(image, command.getBalanceLeaders());
             case MOVE_REPLICAS -> MoveReplicas.decide(image, command.getMoveReplicas());

@@ -3,6 +3,10 @@ package io.flotilla.quorum.rpc;
 import com.google.protobuf.ByteString;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.ClusterSettings;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
@@ -30,6 +34,8 @@ import io.flotilla.proto.internal.v1.HeartbeatRequest;
 import io.flotilla.proto.internal.v1.HeartbeatResponse;
 import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
 import io.flotilla.proto.internal.v1.RegisterBrokerResponse;
+import io.flotilla.proto.internal.v1.RegisterControllerRequest;
+import io.flotilla.proto.internal.v1.RegisterControllerResponse;
 import io.flotilla.proto.internal.v1.TopicDefaults;
 import io.flotilla.proto.internal.v1.TopicToCreate;
 import io.flotilla.proto.internal.v1.TopicToRemove;
@@ -116,6 +122,16 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
     }
 
     @Override
+    public void registerController(
+            RegisterControllerRequest request, StreamObserver<RegisterControllerResponse> observer) {
+        submit(
+                Command.newBuilder().setRegisterController(request),
+                observer,
+                result -> RegisterControllerResponse.getDefaultInstance(),
+                error -> observer.onError(StatusErrors.toStatus(error)));
+    }
+
+    @Override
     public StreamObserver<HeartbeatRequest> heartbeat(StreamObserver<HeartbeatResponse> observer) {
         return new GrpcHeartbeatCall((ServerCallStreamObserver<HeartbeatResponse>) observer, active);
     }
@@ -154,13 +170,28 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
         CreateTopicsCommand.Builder create = CreateTopicsCommand.newBuilder()
                 .setValidateOnly(request.getRequest().getValidateOnly())
                 .setRequestId(request.getRequest().getRequestId())
-                .setDefaults(topicDefaults);
+                .setDefaults(topicDefaults());
         request.getRequest().getTopicsList().forEach(topic -> create.addTopics(toCreate(topic)));
         submit(
                 Command.newBuilder().setContext(request.getContext()).setCreateTopics(create),
                 observer,
                 CommandResult::getCreateTopics,
                 error -> observer.onError(StatusErrors.toStatus(error)));
+    }
+
+    /** Those of the cluster's settings; those of this controller's file below feature level 17. */
+    private TopicDefaults topicDefaults() {
+        MetadataImage image = quorum.image();
+        if (!ClusterSettings.isInForce(image)) {
+            return topicDefaults;
+        }
+        return TopicDefaults.newBuilder()
+                .setPartitions(Integer.parseInt(ClusterSettings.value(image, BrokerConfigKey.NUM_PARTITIONS)))
+                .setReplicationFactor(
+                        Integer.parseInt(ClusterSettings.value(image, BrokerConfigKey.DEFAULT_REPLICATION_FACTOR)))
+                .putConfigs(
+                        TopicConfigKey.DURABILITY.key(), ClusterSettings.value(image, BrokerConfigKey.LOG_DURABILITY))
+                .build();
     }
 
     private TopicToCreate toCreate(NewTopic topic) {
@@ -202,7 +233,7 @@ public final class ControllerService extends ControllerServiceGrpc.ControllerSer
         Command.Builder command =
                 Command.newBuilder().setContext(request.getContext()).setAdminister(operation);
         if (operation.getMirror().hasSync() || operation.getTopicRestore().hasCreate()) {
-            command.setTopicDefaults(topicDefaults);
+            command.setTopicDefaults(topicDefaults());
         }
         submit(
                 command,

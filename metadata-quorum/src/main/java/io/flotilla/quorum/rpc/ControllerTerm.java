@@ -4,6 +4,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
@@ -66,7 +67,8 @@ final class ControllerTerm {
     private final Set<String> inProgress = new TreeSet<>();
 
     private final AutoBalancer balancer = new AutoBalancer();
-    private final LeaderBalancer leaderBalancer;
+    private LeaderBalancing balancing;
+    private LeaderBalancer leaderBalancer;
     private long bootstrapAtNanos;
     private long moveAtNanos;
     private long publishAtNanos;
@@ -93,8 +95,9 @@ final class ControllerTerm {
         this.healthCheckAtNanos = bootstrapAtNanos;
         this.moveAtNanos = bootstrapAtNanos;
         this.balanceAtNanos = bootstrapAtNanos;
-        this.leaderBalancer = new LeaderBalancer(
-                settings.balancing().imbalancePercentMax(), settings.balancing().intervalSeconds(), balanceAtNanos);
+        this.balancing = settings.balancing().orThoseOf(image());
+        this.leaderBalancer =
+                new LeaderBalancer(balancing.imbalancePercentMax(), balancing.intervalSeconds(), balanceAtNanos);
         this.reachability = reachability;
         this.silence = silence;
         reachability.brokers(image().brokers().byId().keySet(), tickedAtNanos);
@@ -109,7 +112,7 @@ final class ControllerTerm {
             bootstrap();
         }
         publishStaticConfigs(now);
-        if (settings.balancing().enabled() && now - balanceAtNanos >= 0 && !inProgress.contains(ELECTIONS)) {
+        if (now - balanceAtNanos >= 0 && !inProgress.contains(ELECTIONS)) {
             balanceAtNanos = now + MOVE_NANOS;
             balanceLeaders(now);
         }
@@ -286,6 +289,7 @@ final class ControllerTerm {
                                 .addAllCredentials(settings.initialUsers().stream()
                                         .map(SecurityMessages::toMessage)
                                         .toList())
+                                .setStaticConfig(settings.report())
                                 .setFeatureLevel(FeatureRange.CURRENT.max())));
         if (sent) {
             LOG.info(
@@ -303,7 +307,11 @@ final class ControllerTerm {
                     ? Integer.toString(BatchLayout.BASE_ENTRY_BYTES)
                     : value);
         }
-        Map<String, String> published = image().brokerConfigs().of(BrokerConfigsImage.STATIC_CONTROLLER);
+        Map<String, String> published = new TreeMap<>(image().brokerConfigs().of(BrokerConfigsImage.STATIC_CONTROLLER));
+        if (ClusterSettings.isInForce(image())) {
+            configs.keySet().retainAll(Set.of(BrokerConfigsImage.CONTROLLER_HEAP));
+            published.keySet().retainAll(Set.of(BrokerConfigsImage.CONTROLLER_HEAP));
+        }
         if (image().featureLevel() < FeatureRange.CLUSTER_DEFAULTS
                 || published.equals(configs)
                 || nowNanos - publishAtNanos < 0) {
@@ -323,6 +331,14 @@ final class ControllerTerm {
     }
 
     private void balanceLeaders(long nowNanos) {
+        LeaderBalancing current = settings.balancing().orThoseOf(image());
+        if (!current.equals(balancing)) {
+            balancing = current;
+            leaderBalancer = new LeaderBalancer(current.imbalancePercentMax(), current.intervalSeconds(), nowNanos);
+        }
+        if (!balancing.enabled()) {
+            return;
+        }
         DegradedBrokers degraded = new DegradedBrokers(image(), streams.health());
         plan(ELECTIONS, () -> leaderBalancer.next(image(), degraded::isHealthy, nowNanos), elections -> {
             if (leaderBalancer.hasPending()) {

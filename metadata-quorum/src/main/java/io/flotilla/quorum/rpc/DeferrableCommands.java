@@ -59,6 +59,8 @@ final class DeferrableCommands {
                     NOOP,
                     COMPARE_IMAGES,
                     SET_STATIC_CONFIGS,
+                    REGISTER_CONTROLLER,
+                    UNREGISTER_CONTROLLERS,
                     BALANCE_LEADERS,
                     REPLACE_LEADERS,
                     COMMAND_NOT_SET -> false;

@@ -7,6 +7,7 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
 import io.flotilla.quorum.feed.CommittedMetadata;
 import io.flotilla.quorum.raft.QuorumStatus;
 import java.util.UUID;
@@ -25,7 +26,7 @@ public final class IntroduceHandler {
      *
      * @param raftEndpoint where other voters reach its Raft port
      */
-    public record Self(String clusterId, int nodeId, Endpoint raftEndpoint, UUID quorumId) {}
+    public record Self(String clusterId, int nodeId, Endpoint raftEndpoint, UUID quorumId, StaticConfigReport config) {}
 
     /** @param hasLog whether this node's log holds anything, applied or not */
     public IntroduceHandler(
@@ -53,6 +54,7 @@ public final class IntroduceHandler {
                 .setRaftEndpoint(self.raftEndpoint().toString())
                 .setQuorumId(self.quorumId().toString())
                 .setFeatureLevelMax(FeatureRange.CURRENT.max())
+                .setStaticConfig(self.config())
                 .setRevision(image.revision())
                 .setFounded(image.bootstrapped())
                 .setRemembering(!image.bootstrapped() && hasLog.getAsBoolean())

@@ -1,6 +1,7 @@
 package io.flotilla.quorum.rpc;
 
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
 import io.flotilla.proto.v1.QuorumNode;
 import io.flotilla.quorum.feed.CommittedMetadata;
@@ -64,5 +65,9 @@ public final class QuorumDescription {
             }
         }
         return response.setMaxFollowerLag(now.maxVoterLag(end)).build();
+    }
+
+    MetadataImage image() {
+        return metadata.image();
     }
 }

@@ -76,6 +76,25 @@ class IdempotenceTest {
         return unfence;
     }
 
+    private static Command.Builder registerController(int id) {
+        Command.Builder register = Command.newBuilder();
+        register.getRegisterControllerBuilder()
+                .setClusterId("c1")
+                .getStaticConfigBuilder()
+                .setNodeId(id)
+                .setController(true)
+                .putValues("num.partitions", "4");
+        return register;
+    }
+
+    private Command.Builder unregisterController() {
+        cluster.accepted(registerController(7));
+        cluster.accepted(registerController(8));
+        Command.Builder unregister = Command.newBuilder();
+        unregister.getUnregisterControllersBuilder().addNodeIds(7);
+        return unregister;
+    }
+
     private Command.Builder command(CommandCase kind) {
         return switch (kind) {
             case BOOTSTRAP ->
@@ -122,6 +141,8 @@ class IdempotenceTest {
                                         .setTopicId(Ids.bytes(topic))
                                         .setLogRevision(cluster.image().revision())));
             case ALTER_TOPIC_CONFIGS -> cluster.config(topic, "min.insync.replicas", "1");
+            case REGISTER_CONTROLLER -> registerController(7);
+            case UNREGISTER_CONTROLLERS -> unregisterController();
             case NOOP -> Command.newBuilder().setNoop(NoopCommand.getDefaultInstance());
             case COMPARE_IMAGES -> ImageDigest.comparison(cluster.image());
             case ADMINISTER ->

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
@@ -140,7 +141,19 @@ public final class Operations {
                 .setUnregisterBroker(UnregisterBrokerRequest.newBuilder().setBrokerId(broker));
     }
 
-    public static AdministrativeOperation.Builder upgrade() {
-        return AdministrativeOperation.newBuilder().setUpdateFeatures(UpdateFeaturesRequest.getDefaultInstance());
+    /** To the highest level, with a bare file for each broker that is registered now. */
+    public static AdministrativeOperation.Builder upgrade(TestCluster cluster) {
+        var operation =
+                AdministrativeOperation.newBuilder().setUpdateFeatures(UpdateFeaturesRequest.getDefaultInstance());
+        cluster.image()
+                .brokers()
+                .all()
+                .forEach(broker -> operation
+                        .addCollectedConfigsBuilder()
+                        .setIncarnation(Ids.bytes(broker.incarnation()))
+                        .getConfigBuilder()
+                        .setNodeId(broker.brokerId())
+                        .setBroker(true));
+        return operation;
     }
 }

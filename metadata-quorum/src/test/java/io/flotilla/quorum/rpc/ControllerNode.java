@@ -10,6 +10,7 @@ import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.CommandResult;
 import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
 import io.flotilla.proto.internal.v1.MetadataFeedServiceGrpc;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
 import io.flotilla.proto.internal.v1.TopicDefaults;
 import io.flotilla.quorum.command.ControllerState;
 import io.flotilla.quorum.feed.CommittedMetadata;
@@ -88,7 +89,13 @@ final class ControllerNode implements AutoCloseable {
                         hints,
                         this::id,
                         this::resign),
-                new ControllerSettings("c1", liveness, Map.of(), new LeaderBalancing(true, 1, 10), List.of()),
+                new ControllerSettings(
+                        "c1",
+                        liveness,
+                        Map.of(),
+                        new LeaderBalancing(true, 1, 10),
+                        List.of(),
+                        StaticConfigReport.getDefaultInstance()),
                 NODE);
         feed = new MetadataFeed(FeedConfig.DEFAULT, loop, hints, Map::of);
         metadata.follow(feed);

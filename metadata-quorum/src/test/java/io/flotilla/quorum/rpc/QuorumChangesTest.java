@@ -12,6 +12,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
 import io.flotilla.proto.v1.QuorumChangeState;
 import io.flotilla.proto.v1.QuorumNode;
 import io.flotilla.quorum.command.ControllerState;
@@ -193,7 +194,12 @@ class QuorumChangesTest {
     @Test
     void aControllerIntroducesItselfToItsOwnClusterOnly() {
         IntroduceHandler introduction = new IntroduceHandler(
-                new IntroduceHandler.Self("c1", 1, Endpoint.parse("127.0.0.1:9094"), raft.quorumId()),
+                new IntroduceHandler.Self(
+                        "c1",
+                        1,
+                        Endpoint.parse("127.0.0.1:9094"),
+                        raft.quorumId(),
+                        StaticConfigReport.getDefaultInstance()),
                 new CommittedMetadata(),
                 raft::status,
                 raft::hasLog);

@@ -1,10 +1,13 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.id.TransactionalProducerIds;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The dynamic broker configs, with Kafka's names. */
@@ -77,8 +80,9 @@ public enum BrokerConfigKey {
             new ValidValues(ConfigType.DOUBLE, "a number of at least 1", value -> Double.parseDouble(value) >= 1)),
     LOG_CLEANER_DEDUPE_BUFFER_SIZE("log.cleaner.dedupe.buffer.size", ValidValues.longsFrom(1 << 20)),
     LOG_CLEANER_BACKOFF_MS("log.cleaner.backoff.ms", ValidValues.between(ConfigType.LONG, 1, Integer.MAX_VALUE)),
-    PRODUCER_ID_EXPIRATION_MS("producer.id.expiration.ms", ValidValues.longsFrom(1_000)),
-    BACKUP_RETENTION_MS("backup.retention.ms", ValidValues.between(ConfigType.LONG, 0, 1L << 42)),
+    PRODUCER_ID_EXPIRATION_MS("producer.id.expiration.ms", "86400000", Scope.SERVER, ValidValues.longsFrom(1_000)),
+    BACKUP_RETENTION_MS(
+            "backup.retention.ms", "86400000", Scope.SERVER, ValidValues.between(ConfigType.LONG, 0, 1L << 42)),
     MAX_CONNECTIONS("max.connections", ValidValues.intsFrom(0)),
     MAX_CONNECTIONS_PER_IP("max.connections.per.ip", ValidValues.intsFrom(0)),
     MAX_CONNECTIONS_PER_IP_OVERRIDES(
@@ -87,7 +91,67 @@ public enum BrokerConfigKey {
                     ConfigType.STRING,
                     "HOST:COUNT,... as in 10.0.0.7:200",
                     value -> countsByHost(value).entrySet().stream()
-                            .allMatch(entry -> entry.getKey().matches("[\\w.:%\\[\\]-]+") && entry.getValue() >= 0)));
+                            .allMatch(entry -> entry.getKey().matches("[\\w.:%\\[\\]-]+") && entry.getValue() >= 0))),
+    LOG_DURABILITY("log.durability", "synced", Scope.CONTROLLERS, ValidValues.oneOf("synced", "replicated")),
+    AUTO_LEADER_REBALANCE_ENABLE("auto.leader.rebalance.enable", "true", Scope.CONTROLLERS, ValidValues.BOOLEAN),
+    LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS(
+            "leader.imbalance.check.interval.seconds", "300", Scope.CONTROLLERS, ValidValues.ints(1, 86_400)),
+    LEADER_IMBALANCE_PER_BROKER_PERCENTAGE(
+            "leader.imbalance.per.broker.percentage", "10", Scope.CONTROLLERS, ValidValues.ints(0, 100)),
+    AUTO_CREATE_TOPICS_ENABLE("auto.create.topics.enable", "true", Scope.BROKERS, ValidValues.BOOLEAN),
+    DELETE_TOPIC_ENABLE("delete.topic.enable", "true", Scope.BROKERS, ValidValues.BOOLEAN),
+    AUTHORIZER_CLASS_NAME(
+            "authorizer.class.name",
+            "",
+            Scope.BROKERS,
+            ValidValues.oneOf("", BrokerConfigKey.AUTHORIZER, BrokerConfigKey.ZOOKEEPER_AUTHORIZER)),
+    SUPER_USERS(
+            "super.users",
+            "",
+            Scope.BROKERS,
+            new ValidValues(
+                    ConfigType.STRING,
+                    "principals such as User:alice, separated by semicolons",
+                    value -> value.matches("(\\s*User:[^;]+;?)*+"))),
+    ALLOW_EVERYONE_IF_NO_ACL_FOUND("allow.everyone.if.no.acl.found", "false", Scope.BROKERS, ValidValues.BOOLEAN),
+    /** The broker parses the rules of this key and the next before it forwards a change. */
+    SSL_PRINCIPAL_MAPPING_RULES("ssl.principal.mapping.rules", "DEFAULT", Scope.BROKERS, ValidValues.NOT_BLANK),
+    SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES(
+            "sasl.kerberos.principal.to.local.rules", "DEFAULT", Scope.BROKERS, ValidValues.NOT_BLANK),
+    SASL_OAUTHBEARER_SUB_CLAIM_NAME("sasl.oauthbearer.sub.claim.name", "sub", Scope.BROKERS, ValidValues.NOT_BLANK),
+    OFFSETS_TOPIC_NUM_PARTITIONS("offsets.topic.num.partitions", 50, 1, 10_000),
+    OFFSETS_TOPIC_REPLICATION_FACTOR("offsets.topic.replication.factor", 0, 0, Short.MAX_VALUE),
+    OFFSETS_RETENTION_MINUTES("offsets.retention.minutes", 10_080, 1, Integer.MAX_VALUE),
+    OFFSET_METADATA_MAX_BYTES("offset.metadata.max.bytes", 4_096, 0, 65_536),
+    GROUP_INITIAL_REBALANCE_DELAY_MS("group.initial.rebalance.delay.ms", 200, 0, 60_000),
+    GROUP_CONSUMER_SESSION_TIMEOUT_MS("group.consumer.session.timeout.ms", 10_000, 1, Integer.MAX_VALUE),
+    GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS("group.consumer.min.session.timeout.ms", 6_000, 1, Integer.MAX_VALUE),
+    GROUP_CONSUMER_MAX_SESSION_TIMEOUT_MS("group.consumer.max.session.timeout.ms", 60_000, 1, Integer.MAX_VALUE),
+    GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS("group.consumer.heartbeat.interval.ms", 3_000, 1, Integer.MAX_VALUE),
+    GROUP_CONSUMER_MAX_SIZE("group.consumer.max.size", Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
+    GROUP_MIN_SESSION_TIMEOUT_MS("group.min.session.timeout.ms", 6_000, 1, Integer.MAX_VALUE),
+    GROUP_MAX_SESSION_TIMEOUT_MS("group.max.session.timeout.ms", 1_800_000, 1, Integer.MAX_VALUE),
+    GROUP_MAX_SIZE("group.max.size", Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
+    GROUP_SHARE_RECORD_LOCK_DURATION_MS(GroupConfigKey.SHARE_RECORD_LOCK_DURATION_MS),
+    GROUP_SHARE_PARTITION_MAX_RECORD_LOCKS(GroupConfigKey.SHARE_PARTITION_MAX_RECORD_LOCKS),
+    GROUP_SHARE_DELIVERY_COUNT_LIMIT(GroupConfigKey.SHARE_DELIVERY_COUNT_LIMIT),
+    GROUP_SHARE_SESSION_TIMEOUT_MS(GroupConfigKey.SHARE_SESSION_TIMEOUT_MS),
+    GROUP_SHARE_HEARTBEAT_INTERVAL_MS(GroupConfigKey.SHARE_HEARTBEAT_INTERVAL_MS),
+    TRANSACTION_STATE_LOG_NUM_PARTITIONS(
+            "transaction.state.log.num.partitions", 50, 1, TransactionalProducerIds.PARTITIONS_MAX),
+    TRANSACTION_STATE_LOG_REPLICATION_FACTOR("transaction.state.log.replication.factor", 0, 0, Short.MAX_VALUE),
+    TRANSACTION_MAX_TIMEOUT_MS("transaction.max.timeout.ms", 3_600_000, 1, Integer.MAX_VALUE),
+    TRANSACTIONAL_ID_EXPIRATION_MS("transactional.id.expiration.ms", 604_800_000, 1, Integer.MAX_VALUE),
+    KV_MAX_BYTES("kv.max.bytes", 32 << 20, 1 << 16, 1 << 30),
+    KV_REPLICATION_FACTOR("kv.replication.factor", 0, 0, Short.MAX_VALUE);
+
+    /** The values of {@link #AUTHORIZER_CLASS_NAME} that enforce ACLs. */
+    public static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+    public static final String ZOOKEEPER_AUTHORIZER = "kafka.security.authorizer.AclAuthorizer";
+
+    private static final Map<String, BrokerConfigKey> BY_NAME =
+            Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(BrokerConfigKey::key, key -> key));
 
     /** The value of {@link #CORDONED_LOG_DIRS} that cordons a broker. */
     public static final String ALL_DIRECTORIES = "*";
@@ -104,7 +168,21 @@ public enum BrokerConfigKey {
         LEADER,
         ANY,
         /** As ANY, and overrides the server key of the same name, which has its default. */
-        SERVER
+        SERVER,
+        /** Cluster-wide only, and dynamic from feature level 17. Below it, each broker reads its own file. */
+        BROKERS,
+        /** As BROKERS, but below feature level 17 the active controller reads its own file. */
+        CONTROLLERS
+    }
+
+    /** Whose server.properties set the stored value of a key; see {@link ClusterSettings}. */
+    public enum Owner {
+        /** No value is stored: the key concerns one node. */
+        NODE,
+        BROKERS,
+        CONTROLLERS,
+        /** The brokers, or else the controllers if no broker's file has another value. */
+        EITHER
     }
 
     private final String key;
@@ -115,6 +193,14 @@ public enum BrokerConfigKey {
 
     BrokerConfigKey(TopicConfigKey key) {
         this(key.key(), key.defaultValue(), Scope.LEADER, key.validValues(), key);
+    }
+
+    BrokerConfigKey(GroupConfigKey key) {
+        this("group." + key.key(), key.defaultValue(), Scope.BROKERS, key.validValues());
+    }
+
+    BrokerConfigKey(String key, int defaultValue, int min, int max) {
+        this(key, Integer.toString(defaultValue), Scope.BROKERS, ValidValues.ints(min, max));
     }
 
     BrokerConfigKey(String key, TopicConfigKey topicKey) {
@@ -153,6 +239,9 @@ public enum BrokerConfigKey {
 
     /** The lowest feature level at which the key can be set dynamically. */
     public int featureLevel() {
+        if (scope == Scope.BROKERS || scope == Scope.CONTROLLERS) {
+            return FeatureRange.CLUSTER_SETTINGS;
+        }
         return switch (this) {
             case MAX_BROKER_PARTITIONS -> FeatureRange.CLUSTER_DEFAULTS;
             case AUTO_BALANCE_ENABLE, AUTO_BALANCE_BROKER_TIMEOUT_MS, AUTO_BALANCE_MAX_MOVES ->
@@ -163,7 +252,7 @@ public enum BrokerConfigKey {
             case SAVED_THROTTLED_RATE -> FeatureRange.SAVED_THROTTLE;
             case COMPRESSION_TYPE, COMPRESSION_GZIP_LEVEL, COMPRESSION_LZ4_LEVEL, COMPRESSION_ZSTD_LEVEL ->
                 FeatureRange.TOPIC_COMPRESSION;
-            default -> overridesServerKey() ? FeatureRange.DYNAMIC_BROKER_KEYS : FeatureRange.OPERATIONS;
+            default -> scope == Scope.SERVER ? FeatureRange.DYNAMIC_BROKER_KEYS : FeatureRange.OPERATIONS;
         };
     }
 
@@ -172,12 +261,57 @@ public enum BrokerConfigKey {
         return scope == Scope.LEADER && broker >= 0 ? FeatureRange.DYNAMIC_BROKER_KEYS : featureLevel();
     }
 
-    /** Whether each broker falls back to its own server.properties, which the metadata does not hold. */
+    /** Whether a dynamic value overrides the server key of the same name, which documents it. */
     public boolean overridesServerKey() {
-        return scope == Scope.SERVER;
+        return scope == Scope.SERVER || scope == Scope.BROKERS || scope == Scope.CONTROLLERS;
     }
 
-    /** Whether the key falls back to the active controller's server.properties. */
+    /** Log replay depends on it, so a change needs a feature level. */
+    public Owner owner() {
+        return switch (scope) {
+            case ONE, ANY -> Owner.NODE;
+            case ALL, CONTROLLERS -> Owner.CONTROLLERS;
+            case LEADER -> Owner.EITHER;
+            case BROKERS -> Owner.BROKERS;
+            case SERVER -> concernsOneNode() ? Owner.NODE : Owner.BROKERS;
+        };
+    }
+
+    private boolean concernsOneNode() {
+        return switch (this) {
+            case LOG_LOCAL_RETENTION_MS,
+                    LOG_LOCAL_RETENTION_BYTES,
+                    LOG_SEGMENT_DELETE_DELAY_MS,
+                    LOG_CLEANER_THREADS,
+                    LOG_CLEANER_IO_MAX_BYTES_PER_SECOND,
+                    LOG_CLEANER_DEDUPE_BUFFER_SIZE,
+                    LOG_CLEANER_BACKOFF_MS,
+                    MAX_CONNECTIONS,
+                    MAX_CONNECTIONS_PER_IP,
+                    MAX_CONNECTIONS_PER_IP_OVERRIDES -> true;
+            default -> false;
+        };
+    }
+
+    /** Whether the metadata stores one value of the key for the cluster, from feature level 17. */
+    public boolean isClusterKey() {
+        return owner() != Owner.NODE;
+    }
+
+    /** Whether the key decides who a client is, or what it may do. */
+    public boolean isSecurityKey() {
+        return switch (this) {
+            case AUTHORIZER_CLASS_NAME,
+                    SUPER_USERS,
+                    ALLOW_EVERYONE_IF_NO_ACL_FOUND,
+                    SSL_PRINCIPAL_MAPPING_RULES,
+                    SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES,
+                    SASL_OAUTHBEARER_SUB_CLAIM_NAME -> true;
+            default -> false;
+        };
+    }
+
+    /** Whether the key falls back to the active controller's server.properties below feature level 17. */
     public boolean isClusterWide() {
         return scope == Scope.ALL || scope == Scope.LEADER;
     }
@@ -207,7 +341,7 @@ public enum BrokerConfigKey {
     }
 
     public static Optional<BrokerConfigKey> named(String key) {
-        return Arrays.stream(values()).filter(k -> k.key.equals(key)).findFirst();
+        return Optional.ofNullable(BY_NAME.get(key));
     }
 
     /** Returns why the key cannot be set or deleted for this broker id or the cluster default; empty if it can. */
@@ -224,7 +358,7 @@ public enum BrokerConfigKey {
         if (all && known.get().scope == Scope.ONE) {
             return Optional.of(key + " is a per-broker config; specify the broker");
         }
-        return !all && known.get().scope == Scope.ALL
+        return !all && Set.of(Scope.ALL, Scope.BROKERS, Scope.CONTROLLERS).contains(known.get().scope)
                 ? Optional.of(key + " is a cluster-wide config; set the cluster default instead of a"
                         + " value for broker " + broker)
                 : Optional.empty();

@@ -1,5 +1,6 @@
 package io.flotilla.model.image;
 
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -14,19 +15,22 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     public static final int ALL = -1;
 
     /**
-     * The cluster-wide keys of the active controller's server.properties. They are replicated so that every voter and
-     * every partition leader uses the same values.
+     * The stored values of {@link ClusterSettings}. Below feature level 17, the cluster-wide keys of the active
+     * controller's server.properties.
      */
     public static final int STATIC_CONTROLLER = -2;
 
     /**
      * Keys of this broker's server.properties that override the controller's, or are defaults of group configs. Never
-     * replicated, so no controller decision may depend on such a key.
+     * replicated, so no controller decision may depend on such a key. From feature level 17, it has no cluster key.
      */
     public static final int STATIC_LOCAL = -3;
 
     /** The controller's marks on brokers, such as that one has joined. They are no configs, and never shown as such. */
     public static final int MARKS = -4;
+
+    /** The {@link StaticConfig} of each node. They are never in effect by themselves. Feature level 17. */
+    public static final int FILES = -5;
 
     /** Followed by a broker id, the mark that holds that broker's heap in bytes. */
     public static final String HEAP_MARK = "heap.";
@@ -47,6 +51,10 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
 
     /** Whatever the heap, recovery and failover take longer with each replica. */
     private static final int DEFAULT_REPLICAS_MAX = 200_000;
+
+    private static final List<BrokerConfigKey> GROUP_DEFAULTS = Stream.of(BrokerConfigKey.values())
+            .filter(key -> GroupConfigKey.defaultedBy(key.key()).isPresent())
+            .toList();
 
     public static final BrokerConfigsImage EMPTY = new BrokerConfigsImage(TreePMap.empty());
 
@@ -134,13 +142,26 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
                 .mapToInt(Integer::parseInt);
     }
 
-    /** The values that groups inherit from this broker's server.properties, by group config name. */
+    /** The values that groups inherit, by group config name. */
     public PMap<String, String> groupDefaults() {
-        Map<String, String> defaults = new TreeMap<>();
-        of(STATIC_LOCAL)
-                .forEach((name, value) ->
-                        GroupConfigKey.defaultedBy(name).ifPresent(key -> defaults.put(key.key(), value)));
-        return TreePMap.from(defaults);
+        PMap<String, String> defaults = TreePMap.empty();
+        for (BrokerConfigKey key : GROUP_DEFAULTS) {
+            Optional<String> value = configured(ALL, key);
+            if (value.isPresent()) {
+                defaults = defaults.plus(key.key().substring("group.".length()), value.get());
+            }
+        }
+        return defaults;
+    }
+
+    BrokerConfigsImage withoutLocalClusterKeys() {
+        BrokerConfigsImage image = this;
+        for (String key : of(STATIC_LOCAL).keySet()) {
+            if (BrokerConfigKey.named(key).filter(BrokerConfigKey::isClusterKey).isPresent()) {
+                image = image.with(STATIC_LOCAL, key, Optional.empty());
+            }
+        }
+        return image;
     }
 
     /** A copy with only the {@link #STATIC_LOCAL} layer, which a broker keeps when it loads a metadata snapshot. */

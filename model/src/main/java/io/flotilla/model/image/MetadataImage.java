@@ -98,7 +98,10 @@ public record MetadataImage(
     public MetadataImage withFeatureLevel(int level) {
         var next = new Builder();
         next.featureLevel = level;
-        next.topics = topicsUnder(level, brokerConfigs);
+        if (level >= FeatureRange.CLUSTER_SETTINGS) {
+            next.brokerConfigs = brokerConfigs.withoutLocalClusterKeys();
+        }
+        next.topics = topicsUnder(level, next.brokerConfigs);
         next.requests = requests.trimmedFor(level);
         return next.build();
     }

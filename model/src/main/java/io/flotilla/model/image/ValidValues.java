@@ -14,6 +14,9 @@ public record ValidValues(ConfigType type, String description, Predicate<String>
     static final ValidValues BOOLEAN =
             new ValidValues(ConfigType.BOOLEAN, "true or false", List.of("true", "false")::contains);
 
+    static final ValidValues NOT_BLANK =
+            new ValidValues(ConfigType.STRING, "a text that is not empty", value -> !value.isBlank());
+
     static ValidValues oneOf(String... values) {
         return new ValidValues(ConfigType.STRING, "one of " + String.join(", ", values), List.of(values)::contains);
     }

@@ -351,6 +351,7 @@ public final class Broker {
                 base.config.listeners().registered(),
                 FeatureRange.CURRENT,
                 Runtime.getRuntime().maxMemory(),
+                base.statics.report(),
                 List.of());
     }
 

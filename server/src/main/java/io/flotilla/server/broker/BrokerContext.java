@@ -22,6 +22,7 @@ import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.server.config.EffectiveConfig;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.StaticConfigs;
 import io.flotilla.server.metrics.BrokerTraffic;
@@ -59,8 +60,10 @@ public final class BrokerContext {
     final ProducerIds producerIds;
     final ScrubVerifier comparator;
     final ReplicaAdmission admission = new ReplicaAdmission(image, incarnation::epoch);
+    final GrpcFeatureCheck features;
     final GrpcControllerForwarder forwarder;
     final StaticConfigs statics;
+    final EffectiveConfig effective;
     final AppliedMetadata applied;
     final RevisionWaiter revisions;
     final CoordinatorHost coordinators;
@@ -94,12 +97,10 @@ public final class BrokerContext {
                 incarnation::epoch,
                 () -> image.get().featureLevel() >= FeatureRange.DISTINCT_IDS);
         this.comparator = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
-        this.forwarder = new GrpcControllerForwarder(
-                ports.control(),
-                clock,
-                controller,
-                new GrpcFeatureCheck(config.clusterId(), voters, image, ports.channels()));
+        this.features = new GrpcFeatureCheck(config.clusterId(), voters, image, ports.channels());
+        this.forwarder = new GrpcControllerForwarder(ports.control(), clock, controller, features);
         this.statics = new StaticConfigs(config);
+        this.effective = new EffectiveConfig(config);
         this.applied = new AppliedMetadata(ports.metadataLoop(), List.of(), statics.forBroker());
         this.revisions = new RevisionWaiter(applied, ports.metadataLoop(), clock);
         this.coordinators = new CoordinatorHost(this);
@@ -115,6 +116,11 @@ public final class BrokerContext {
                 relay);
         relay.onLinkFailed(created::abortCallsTo);
         return created;
+    }
+
+    /** The configuration that is in effect now. Components read cluster keys from here, and never from the file. */
+    EffectiveConfig.Values settings() {
+        return effective.at(applied.image());
     }
 
     public BrokerClock clock() {

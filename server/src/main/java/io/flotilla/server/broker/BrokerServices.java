@@ -137,7 +137,12 @@ final class BrokerServices {
         this.client = clientServices(base);
         this.internal = List.of(
                 replication(base, engine, path(base, lookups, rpc, INTERNAL, base.traffic.ofFollowers())),
-                new ProbeService(base.config.nodeId(), base.ports.incarnation(), base.ports.clock(), cutOff::onContact)
+                new ProbeService(
+                                base.config.nodeId(),
+                                base.ports.incarnation(),
+                                base.statics.report(),
+                                base.ports.clock(),
+                                cutOff::onContact)
                         .bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 forwardedGroups);

@@ -9,6 +9,7 @@ import io.flotilla.client.internal.security.StoreFile;
 import io.flotilla.kafka.security.KerberosJaas;
 import io.flotilla.kafka.security.PrincipalRules;
 import io.flotilla.model.id.ClientListener;
+import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerRegistration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -44,7 +45,7 @@ public record SecurityConfig(
         boolean certificateLogin,
         Optional<Jwks> jwks,
         Authorizer.Settings acls) {
-    static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    static final String AUTHORIZER = BrokerConfigKey.AUTHORIZER;
 
     private static final String LOOPBACK = "localhost|127\\..*|::1|\\[::1]";
     private static final String CLIENT = BrokerRegistration.CLIENT_LISTENER;

@@ -1,7 +1,6 @@
 package io.flotilla.server.config;
 
 import io.flotilla.client.internal.security.CipherSuites;
-import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.Durability;
@@ -155,7 +154,7 @@ public enum ServerKey {
     AUTHORIZER_CLASS_NAME(
             "authorizer.class.name",
             "",
-            ValueCheck.oneOf("", SecurityConfig.AUTHORIZER, "kafka.security.authorizer.AclAuthorizer"),
+            ValueCheck.oneOf("", SecurityConfig.AUTHORIZER, BrokerConfigKey.ZOOKEEPER_AUTHORIZER),
             SecurityConfig.AUTHORIZER + " enforces ACLs; empty allows everything"),
     SUPER_USERS(
             "super.users",
@@ -270,10 +269,7 @@ public enum ServerKey {
             ValueCheck.oneOf("true", "false"),
             "create a missing topic when a Kafka client asks for its metadata; gRPC clients never create one"),
     DELETE_TOPIC_ENABLE(
-            "delete.topic.enable",
-            "true",
-            ValueCheck.oneOf("true", "false"),
-            "whether this broker accepts requests to delete topics"),
+            "delete.topic.enable", "true", ValueCheck.oneOf("true", "false"), "whether topics can be deleted"),
     MAX_BROKER_PARTITIONS(
             "max.broker.partitions",
             BrokerConfigKey.MAX_BROKER_PARTITIONS.defaultValue(),
@@ -428,9 +424,7 @@ public enum ServerKey {
             ValueCheck.between(0, 1L << 50),
             "heap for the segment indexes of all replicas, raised to at least 64 KiB; 0 means 1/32 of the heap"),
     PRODUCER_ID_EXPIRATION_MS(
-            "producer.id.expiration.ms",
-            "86400000",
-            ValueCheck.between(1_000, Long.MAX_VALUE),
+            BrokerConfigKey.PRODUCER_ID_EXPIRATION_MS,
             "idle time after which a partition forgets a producer without an open transaction; must exceed every "
                     + "producer's delivery.timeout.ms"),
     PRODUCER_STATE_MAX_BYTES(
@@ -558,87 +552,49 @@ public enum ServerKey {
             ValueCheck.oneOf("true", "false"),
             "move leadership back to preferred leaders once they are in sync"),
     LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS(
-            "leader.imbalance.check.interval.seconds",
-            "300",
-            ValueCheck.between(1, 86_400),
+            BrokerConfigKey.LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS,
             "if set, how often leader imbalance is checked; otherwise leaders return after 30 s in service"),
     LEADER_IMBALANCE_PER_BROKER_PERCENTAGE(
-            "leader.imbalance.per.broker.percentage",
-            "10",
-            ValueCheck.between(0, 100),
+            BrokerConfigKey.LEADER_IMBALANCE_PER_BROKER_PERCENTAGE,
             "percentage of a broker's preferred partitions that other brokers may lead"),
     OFFSETS_TOPIC_NUM_PARTITIONS(
-            "offsets.topic.num.partitions",
-            "50",
-            ValueCheck.between(1, 10_000),
+            BrokerConfigKey.OFFSETS_TOPIC_NUM_PARTITIONS,
             "partition count of __consumer_offsets, which spreads groups over coordinators; fixed once "
                     + "the topic exists"),
     OFFSETS_TOPIC_REPLICATION_FACTOR(
-            "offsets.topic.replication.factor",
-            "0",
-            ValueCheck.between(0, Short.MAX_VALUE),
+            BrokerConfigKey.OFFSETS_TOPIC_REPLICATION_FACTOR,
             "initial replication factor of __consumer_offsets; 0 means min(3, brokers), and grows as brokers join"),
     OFFSETS_RETENTION_MINUTES(
-            "offsets.retention.minutes",
-            "10080",
-            ValueCheck.between(1, Integer.MAX_VALUE),
-            "retention time of an empty group's committed offsets"),
+            BrokerConfigKey.OFFSETS_RETENTION_MINUTES, "retention time of an empty group's committed offsets"),
     OFFSETS_RETENTION_CHECK_INTERVAL_MS(
             "offsets.retention.check.interval.ms",
             "600000",
             ValueCheck.between(1, Integer.MAX_VALUE),
             "how often coordinators check for expired offsets"),
     OFFSET_METADATA_MAX_BYTES(
-            "offset.metadata.max.bytes",
-            "4096",
-            ValueCheck.between(0, 65_536),
+            BrokerConfigKey.OFFSET_METADATA_MAX_BYTES,
             "maximum size of the metadata in an offset commit, in characters as in Kafka"),
     GROUP_INITIAL_REBALANCE_DELAY_MS(
-            "group.initial.rebalance.delay.ms",
-            "200",
-            ValueCheck.between(0, 60_000),
+            BrokerConfigKey.GROUP_INITIAL_REBALANCE_DELAY_MS,
             "how long an empty group waits for more members before its first assignment"),
     GROUP_CONSUMER_SESSION_TIMEOUT_MS(
-            "group.consumer.session.timeout.ms",
-            "10000",
-            ValueCheck.between(1, Integer.MAX_VALUE),
+            BrokerConfigKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS,
             "a member that sends no heartbeat for this long is removed, unless it requests its own timeout; "
                     + "if unset, Kafka's KIP-848 consumers get 45000"),
     GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS(
-            "group.consumer.min.session.timeout.ms",
-            "6000",
-            ValueCheck.between(1, Integer.MAX_VALUE),
-            "minimum session timeout that a member may request"),
+            BrokerConfigKey.GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS, "minimum session timeout that a member may request"),
     GROUP_CONSUMER_MAX_SESSION_TIMEOUT_MS(
-            "group.consumer.max.session.timeout.ms",
-            "60000",
-            ValueCheck.between(1, Integer.MAX_VALUE),
-            "maximum session timeout that a member may request"),
+            BrokerConfigKey.GROUP_CONSUMER_MAX_SESSION_TIMEOUT_MS, "maximum session timeout that a member may request"),
     GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS(
-            "group.consumer.heartbeat.interval.ms",
-            "3000",
-            ValueCheck.between(1, Integer.MAX_VALUE),
-            "heartbeat interval given to group members"),
-    GROUP_CONSUMER_MAX_SIZE(
-            "group.consumer.max.size",
-            "2147483647",
-            ValueCheck.between(1, Integer.MAX_VALUE),
-            "maximum members per group"),
+            BrokerConfigKey.GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS, "heartbeat interval given to group members"),
+    GROUP_CONSUMER_MAX_SIZE(BrokerConfigKey.GROUP_CONSUMER_MAX_SIZE, "maximum members per group"),
     GROUP_MIN_SESSION_TIMEOUT_MS(
-            "group.min.session.timeout.ms",
-            "6000",
-            ValueCheck.between(1, Integer.MAX_VALUE),
+            BrokerConfigKey.GROUP_MIN_SESSION_TIMEOUT_MS,
             "minimum session timeout of a member that uses Kafka's classic protocol"),
     GROUP_MAX_SESSION_TIMEOUT_MS(
-            "group.max.session.timeout.ms",
-            "1800000",
-            ValueCheck.between(1, Integer.MAX_VALUE),
+            BrokerConfigKey.GROUP_MAX_SESSION_TIMEOUT_MS,
             "maximum session timeout of a member that uses Kafka's classic protocol"),
-    GROUP_MAX_SIZE(
-            "group.max.size",
-            "2147483647",
-            ValueCheck.between(1, Integer.MAX_VALUE),
-            "maximum members per group of Kafka's classic protocol"),
+    GROUP_MAX_SIZE(BrokerConfigKey.GROUP_MAX_SIZE, "maximum members per group of Kafka's classic protocol"),
     GROUP_SHARE_RECORD_LOCK_DURATION_MS(GroupConfigKey.SHARE_RECORD_LOCK_DURATION_MS),
     GROUP_SHARE_PARTITION_MAX_RECORD_LOCKS(GroupConfigKey.SHARE_PARTITION_MAX_RECORD_LOCKS),
     GROUP_SHARE_DELIVERY_COUNT_LIMIT(GroupConfigKey.SHARE_DELIVERY_COUNT_LIMIT),
@@ -666,25 +622,16 @@ public enum ServerKey {
             "heap for the unfinished records of share groups in the partitions that this broker leads; 0 means 1/16 of "
                     + "the heap"),
     TRANSACTION_STATE_LOG_NUM_PARTITIONS(
-            "transaction.state.log.num.partitions",
-            "50",
-            ValueCheck.between(1, TransactionalProducerIds.PARTITIONS_MAX),
+            BrokerConfigKey.TRANSACTION_STATE_LOG_NUM_PARTITIONS,
             "partition count of __transaction_state, which spreads transactional ids over coordinators; fixed once "
                     + "the topic exists"),
     TRANSACTION_STATE_LOG_REPLICATION_FACTOR(
-            "transaction.state.log.replication.factor",
-            "0",
-            ValueCheck.between(0, Short.MAX_VALUE),
+            BrokerConfigKey.TRANSACTION_STATE_LOG_REPLICATION_FACTOR,
             "initial replication factor of __transaction_state; 0 means min(3, brokers), and grows as brokers join"),
     TRANSACTION_MAX_TIMEOUT_MS(
-            "transaction.max.timeout.ms",
-            "3600000",
-            ValueCheck.between(1, Integer.MAX_VALUE),
-            "largest transaction.timeout.ms that a producer may use"),
+            BrokerConfigKey.TRANSACTION_MAX_TIMEOUT_MS, "largest transaction.timeout.ms that a producer may use"),
     TRANSACTIONAL_ID_EXPIRATION_MS(
-            "transactional.id.expiration.ms",
-            "604800000",
-            ValueCheck.between(1, Integer.MAX_VALUE),
+            BrokerConfigKey.TRANSACTIONAL_ID_EXPIRATION_MS,
             "idle time after which the coordinator forgets a transactional id"),
     TRANSACTION_COORDINATOR_MAX_BYTES(
             "transaction.coordinator.max.bytes",
@@ -692,10 +639,8 @@ public enum ServerKey {
             ValueCheck.between(0, 1L << 50),
             "heap for the transactional ids that this broker coordinates; 0 means 1/32 of the heap"),
     KV_MAX_BYTES(
-            "kv.max.bytes",
-            "33554432",
-            ValueCheck.between(1 << 16, 1L << 30),
-            "heap for the keys of the key-value store; writes that would exceed it fail; set it alike on all brokers;"
+            BrokerConfigKey.KV_MAX_BYTES,
+            "heap for the keys of the key-value store; writes that would exceed it fail;"
                     + " if unset, at most 1/8 of the heap"),
     KV_HISTORY_MAX_BYTES(
             "kv.history.max.bytes",
@@ -704,9 +649,7 @@ public enum ServerKey {
             "heap for the key-value store's recent changes, from which watches resume and retries get their results;"
                     + " if unset, at most 1/32 of the heap"),
     KV_REPLICATION_FACTOR(
-            "kv.replication.factor",
-            "0",
-            ValueCheck.between(0, Short.MAX_VALUE),
+            BrokerConfigKey.KV_REPLICATION_FACTOR,
             "replicas of __flotilla_kv, at its creation; 0 means 3, or as many as there are brokers until there are 3"),
     REMOTE_STORAGE_URI(
             "remote.storage.uri",
@@ -769,11 +712,7 @@ public enum ServerKey {
             "60000",
             ValueCheck.between(0, Integer.MAX_VALUE),
             "the time between checkpoints in remote.storage.uri; 0 on all brokers takes none, and lets all expire"),
-    BACKUP_RETENTION_MS(
-            "backup.retention.ms",
-            "86400000",
-            ValueCheck.between(0, 1L << 42),
-            "how long a checkpoint is kept, unless it is the newest"),
+    BACKUP_RETENTION_MS(BrokerConfigKey.BACKUP_RETENTION_MS, "how long a checkpoint is kept, unless it is the newest"),
     BACKUP_UPLOAD_MAX_BYTES_PER_SECOND(
             "backup.upload.max.bytes.per.second",
             "9223372036854775807",
@@ -833,6 +772,10 @@ public enum ServerKey {
 
     public String documentation() {
         return documentation;
+    }
+
+    public KeyScope scope() {
+        return KeyScope.of(this);
     }
 
     /** The environment variable that overrides the key: {@code FLOTILLA_LOG_DIRS} for {@code log.dirs}. */

@@ -119,6 +119,17 @@ public final class ServerProperties {
         return new ServerProperties(source).with(entries, prefixes);
     }
 
+    /** From values that are already validated, which are taken as they are. */
+    static ServerProperties ofValid(Map<ServerKey, String> given) {
+        var properties = new ServerProperties("the cluster's settings");
+        for (ServerKey key : ServerKey.values()) {
+            key.defaultValue().ifPresent(fallback -> properties.values.put(key, fallback));
+        }
+        properties.values.putAll(given);
+        given.keySet().forEach(key -> properties.origins.put(key, ""));
+        return properties;
+    }
+
     /** Renames broker.id and log.dir, and returns new names by old name. As in Kafka, log.dirs wins over log.dir. */
     static Map<String, String> renameAliases(Map<String, String> entries) {
         Map<String, String> renamed = new TreeMap<>();

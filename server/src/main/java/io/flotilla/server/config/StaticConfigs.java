@@ -4,10 +4,15 @@ import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ClusterSettings;
+import io.flotilla.model.image.ConfigDrift;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.wire.StaticConfigMessages;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The cluster-wide keys that this node's server.properties sets. As a listener on the metadata loop, it warns about
- * each one that is not in effect.
+ * The cluster keys that this node's server.properties sets. As a listener on the metadata loop, it logs each one that
+ * is not in effect, and each change of the cluster's settings.
  */
 public final class StaticConfigs implements MetadataListener {
     private static final Logger LOG = LoggerFactory.getLogger(StaticConfigs.class);
@@ -37,11 +42,15 @@ public final class StaticConfigs implements MetadataListener {
     private final boolean broker;
     private final Map<String, String> configs = new TreeMap<>();
     private final Map<String, String> local = new TreeMap<>();
+    private final StaticConfigReport report;
     private List<String> logged = List.of();
 
     public StaticConfigs(NodeConfig config) {
         this.nodeId = config.nodeId();
         this.broker = config.broker();
+        this.report = StaticConfigMessages.toMessage(
+                new StaticConfig(nodeId, broker, config.controller(), clusterValues(config)),
+                config.controller() && !config.joinsQuorum());
         for (NodeConfig.Setting setting : config.settings()) {
             if (setting.given()
                     && BrokerConfigKey.named(setting.key())
@@ -60,7 +69,29 @@ public final class StaticConfigs implements MetadataListener {
         }
     }
 
-    /** The values that this node publishes while it is the active controller. */
+    private static Map<String, String> clusterValues(NodeConfig config) {
+        Map<String, String> values = new TreeMap<>();
+        EffectiveConfig.given(config)
+                .forEach((given, value) -> KeyScope.clusterKey(given)
+                        .filter(key -> config.broker() || key.owner() != BrokerConfigKey.Owner.BROKERS)
+                        .ifPresent(key -> values.put(
+                                key.key(),
+                                switch (key) {
+                                    case LOG_RETENTION_MS ->
+                                        Long.toString(config.storage().logs().retentionMs());
+                                    case LOG_ROLL_MS ->
+                                        Long.toString(config.storage().logs().segmentMs());
+                                    default -> key.validValues().type().normalize(value);
+                                })));
+        return values;
+    }
+
+    /** What this node registers with. */
+    public StaticConfigReport report() {
+        return report;
+    }
+
+    /** What this node publishes while it is the active controller. From feature level 17, only its heap counts. */
     public Map<String, String> forController() {
         Map<String, String> published = new TreeMap<>(configs);
         if (!broker) {
@@ -82,11 +113,46 @@ public final class StaticConfigs implements MetadataListener {
 
     @Override
     public void onChange(MetadataChange change) {
-        if (!change.after().brokers().eligible(nodeId)
-                || change.before().featureLevel() != change.after().featureLevel()) {
-            return; // in a new or just upgraded cluster, the controller may not have published its values yet
+        MetadataImage image = change.after();
+        if (ClusterSettings.isInForce(image)) {
+            if (!change.before().brokerConfigs().equals(image.brokerConfigs())) {
+                logChanges(change.before(), image);
+                logDrift(image);
+            }
+        } else if (image.brokers().eligible(nodeId) && change.before().featureLevel() == image.featureLevel()) {
+            // In a new or just upgraded cluster, the controller may not have published its values yet.
+            logOnce(warnings(image));
         }
-        List<String> warnings = warnings(change.after());
+    }
+
+    private static void logChanges(MetadataImage before, MetadataImage after) {
+        if (ClusterSettings.isInForce(before)) {
+            for (BrokerConfigKey key : ClusterSettings.KEYS) {
+                String old = ClusterSettings.value(before, key);
+                String now = ClusterSettings.value(after, key);
+                if (!old.equals(now)) {
+                    LOG.info("The cluster's {} changed from '{}' to '{}'", key.key(), old, now);
+                }
+            }
+        }
+    }
+
+    /** Warns once about each of this node's values that differ. Call it from one thread. */
+    public void logDrift(MetadataImage image) {
+        // Until this process has registered, the image has the file of an earlier one.
+        if (isRegisteredIn(image)) {
+            logOnce(ConfigDrift.in(image).stream()
+                    .filter(drift -> drift.nodeId() == nodeId)
+                    .map(drift -> "Config drift: " + drift.description() + "; " + drift.remedy())
+                    .toList());
+        }
+    }
+
+    public boolean isRegisteredIn(MetadataImage image) {
+        return StaticConfig.of(image, nodeId).equals(Optional.of(StaticConfigMessages.config(report)));
+    }
+
+    private void logOnce(List<String> warnings) {
         warnings.stream().filter(warning -> !logged.contains(warning)).forEach(warning -> LOG.warn("{}", warning));
         logged = warnings;
     }

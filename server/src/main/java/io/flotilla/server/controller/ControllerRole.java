@@ -147,8 +147,7 @@ public final class ControllerRole implements AutoCloseable {
             throws IOException {
         CommittedMetadata metadata = new CommittedMetadata();
         AtomicReference<MetadataRaft> raft = new AtomicReference<>();
-        ControllerHints hints = new ControllerHints(
-                knownControllers(config), metadata::image, () -> leader(raft), node -> joined(raft, node));
+        ControllerHints hints = hints(config, metadata, raft);
         RaftCommands commands = new RaftCommands(hints, COMMAND_TIMEOUT);
         ScheduledExecutorService controllerLoop = threads.single("controller");
         ScheduledExecutorService feedLoop = threads.single("metadata-feed");
@@ -167,6 +166,7 @@ public final class ControllerRole implements AutoCloseable {
         ScheduledExecutorService timer = threads.single("quorum-timer");
         var leadership = new LeadershipNotifier(active, feed, () -> staleCheck.mayLead(metadata));
         var rejoin = new VoterRejoin(config, discovery, security);
+        var registration = new ControllerRegistration(config, metadata, commands, discovery);
         MetadataRaft member = MetadataRaft.start(
                 rejoin.prepare(raftConfig(config)),
                 new ControllerState(metadata, threads.latestOnly("metadata-digest")::execute),
@@ -178,6 +178,7 @@ public final class ControllerRole implements AutoCloseable {
         Runnable check = () -> stopIfSuperseded(discovery, member, metadata, faultHandler);
         every(SUPERSEDED_CHECK_MS, timer, () -> pool.execute(check));
         commands.attach(member);
+        every(ControllerRegistration.POLL_MS, timer, () -> registration.poll(member));
         var leaderDetector = new LeaderFailureDetector(
                 clock, hints, new LocalCandidate(member, active), prober, security::openChannel);
         new ControllerTicker(controllerLoop, threads.single("leader-watch"), active, member, leaderDetector).start();
@@ -196,6 +197,12 @@ public final class ControllerRole implements AutoCloseable {
                 new MetricSources(metadata, elections));
     }
 
+    private static ControllerHints hints(
+            NodeConfig config, CommittedMetadata metadata, AtomicReference<MetadataRaft> raft) {
+        return new ControllerHints(
+                knownControllers(config), metadata::image, () -> leader(raft), node -> joined(raft, node));
+    }
+
     private static void every(long delayMs, ScheduledExecutorService loop, Runnable task) {
         var unused = loop.scheduleWithFixedDelay(task, delayMs, delayMs, TimeUnit.MILLISECONDS);
     }
@@ -209,17 +216,19 @@ public final class ControllerRole implements AutoCloseable {
     }
 
     private static ControllerSettings settings(NodeConfig config) throws IOException {
+        var statics = new StaticConfigs(config);
         return new ControllerSettings(
                 config.clusterId(),
                 LivenessConfig.ofMs(
                         config.replication().sessionTimeoutMs(),
                         config.replication().probeTimeoutMs()),
-                new StaticConfigs(config).forController(),
+                statics.forController(),
                 new LeaderBalancing(
                         config.balancing().enabled(),
                         config.balancing().intervalSeconds(),
                         config.balancing().imbalancePercentMax()),
-                StorageBootstrap.initialUsers(config));
+                StorageBootstrap.initialUsers(config),
+                statics.report());
     }
 
     private static QuorumService quorumService(
@@ -233,7 +242,11 @@ public final class ControllerRole implements AutoCloseable {
         return new QuorumService(
                 new IntroduceHandler(
                         new IntroduceHandler.Self(
-                                config.clusterId(), config.nodeId(), config.raftEndpoint(), member.quorumId()),
+                                config.clusterId(),
+                                config.nodeId(),
+                                config.raftEndpoint(),
+                                member.quorumId(),
+                                new StaticConfigs(config).report()),
                         metadata,
                         member::status,
                         member::hasLog),

@@ -16,6 +16,7 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.AdministerRequest;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
+import io.flotilla.proto.internal.v1.CollectedConfig;
 import io.flotilla.proto.internal.v1.ControllerServiceCreateTopicsRequest;
 import io.flotilla.proto.internal.v1.ControllerServiceDeleteTopicsRequest;
 import io.flotilla.proto.internal.v1.ControllerServiceDescribeQuorumRequest;
@@ -41,6 +42,7 @@ import io.flotilla.proto.v1.TransferLeadershipRequest;
 import io.flotilla.proto.v1.TransferLeadershipResponse;
 import io.grpc.Channel;
 import io.grpc.stub.AbstractStub;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -63,14 +65,16 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
 
     /** Runs before a feature upgrade is forwarded. */
     public interface FeatureCheck {
-        /** Completes with the reason to refuse the level, if any. Level 0 asks for the highest. */
-        CompletionStage<Optional<FlotillaError>> run(
-                int level, Supplier<CompletionStage<DescribeQuorumResponse>> quorum);
+        /**
+         * Completes with the nodes' static configs if the upgrade needs them, or fails with the reason to refuse the
+         * level. Level 0 asks for the highest.
+         */
+        CompletionStage<List<CollectedConfig>> run(int level, Supplier<CompletionStage<DescribeQuorumResponse>> quorum);
     }
 
     /** Forwards feature upgrades unchecked. */
     public GrpcControllerForwarder(ControlLoop loop, Clock clock, GrpcControllerClient controller) {
-        this(loop, clock, controller, (level, quorum) -> CompletableFuture.completedFuture(Optional.empty()));
+        this(loop, clock, controller, (level, quorum) -> CompletableFuture.completedFuture(List.of()));
     }
 
     public GrpcControllerForwarder(
@@ -150,9 +154,8 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
             return submit(operation, caller);
         }
         return features.run(operation.getUpdateFeatures().getLevel(), () -> describeQuorum(caller))
-                .thenCompose(refusal -> refusal.isPresent()
-                        ? CompletableFuture.failedFuture(refusal.get().exception())
-                        : submit(operation, caller));
+                .thenCompose(configs -> submit(
+                        operation.toBuilder().addAllCollectedConfigs(configs).build(), caller));
     }
 
     private CompletionStage<AdministrativeResult> submit(AdministrativeOperation operation, CallContext caller) {

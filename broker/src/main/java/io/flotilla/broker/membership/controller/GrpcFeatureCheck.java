@@ -1,23 +1,35 @@
 package io.flotilla.broker.membership.controller;
 
 import com.google.common.util.concurrent.Futures;
+import com.google.common.util.concurrent.ListenableFuture;
 import com.google.common.util.concurrent.MoreExecutors;
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.membership.metadata.KnownVoters;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.wire.CallTimeout;
+import io.flotilla.model.wire.StaticConfigMessages;
+import io.flotilla.proto.internal.v1.CollectedConfig;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
+import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
 import io.flotilla.proto.internal.v1.QuorumServiceGrpc;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
+import io.flotilla.proto.internal.v1.WhoAreYouRequest;
+import io.flotilla.proto.internal.v1.WhoAreYouResponse;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
 import io.flotilla.proto.v1.QuorumNode;
 import io.grpc.ManagedChannel;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -26,7 +38,8 @@ import java.util.stream.Stream;
 
 /**
  * Asks the controller-only nodes whether they support a feature level. They have no registration for the upgrade's
- * decision to check, and the active controller may itself be too old to check anything. Thread-safe.
+ * decision to check, and the active controller may itself be too old to check anything. It also collects the nodes'
+ * static configs, which the metadata does not hold below feature level 17. Thread-safe.
  *
  * @param channels opens a channel without blocking; it is shut down here
  */
@@ -39,11 +52,12 @@ public record GrpcFeatureCheck(
     private static final long TIMEOUT_MS = 3_000;
 
     @Override
-    public CompletionStage<Optional<FlotillaError>> run(
+    public CompletionStage<List<CollectedConfig>> run(
             int requested, Supplier<CompletionStage<DescribeQuorumResponse>> quorum) {
         int level = requested == 0 ? FeatureRange.CURRENT.max() : requested;
-        if (level <= image.get().featureLevel() || level > FeatureRange.CURRENT.max()) {
-            return CompletableFuture.completedFuture(Optional.empty()); // the controller will change nothing
+        int current = image.get().featureLevel();
+        if (level <= current || level > FeatureRange.CURRENT.max()) {
+            return CompletableFuture.completedFuture(List.of()); // the controller will change nothing
         }
         return quorum.get().thenCompose(members -> {
             List<Integer> dedicated = Stream.concat(
@@ -52,13 +66,59 @@ public record GrpcFeatureCheck(
                     .filter(id -> image.get().brokers().broker(id).isEmpty())
                     .toList();
             return introduce(dedicated.isEmpty() ? List.of() : voters.withBootstrap())
-                    .thenApply(responses -> dedicated.stream()
-                            .flatMap(id -> refusal(id, level, responses).stream())
-                            .findFirst()
-                            .map(why -> FlotillaError.notApplied(
-                                    ErrorCode.FEATURE_UPDATE_FAILED,
-                                    "cannot upgrade to feature level " + level + ": " + why)));
+                    .thenCompose(responses -> {
+                        dedicated.forEach(id -> refusal(id, level, responses).ifPresent(why -> {
+                            throw FlotillaError.notApplied(
+                                            ErrorCode.FEATURE_UPDATE_FAILED,
+                                            "cannot upgrade to feature level " + level + ": " + why)
+                                    .exception();
+                        }));
+                        return current < FeatureRange.CLUSTER_SETTINGS && level >= FeatureRange.CLUSTER_SETTINGS
+                                ? withBrokers(responses.stream()
+                                        .filter(response -> dedicated.contains(response.getNodeId()))
+                                        .toList())
+                                : CompletableFuture.completedFuture(List.of());
+                    });
         });
+    }
+
+    /** The static config of each node that responds within 3 s and runs version 1.1.0 or later. */
+    public CompletionStage<List<StaticConfig>> staticConfigs() {
+        return introduce(voters.withBootstrap())
+                .thenCompose(this::withBrokers)
+                .thenApply(all -> all.stream()
+                        .map(collected -> StaticConfigMessages.config(collected.getConfig()))
+                        .toList());
+    }
+
+    private CompletionStage<List<CollectedConfig>> withBrokers(List<IntroduceResponse> controllers) {
+        var request = WhoAreYouRequest.newBuilder().setIncludeStaticConfig(true).build();
+        List<Endpoint> brokers = image.get().brokers().all().stream()
+                .flatMap(broker -> Stream.ofNullable(broker.listeners().get(BrokerRegistration.INTERNAL_LISTENER)))
+                .toList();
+        return callEach(
+                        brokers,
+                        channel -> CallTimeout.set(ProbeServiceGrpc.newFutureStub(channel), TIMEOUT_MS)
+                                .whoAreYou(request))
+                .thenApply(responses -> {
+                    Map<Integer, CollectedConfig> byNode = new TreeMap<>();
+                    controllers.stream()
+                            .filter(IntroduceResponse::hasStaticConfig)
+                            .forEach(node ->
+                                    byNode.put(node.getNodeId(), collected(node.getStaticConfig(), ByteString.EMPTY)));
+                    responses.stream()
+                            .filter(WhoAreYouResponse::hasStaticConfig)
+                            .forEach(node -> byNode.put(
+                                    node.getBrokerId(), collected(node.getStaticConfig(), node.getIncarnation())));
+                    return List.copyOf(byNode.values());
+                });
+    }
+
+    private static CollectedConfig collected(StaticConfigReport config, ByteString incarnation) {
+        return CollectedConfig.newBuilder()
+                .setConfig(config)
+                .setIncarnation(incarnation)
+                .build();
     }
 
     private Optional<String> refusal(int id, int level, List<IntroduceResponse> responses) {
@@ -75,15 +135,20 @@ public record GrpcFeatureCheck(
         return max >= level ? Optional.empty() : Optional.of("controller " + id + version + "; upgrade it first");
     }
 
-    /** Omits the nodes that do not respond. */
     private CompletionStage<List<IntroduceResponse>> introduce(List<Endpoint> nodes) {
         var request = IntroduceRequest.newBuilder().setClusterId(clusterId).build();
+        return callEach(
+                nodes,
+                channel -> CallTimeout.set(QuorumServiceGrpc.newFutureStub(channel), TIMEOUT_MS)
+                        .introduce(request));
+    }
+
+    /** Omits the nodes that do not respond. */
+    private <R> CompletionStage<List<R>> callEach(
+            List<Endpoint> nodes, Function<ManagedChannel, ListenableFuture<R>> call) {
         List<ManagedChannel> opened = nodes.stream().map(channels).toList();
-        var calls = Futures.successfulAsList(opened.stream()
-                .map(channel -> CallTimeout.set(QuorumServiceGrpc.newFutureStub(channel), TIMEOUT_MS)
-                        .introduce(request))
-                .toList());
-        var responses = new CompletableFuture<List<IntroduceResponse>>();
+        var calls = Futures.successfulAsList(opened.stream().map(call).toList());
+        var responses = new CompletableFuture<List<R>>();
         calls.addListener(
                 () -> {
                     opened.forEach(ManagedChannel::shutdownNow);

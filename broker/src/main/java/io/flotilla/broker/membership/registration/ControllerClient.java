@@ -9,6 +9,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.internal.v1.BrokerHealth;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,6 +55,7 @@ public interface ControllerClient {
             Map<String, Endpoint> listeners,
             FeatureRange features,
             long heapBytes,
+            StaticConfigReport staticConfig,
             List<DirectoryMark> directories) {
         public Registration {
             listeners = Map.copyOf(listeners);
@@ -72,6 +74,7 @@ public interface ControllerClient {
                     listeners,
                     features,
                     heapBytes,
+                    staticConfig,
                     marks);
         }
     }

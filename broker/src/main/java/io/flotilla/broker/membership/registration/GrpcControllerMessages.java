@@ -28,6 +28,7 @@ final class GrpcControllerMessages {
                 .setPreviousNextProducerId(registration.metadataPosition().nextProducerId())
                 .setCleanStart(registration.cleanStart())
                 .setHeapBytes(registration.heapBytes())
+                .setStaticConfig(registration.staticConfig())
                 .setRack(registration.rack().orElse(""))
                 .setFeatureLevelMin(registration.features().min())
                 .setFeatureLevelMax(registration.features().max());

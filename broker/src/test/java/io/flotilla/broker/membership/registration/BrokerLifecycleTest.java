@@ -32,6 +32,7 @@ import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.internal.v1.BrokerHealth;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -74,6 +75,7 @@ class BrokerLifecycleTest {
                     Map.of(),
                     FeatureRange.CURRENT,
                     0,
+                    StaticConfigReport.getDefaultInstance(),
                     List.of()),
             new LifecycleSettings(
                     HEARTBEAT_MS * MS,

@@ -43,6 +43,7 @@ import io.flotilla.proto.internal.v1.PartitionProposal;
 import io.flotilla.proto.internal.v1.PartitionProposalResult;
 import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
 import io.flotilla.proto.internal.v1.RegisterBrokerResponse;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Map;
@@ -165,6 +166,7 @@ class GrpcControllerClientTest {
                 Map.of(BrokerRegistration.INTERNAL_LISTENER, node(1)),
                 FeatureRange.CURRENT,
                 0,
+                StaticConfigReport.getDefaultInstance(),
                 List.of(new DirectoryMark(directory, List.of(run(3), run(4)))));
 
         assertThat(result(client.register(registration))).isEqualTo(new Registered(4, 5));

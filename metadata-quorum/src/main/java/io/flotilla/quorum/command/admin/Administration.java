@@ -62,8 +62,7 @@ public final class Administration {
             case ALTER_PARTITION_REASSIGNMENTS ->
                 outcome = ReassignPartitions.decide(draft, operation.getAlterPartitionReassignments());
             case UPDATE_FEATURES -> {
-                outcome =
-                        UpdateFeatures.decide(draft, operation.getUpdateFeatures(), operation.getSkipRetiredBrokers());
+                outcome = UpdateFeatures.decide(draft, operation);
                 if (operation.getUpdateFeatures().getValidateOnly()) {
                     return unchanged(image, outcome);
                 }

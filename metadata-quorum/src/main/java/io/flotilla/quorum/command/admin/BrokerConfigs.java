@@ -5,6 +5,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
@@ -62,7 +63,10 @@ public final class BrokerConfigs {
         return Optional.empty();
     }
 
-    /** Replaces the defaults from the active controller's server.properties, which it validated when it read them. */
+    /**
+     * Replaces the defaults from the active controller's server.properties, which it validated when it read them. From
+     * feature level 17, {@link StoreSettings} decides those, and this sets only the controller's heap.
+     */
     public static Decision setStatic(MetadataImage image, SetStaticConfigsCommand command) {
         if (image.featureLevel() < FeatureRange.CLUSTER_DEFAULTS) {
             return Decision.reject(
@@ -74,6 +78,9 @@ public final class BrokerConfigs {
         Set<String> keys = new TreeSet<>(configs.keySet());
         keys.addAll(
                 image.brokerConfigs().of(BrokerConfigsImage.STATIC_CONTROLLER).keySet());
+        if (ClusterSettings.isInForce(image)) {
+            keys.retainAll(Set.of(BrokerConfigsImage.CONTROLLER_HEAP));
+        }
         for (String key : keys) {
             set(draft, BrokerConfigsImage.STATIC_CONTROLLER, key, Optional.ofNullable(configs.get(key)));
         }
@@ -81,7 +88,7 @@ public final class BrokerConfigs {
         return draft.accept();
     }
 
-    private static void set(Draft draft, int broker, String key, Optional<String> value) {
+    static void set(Draft draft, int broker, String key, Optional<String> value) {
         if (!value.equals(
                 Optional.ofNullable(draft.image().brokerConfigs().of(broker).get(key)))) {
             draft.add(new BrokerConfigSet(broker, key, value));
@@ -89,7 +96,7 @@ public final class BrokerConfigs {
     }
 
     /** A changed default affects the ELR and elections exactly as the same change on the topic does. */
-    private static void adjustTopics(Draft draft, TopicsImage before) {
+    static void adjustTopics(Draft draft, TopicsImage before) {
         TopicsImage after = draft.image().topics();
         if (before.defaults().equals(after.defaults())) {
             return;

@@ -67,6 +67,7 @@ final class UnregisterBroker {
                 .of(id)
                 .keySet()
                 .forEach(key -> draft.add(new MetadataRecord.BrokerConfigSet(id, key, Optional.empty())));
+        StoreSettings.unregister(draft, id);
         BrokerMark.JOINED.clear(draft, id);
         BrokerMark.HEAP.clear(draft, id);
         BrokerMark.DRAINING.clear(draft, id);

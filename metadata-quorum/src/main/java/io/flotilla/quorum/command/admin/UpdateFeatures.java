@@ -5,20 +5,27 @@ import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.ConfigDifference;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.model.wire.StaticConfigMessages;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
 import io.flotilla.quorum.command.decision.Draft;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * Raises the feature level to one that every registered broker supports. It is never lowered: the log holds commands,
@@ -40,7 +47,9 @@ final class UpdateFeatures {
         };
     }
 
-    static Administration.Result decide(Draft draft, UpdateFeaturesRequest request, boolean skipRetired) {
+    static Administration.Result decide(Draft draft, AdministrativeOperation operation) {
+        UpdateFeaturesRequest request = operation.getUpdateFeatures();
+        boolean skipRetired = operation.getSkipRetiredBrokers();
         MetadataImage image = draft.image();
         Collection<BrokerRegistration> brokers = image.brokers().all().stream()
                 .filter(broker -> !skipRetired || !isRetired(image, broker))
@@ -52,17 +61,62 @@ final class UpdateFeatures {
         UpdateFeaturesResponse.Builder response = UpdateFeaturesResponse.newBuilder();
         Optional<FlotillaError> invalid =
                 level == image.featureLevel() ? Optional.empty() : validate(image, brokers, level);
+        boolean seeds = image.featureLevel() < FeatureRange.CLUSTER_SETTINGS && level >= FeatureRange.CLUSTER_SETTINGS;
+        List<StaticConfig> files = currentFiles(image, operation);
+        if (seeds && invalid.isEmpty()) {
+            invalid = checkFiles(image, files);
+        }
         if (invalid.isPresent()) {
             response.setError(Errors.toMessage(invalid.get()));
         } else if (level != image.featureLevel()) {
             draft.add(new FeatureLevelSet(level));
             pinEffectiveConfigs(draft, image.topics());
+            if (seeds) {
+                StoreSettings.seed(draft, files);
+            }
         }
         return new Administration.Result(
                 AdministrativeResult.newBuilder()
                         .setUpdateFeatures(response.setLevel(draft.image().featureLevel())
                                 .setRevision(request.getValidateOnly() ? draft.nextRevision() - 1 : draft.revision())),
                 1);
+    }
+
+    /** Omits a broker that has restarted since it responded, perhaps with another file. */
+    private static List<StaticConfig> currentFiles(MetadataImage image, AdministrativeOperation operation) {
+        return operation.getCollectedConfigsList().stream()
+                .filter(collected -> image.brokers()
+                        .broker(collected.getConfig().getNodeId())
+                        .map(broker -> !collected.getConfig().getBroker()
+                                || Ids.bytes(broker.incarnation()).equals(collected.getIncarnation()))
+                        .orElse(true))
+                .map(collected -> StaticConfigMessages.config(collected.getConfig()))
+                .toList();
+    }
+
+    /** The upgrade must not change what any node does, so it needs every file, and they must agree. */
+    private static Optional<FlotillaError> checkFiles(MetadataImage image, List<StaticConfig> files) {
+        String level =
+                "feature level " + FeatureRange.CLUSTER_SETTINGS + " stores the cluster's settings in the quorum";
+        String stay = "; or stop at the level before with --level " + (FeatureRange.CLUSTER_SETTINGS - 1);
+        List<Integer> silent = image.brokers().all().stream()
+                .filter(broker -> !isRetired(image, broker))
+                .map(BrokerRegistration::brokerId)
+                .filter(id -> files.stream().noneMatch(file -> file.nodeId() == id))
+                .toList();
+        if (!silent.isEmpty()) {
+            return refused(level + ", but brokers " + silent + " did not send theirs. Start or decommission them, and"
+                    + " repeat the upgrade" + stay);
+        }
+        List<ConfigDifference> differences = ConfigDifference.among(files);
+        return differences.isEmpty()
+                ? Optional.empty()
+                : refused(level + ", but the nodes' server.properties differ: "
+                        + differences.stream()
+                                .map(ConfigDifference::description)
+                                .collect(Collectors.joining("; "))
+                        + ". Give each key one value in all files, restart the nodes whose files changed, and repeat"
+                        + " the upgrade" + stay);
     }
 
     /** For each key that the new level makes inherited, stores the old built-in default on topics with no override. */

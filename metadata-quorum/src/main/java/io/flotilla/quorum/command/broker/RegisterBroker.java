@@ -19,6 +19,7 @@ import io.flotilla.proto.internal.v1.CommandResult;
 import io.flotilla.proto.internal.v1.LogDirReport;
 import io.flotilla.proto.internal.v1.RegisterBrokerRequest;
 import io.flotilla.proto.internal.v1.RegisterBrokerResponse;
+import io.flotilla.quorum.command.admin.StoreSettings;
 import io.flotilla.quorum.command.decision.BrokerMark;
 import io.flotilla.quorum.command.decision.Decision;
 import io.flotilla.quorum.command.decision.Draft;
@@ -70,6 +71,7 @@ public final class RegisterBroker {
         }
         draft.add(new BrokerSet(fresh));
         previous.ifPresent(earlier -> fencePreviousIncarnation(draft, earlier, request, kept == KeptDirectories.NONE));
+        StoreSettings.register(draft, request.getStaticConfig(), previous.isPresent() && kept != KeptDirectories.NONE);
         return draft.accept(response(draft.nextRevision()));
     }
 

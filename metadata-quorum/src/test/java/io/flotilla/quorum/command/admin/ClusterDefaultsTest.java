@@ -138,7 +138,7 @@ class ClusterDefaultsTest {
         cluster.shrinkOrExpand(topic, 1);
         setDefault(MIN_ISR, "1");
 
-        Operations.run(cluster, Operations.upgrade());
+        Operations.run(cluster, Operations.upgrade(cluster));
         cluster.accepted(publish(Map.of("unclean.leader.election.enable", "true", "message.max.bytes", "2048")));
 
         assertThat(cluster.topicImage(topic).configs())

@@ -73,7 +73,7 @@ class PartitionLimitTest {
         assertThat(limit(1).getMessage()).contains("feature level 3");
         create(topic("a", 10_000), topic("b", 10_000));
 
-        Operations.run(cluster, Operations.upgrade());
+        Operations.run(cluster, Operations.upgrade(cluster));
 
         assertThat(create(topic("c", 1))).extracting(Error::getReason).containsExactly("POLICY_VIOLATION");
         assertThat(cluster.image().topics().partitionCount()).isEqualTo(20_000);
@@ -118,7 +118,7 @@ class PartitionLimitTest {
         restart(1, 2_048);
         assertThat(cluster.image().brokerConfigs().byBroker()).isEmpty();
 
-        Operations.run(cluster, Operations.upgrade());
+        Operations.run(cluster, Operations.upgrade(cluster));
         restart(1, 2_048);
 
         assertThat(cluster.image().maxBrokerPartitions(1)).isEqualTo(114_688);

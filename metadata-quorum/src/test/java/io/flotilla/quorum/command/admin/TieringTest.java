@@ -33,7 +33,7 @@ class TieringTest {
         assertThat(alter("orders", ENABLE, "true")).contains("feature level 15");
         cluster.refused(ErrorCode.UNSUPPORTED_VERSION, Operations.command(begin("0-a")));
 
-        Operations.run(cluster, Operations.upgrade());
+        Operations.run(cluster, Operations.upgrade(cluster));
 
         assertThat(alter("orders", ENABLE, "true")).contains("remote.storage.uri");
     }
@@ -43,7 +43,8 @@ class TieringTest {
         cluster = TestCluster.atLevel(14, 1);
         cluster.topic(InternalTopics.REMOTE, Map.of(), 1);
 
-        assertThat(Operations.run(cluster, Operations.upgrade()).toString()).contains("reserves its name");
+        assertThat(Operations.run(cluster, Operations.upgrade(cluster)).toString())
+                .contains("reserves its name");
         assertThat(cluster.image().featureLevel()).isEqualTo(14);
     }
 
@@ -82,7 +83,7 @@ class TieringTest {
         cluster.topic(InternalTopics.KV, InternalTopic.KV.configs(), 1);
         assertThat(alter("orders", "backup.enable", "false")).contains("feature level 16");
 
-        Operations.run(cluster, Operations.upgrade());
+        Operations.run(cluster, Operations.upgrade(cluster));
         alter("orders", "backup.enable", "false");
 
         assertThat(cluster.image().topics().named("orders").orElseThrow().configs())

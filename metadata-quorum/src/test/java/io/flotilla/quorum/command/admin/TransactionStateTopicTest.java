@@ -33,14 +33,14 @@ class TransactionStateTopicTest {
         before.topic(NAME, Map.of(), 1);
 
         UpdateFeaturesResponse refused =
-                Operations.run(before, Operations.upgrade()).getUpdateFeatures();
+                Operations.run(before, Operations.upgrade(before)).getUpdateFeatures();
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
         assertThat(refused.getError().getMessage()).contains(NAME, "delete it", "level 9");
         assertThat(before.image().featureLevel()).isEqualTo(9);
 
         assertThat(delete(before).getReason()).isEmpty();
-        assertThat(Operations.run(before, Operations.upgrade())
+        assertThat(Operations.run(before, Operations.upgrade(before))
                         .getUpdateFeatures()
                         .getLevel())
                 .isEqualTo(FeatureRange.CURRENT.max());

@@ -92,14 +92,14 @@ class UnregisterBrokerTest {
         TestCluster old = TestCluster.atLevel(7, 2);
         old.accepted(TestCluster.register(old.newIncarnation(3, true).setFeatureLevelMax(7)));
         old.refused(ErrorCode.UNSUPPORTED_VERSION, Operations.command(Operations.unregister(3)));
-        Operations.run(old, Operations.upgrade().setSkipRetiredBrokers(true));
+        Operations.run(old, Operations.upgrade(old).setSkipRetiredBrokers(true));
         assertThat(old.image().featureLevel()).as("not cordoned").isEqualTo(7);
 
         Operations.run(old, Operations.brokerConfig(3, "cordoned.log.dirs", "*"));
-        Operations.run(old, Operations.upgrade());
+        Operations.run(old, Operations.upgrade(old));
         assertThat(old.image().featureLevel()).as("a command of an older log").isEqualTo(7);
 
-        Operations.run(old, Operations.upgrade().setSkipRetiredBrokers(true));
+        Operations.run(old, Operations.upgrade(old).setSkipRetiredBrokers(true));
         assertThat(old.image().featureLevel()).isEqualTo(FeatureRange.CURRENT.max());
         Command.Builder unfence = Command.newBuilder();
         unfence.getUnfenceBrokerBuilder().setBrokerId(3).setBrokerEpoch(old.epoch(3));

@@ -35,12 +35,11 @@ class UpdateFeaturesTest {
                         Decision.Rejected.class,
                         refused -> assertThat(refused.error().code()).isEqualTo(ErrorCode.UNSUPPORTED_VERSION));
 
-        Command.Builder raise = Operations.command(
-                AdministrativeOperation.newBuilder().setUpdateFeatures(UpdateFeaturesRequest.getDefaultInstance()));
+        Command.Builder raise = Operations.command(Operations.upgrade(cluster));
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).containsExactly(new FeatureLevelSet(17)));
+                        accepted -> assertThat(accepted.records()).startsWith(new FeatureLevelSet(17)));
     }
 
     @Test

@@ -115,6 +115,7 @@ public final class NoEarlyFormat implements Predicate {
         image.brokerConfigs().byBroker().forEach((layer, configs) -> {
             for (String key : configs.keySet()) {
                 require(layer == BrokerConfigsImage.STATIC_CONTROLLER ? 3 : 0, "a static cluster default", where);
+                require(layer == BrokerConfigsImage.FILES ? 17 : 0, "a node's static config", where);
                 BrokerConfigKey.named(key).ifPresent(known -> require(known.featureLevel(), key, where));
             }
         });

@@ -93,7 +93,10 @@ public final class Upgrade implements Predicate {
     }
 
     private void onFailure(int level, FlotillaError error) {
-        check(error.code().mayPass(), "the raise to level %d failed: %s", level, error);
+        // The raise to level 17 needs the static config of every broker, and is refused while one does not respond.
+        boolean silent =
+                level >= FeatureRange.CLUSTER_SETTINGS && error.message().contains("did not send theirs");
+        check(error.code().mayPass() || silent, "the raise to level %d failed: %s", level, error);
         count.accept("upgrade: requests retried");
         client.within(RETRY_MS_MAX, () -> raiseTo(level));
     }

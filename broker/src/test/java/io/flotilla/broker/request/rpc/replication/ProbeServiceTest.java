@@ -7,6 +7,7 @@ import io.flotilla.broker.request.rpc.InProcessBroker;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
 import io.flotilla.proto.internal.v1.WhoAreYouRequest;
 import io.flotilla.proto.internal.v1.WhoAreYouResponse;
 import org.junit.jupiter.api.Test;
@@ -15,8 +16,9 @@ class ProbeServiceTest {
     @Test
     void responseHasTheBrokerIdIncarnationAndTime() {
         long beforeMs = System.currentTimeMillis();
-        try (InProcessBroker broker =
-                new InProcessBroker(new ProbeService(7, run(4), new SystemClock(), () -> {}).bindService())) {
+        try (InProcessBroker broker = new InProcessBroker(
+                new ProbeService(7, run(4), StaticConfigReport.getDefaultInstance(), new SystemClock(), () -> {})
+                        .bindService())) {
             WhoAreYouResponse response =
                     ProbeServiceGrpc.newBlockingStub(broker.channel()).whoAreYou(WhoAreYouRequest.getDefaultInstance());
 

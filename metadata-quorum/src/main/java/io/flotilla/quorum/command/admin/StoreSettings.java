@@ -1,0 +1,157 @@
+package io.flotilla.quorum.command.admin;
+
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.BrokerConfigKey.Owner;
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ClusterSettings;
+import io.flotilla.model.image.ConfigDifference;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.StaticConfig;
+import io.flotilla.model.image.TopicsImage;
+import io.flotilla.model.wire.StaticConfigMessages;
+import io.flotilla.proto.internal.v1.RegisterControllerRequest;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
+import io.flotilla.proto.internal.v1.UnregisterControllersCommand;
+import io.flotilla.quorum.command.decision.Decision;
+import io.flotilla.quorum.command.decision.Draft;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/**
+ * Records the static config of each node, and stores a value for the cluster once the files agree on it. Only a file
+ * that changes can change a stored value; a node that leaves cannot. The rules are in docs/design/cluster-settings.md.
+ */
+public final class StoreSettings {
+    private StoreSettings() {}
+
+    /**
+     * Does nothing below feature level 17.
+     *
+     * @param keptStorage whether the node still has the data of its previous process. Only then does a key that its
+     *     file lacks count as removed: a replacement may have been given a file with nothing but its addresses
+     */
+    public static void register(Draft draft, StaticConfigReport report, boolean keptStorage) {
+        if (draft.image().featureLevel() < FeatureRange.CLUSTER_SETTINGS
+                || !(report.getBroker() || report.getController())) {
+            return;
+        }
+        StaticConfig file = StaticConfigMessages.config(report);
+        Optional<StaticConfig> previous = StaticConfig.of(draft.image(), file.nodeId());
+        TopicsImage before = draft.image().topics();
+        replace(draft, file.nodeId(), file.entries());
+        List<StaticConfig> files = StaticConfig.allIn(draft.image());
+        boolean founding = report.getInitialVoter() && previous.isEmpty() && before.partitionCount() == 0;
+        for (BrokerConfigKey key : ClusterSettings.KEYS) {
+            Optional<String> now = file.value(key);
+            Optional<String> old = previous.flatMap(earlier -> earlier.value(key));
+            if (!owns(file, key)) {
+                continue;
+            }
+            if (now.isPresent() && !now.equals(old) && agree(files, key, now)) {
+                store(draft, key, now);
+            } else if (now.isEmpty() && old.isPresent() && keptStorage && wasLast(draft.image(), files, key, old)) {
+                store(draft, key, now);
+            } else if (founding && hasMajority(files, key, now)) {
+                store(draft, key, now);
+            }
+        }
+        BrokerConfigs.adjustTopics(draft, before);
+    }
+
+    private static boolean owns(StaticConfig file, BrokerConfigKey key) {
+        return switch (key.owner()) {
+            case BROKERS -> file.broker();
+            case CONTROLLERS -> file.controller();
+            case EITHER -> true;
+            case NODE -> false;
+        };
+    }
+
+    /** A file that omits the key does not agree, or one file would decide for a cluster that leaves it unset. */
+    private static boolean agree(List<StaticConfig> files, BrokerConfigKey key, Optional<String> value) {
+        Predicate<StaticConfig> gives = file -> file.value(key).equals(value);
+        if (key.owner() != Owner.EITHER) {
+            return files.stream().filter(file -> owns(file, key)).allMatch(gives);
+        }
+        List<StaticConfig> brokers = files.stream().filter(StaticConfig::broker).toList();
+        return (!brokers.isEmpty() && brokers.stream().allMatch(gives))
+                || files.stream()
+                        .filter(file -> file.controller() || file.value(key).isPresent())
+                        .allMatch(gives);
+    }
+
+    /** Removing a value that was only drift must not reset a stored value that no file has. */
+    private static boolean wasLast(
+            MetadataImage image, List<StaticConfig> files, BrokerConfigKey key, Optional<String> removed) {
+        return ClusterSettings.stored(image, key).equals(removed)
+                && files.stream()
+                        .noneMatch(file -> owns(file, key) && file.value(key).isPresent());
+    }
+
+    /**
+     * Among the initial voters of a cluster without topics, so that the winner of the first election does not decide.
+     */
+    private static boolean hasMajority(List<StaticConfig> files, BrokerConfigKey key, Optional<String> value) {
+        if (key.owner() != Owner.CONTROLLERS
+                && files.stream()
+                        .anyMatch(file -> !file.controller() && file.value(key).isPresent())) {
+            return false; // the brokers have decided
+        }
+        List<StaticConfig> voters = files.stream()
+                .filter(file -> file.controller() && owns(file, key))
+                .toList();
+        return 2 * voters.stream().filter(file -> file.value(key).equals(value)).count() > voters.size();
+    }
+
+    /** Stores the values of files that have no {@link ConfigDifference}, in the upgrade to feature level 17. */
+    static void seed(Draft draft, List<StaticConfig> files) {
+        TopicsImage before = draft.image().topics();
+        files.forEach(file -> replace(draft, file.nodeId(), file.entries()));
+        ClusterSettings.KEYS.forEach(key -> store(draft, key, ConfigDifference.agreed(files, key)));
+        BrokerConfigs.adjustTopics(draft, before);
+    }
+
+    public static Decision registerController(MetadataImage image, RegisterControllerRequest request) {
+        if (!request.getClusterId().equals(image.clusterId())) {
+            return Decision.reject(
+                    ErrorCode.INCONSISTENT_CLUSTER_ID,
+                    "controller " + request.getStaticConfig().getNodeId() + " belongs to cluster "
+                            + request.getClusterId() + ", but this is cluster " + image.clusterId());
+        }
+        Draft draft = new Draft(image);
+        register(draft, request.getStaticConfig(), request.getKeptStorage());
+        return draft.accept();
+    }
+
+    public static Decision unregisterControllers(MetadataImage image, UnregisterControllersCommand command) {
+        Draft draft = new Draft(image);
+        command.getNodeIdsList().stream()
+                .filter(id -> image.brokers().broker(id).isEmpty())
+                .forEach(id -> unregister(draft, id));
+        return draft.accept();
+    }
+
+    /** Keeps the last node's entry, without which the stored values would not be in force. */
+    static void unregister(Draft draft, int nodeId) {
+        if (StaticConfig.allIn(draft.image()).size() > 1) {
+            replace(draft, nodeId, Map.of());
+        }
+    }
+
+    private static void replace(Draft draft, int nodeId, Map<String, String> entries) {
+        StaticConfig.of(draft.image(), nodeId).stream()
+                .flatMap(old -> old.entries().keySet().stream())
+                .filter(entry -> !entries.containsKey(entry))
+                .forEach(entry -> BrokerConfigs.set(draft, BrokerConfigsImage.FILES, entry, Optional.empty()));
+        entries.forEach(
+                (entry, value) -> BrokerConfigs.set(draft, BrokerConfigsImage.FILES, entry, Optional.of(value)));
+    }
+
+    private static void store(Draft draft, BrokerConfigKey key, Optional<String> value) {
+        BrokerConfigs.set(draft, BrokerConfigsImage.STATIC_CONTROLLER, key.key(), value);
+    }
+}

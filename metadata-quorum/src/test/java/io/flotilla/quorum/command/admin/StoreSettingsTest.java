@@ -1,0 +1,275 @@
+package io.flotilla.quorum.command.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ClusterSettings;
+import io.flotilla.model.image.ConfigDrift;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.StaticConfig;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.model.wire.StaticConfigMessages;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
+import io.flotilla.proto.v1.UnregisterBrokerRequest;
+import io.flotilla.proto.v1.UpdateFeaturesRequest;
+import io.flotilla.proto.v1.UpdateFeaturesResponse;
+import io.flotilla.quorum.command.Operations;
+import io.flotilla.quorum.command.TestCluster;
+import io.flotilla.quorum.command.decision.Draft;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Files seed the cluster's settings, and only their agreement changes one. */
+class StoreSettingsTest {
+    private static final BrokerConfigKey RETENTION = BrokerConfigKey.LOG_RETENTION_MS;
+    private static final BrokerConfigKey MIN_ISR = BrokerConfigKey.MIN_INSYNC_REPLICAS;
+    private static final BrokerConfigKey BATCH = BrokerConfigKey.MESSAGE_MAX_BYTES;
+    private static final Map<String, String> BARE = Map.of();
+    private static final Map<String, String> FOR_EVER = Map.of(RETENTION.key(), "-1");
+    private static final Map<String, String> AN_HOUR = Map.of(RETENTION.key(), "3600000");
+
+    private TestCluster cluster = TestCluster.of(0);
+
+    @Test
+    void addedNodesWithBareFilesFollowTheCluster() {
+        start(FOR_EVER, 1);
+        start(BARE, 2, 3);
+
+        assertThat(value(RETENTION)).isEqualTo("-1");
+        assertThat(cluster.image().topics().defaults()).containsEntry("retention.ms", "-1");
+        assertThat(drift()).isEmpty();
+    }
+
+    @Test
+    void aRollingEditTakesEffectAtItsLastRestart() {
+        start(FOR_EVER, 1, 2, 3);
+        start(AN_HOUR, 1, 2);
+        assertThat(value(RETENTION)).isEqualTo("-1");
+        assertThat(drift())
+                .containsExactly(
+                        new ConfigDrift(RETENTION, 1, "3600000", "-1", true, List.of(3)),
+                        new ConfigDrift(RETENTION, 2, "3600000", "-1", true, List.of(3)));
+
+        start(AN_HOUR, 3);
+        assertThat(value(RETENTION)).isEqualTo("3600000");
+        assertThat(drift()).isEmpty();
+    }
+
+    @Test
+    void oneFileDoesNotDecideForNodesThatOmitTheKey() {
+        start(BARE, 1, 2);
+        start(AN_HOUR, 2);
+
+        assertThat(ClusterSettings.stored(cluster.image(), RETENTION)).isEmpty();
+        assertThat(drift()).extracting(ConfigDrift::nodeId).containsExactly(2);
+    }
+
+    @Test
+    void removingAKeyFromItsLastFileRestoresTheDefault() {
+        start(FOR_EVER, 1, 2);
+        start(BARE, 1);
+        assertThat(value(RETENTION)).isEqualTo("-1");
+
+        start(BARE, 2);
+        assertThat(value(RETENTION)).isEqualTo(RETENTION.defaultValue());
+    }
+
+    @Test
+    void aReplacementWithABareFileRemovesNothing() {
+        start(FOR_EVER, 1);
+        start(BARE, 2);
+        cluster.fence(1);
+        cluster.wipe(1);
+        start(BARE, 1);
+
+        assertThat(value(RETENTION)).isEqualTo("-1");
+    }
+
+    @Test
+    void aNodeThatLeavesChangesNothing() {
+        start(FOR_EVER, 1);
+        start(AN_HOUR, 2);
+        unregister(1);
+        start(AN_HOUR, 2);
+
+        assertThat(StaticConfig.allIn(cluster.image())).hasSize(1);
+        assertThat(value(RETENTION)).isEqualTo("-1");
+        assertThat(drift()).containsExactly(new ConfigDrift(RETENTION, 2, "3600000", "-1", true, List.of()));
+    }
+
+    @Test
+    void removingAMistakeKeepsAValueThatNoFileHas() {
+        start(FOR_EVER, 1);
+        start(AN_HOUR, 2);
+        unregister(1);
+        start(BARE, 2);
+
+        assertThat(value(RETENTION)).isEqualTo("-1");
+    }
+
+    @Test
+    void aRestoredNodeWithABareFileRemovesNothing() {
+        start(FOR_EVER, 1);
+        Draft restored = new Draft(ClusterSettings.withoutFileValues(cluster.image()));
+        StoreSettings.register(restored, report(1, true, true, BARE, false), true);
+
+        assertThat(ClusterSettings.value(restored.image(), RETENTION)).isEqualTo("-1");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2, 3})
+    void oneMistakenFileOfThreeInitialVotersNeverDecides(int mistaken) {
+        for (int id = 1; id <= 3; id++) {
+            register(report(id, true, true, id == mistaken ? AN_HOUR : BARE, true));
+        }
+
+        assertThat(value(RETENTION)).isEqualTo(RETENTION.defaultValue());
+        assertThat(drift()).extracting(ConfigDrift::nodeId).containsExactly(mistaken);
+    }
+
+    @Test
+    void aLateInitialVoterDoesNotOutvoteTheValueThatTopicsUse() {
+        register(report(1, true, true, FOR_EVER, true));
+        register(report(2, true, true, BARE, true));
+        cluster.topic("orders", Map.of(), 1);
+        register(report(3, true, true, BARE, true));
+
+        assertThat(value(RETENTION)).isEqualTo("-1");
+    }
+
+    @Test
+    void separateControllersAndBrokersEachSetTheirOwnKeys() {
+        registerController(10, Map.of(MIN_ISR.key(), "3", BATCH.key(), "2000000"));
+        register(report(1, true, false, Map.of(RETENTION.key(), "-1", MIN_ISR.key(), "1"), false));
+        assertThat(List.of(value(RETENTION), value(MIN_ISR), value(BATCH))).containsExactly("-1", "3", "2000000");
+        assertThat(drift()).containsExactly(new ConfigDrift(MIN_ISR, 1, "1", "3", true, List.of(10)));
+
+        register(report(1, true, false, Map.of(BATCH.key(), "3000000"), false));
+        assertThat(value(BATCH)).isEqualTo("3000000");
+    }
+
+    @Test
+    void aControllerThatLeftTheQuorumNoLongerHoldsAnEditBack() {
+        registerController(10, BARE);
+        registerController(11, BARE);
+        Command.Builder leave = Command.newBuilder();
+        leave.getUnregisterControllersBuilder().addNodeIds(11);
+        cluster.accepted(leave);
+        registerController(10, Map.of(MIN_ISR.key(), "3"));
+
+        assertThat(value(MIN_ISR)).isEqualTo("3");
+    }
+
+    @Test
+    void theActiveControllerNoLongerPublishesItsOwnFile() {
+        start(Map.of(MIN_ISR.key(), "3"), 1);
+        Command.Builder publish = Command.newBuilder();
+        publish.getSetStaticConfigsBuilder()
+                .putConfigs(MIN_ISR.key(), "1")
+                .putConfigs(BrokerConfigsImage.CONTROLLER_HEAP, "7");
+        cluster.accepted(publish);
+
+        assertThat(value(MIN_ISR)).isEqualTo("3");
+        assertThat(cluster.image().brokerConfigs().controllerHeapBytes()).isEqualTo(7);
+    }
+
+    @Test
+    void belowTheFeatureLevelNoFileIsStored() {
+        cluster = TestCluster.atLevel(FeatureRange.CLUSTER_SETTINGS - 1, 0);
+        start(FOR_EVER, 1);
+
+        assertThat(ClusterSettings.isInForce(cluster.image())).isFalse();
+        assertThat(ClusterSettings.stored(cluster.image(), RETENTION)).isEmpty();
+    }
+
+    @Test
+    void theUpgradeStoresWhatTheNodesUse() {
+        cluster = TestCluster.atLevel(FeatureRange.CLUSTER_SETTINGS - 1, 2);
+        var explicitDefault = Map.of(RETENTION.key(), "-1", MIN_ISR.key(), MIN_ISR.defaultValue());
+
+        assertThat(upgrade(List.of(FOR_EVER, explicitDefault)).getLevel()).isEqualTo(FeatureRange.CURRENT.max());
+        assertThat(value(RETENTION)).isEqualTo("-1");
+        assertThat(drift()).isEmpty();
+    }
+
+    @Test
+    void theUpgradeNamesTheFilesThatDisagree() {
+        cluster = TestCluster.atLevel(FeatureRange.CLUSTER_SETTINGS - 1, 3);
+
+        assertThat(upgrade(List.of(FOR_EVER, BARE, BARE)).getError().getMessage())
+                .contains("log.retention.ms is -1 on nodes [1], 604800000 on nodes [2, 3]");
+        assertThat(cluster.image().featureLevel()).isEqualTo(FeatureRange.CLUSTER_SETTINGS - 1);
+    }
+
+    @Test
+    void theUpgradeNeedsTheFileOfEveryBroker() {
+        cluster = TestCluster.atLevel(FeatureRange.CLUSTER_SETTINGS - 1, 2);
+
+        assertThat(upgrade(List.of(FOR_EVER)).getError().getMessage()).contains("brokers [2] did not send theirs");
+    }
+
+    private UpdateFeaturesResponse upgrade(List<Map<String, String>> files) {
+        var operation = AdministrativeOperation.newBuilder().setUpdateFeatures(UpdateFeaturesRequest.newBuilder());
+        MetadataImage image = cluster.image();
+        for (int id = 1; id <= files.size(); id++) {
+            operation
+                    .addCollectedConfigsBuilder()
+                    .setConfig(report(id, true, true, files.get(id - 1), true))
+                    .setIncarnation(
+                            Ids.bytes(image.brokers().broker(id).orElseThrow().incarnation()));
+        }
+        return cluster.accepted(Command.newBuilder().setAdminister(operation))
+                .getAdminister()
+                .getUpdateFeatures();
+    }
+
+    /** Starts or restarts nodes with both roles that are no initial voters. */
+    private void start(Map<String, String> file, int... ids) {
+        for (int id : ids) {
+            register(report(id, true, true, file, false));
+        }
+    }
+
+    private void register(StaticConfigReport report) {
+        cluster.accepted(TestCluster.register(
+                cluster.newIncarnation(report.getNodeId(), true).setStaticConfig(report)));
+        cluster.unfence(report.getNodeId());
+    }
+
+    private void registerController(int id, Map<String, String> file) {
+        Command.Builder command = Command.newBuilder();
+        command.getRegisterControllerBuilder()
+                .setClusterId("c1")
+                .setStaticConfig(report(id, false, true, file, false))
+                .setKeptStorage(true);
+        cluster.accepted(command);
+    }
+
+    private void unregister(int id) {
+        Operations.run(
+                cluster,
+                AdministrativeOperation.newBuilder()
+                        .setUnregisterBroker(
+                                UnregisterBrokerRequest.newBuilder().setBrokerId(id)));
+    }
+
+    private static StaticConfigReport report(
+            int id, boolean broker, boolean controller, Map<String, String> file, boolean initialVoter) {
+        return StaticConfigMessages.toMessage(new StaticConfig(id, broker, controller, file), initialVoter);
+    }
+
+    private String value(BrokerConfigKey key) {
+        return ClusterSettings.value(cluster.image(), key);
+    }
+
+    private List<ConfigDrift> drift() {
+        return ConfigDrift.in(cluster.image());
+    }
+}

@@ -1,0 +1,65 @@
+package io.flotilla.model.image;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+
+/**
+ * Reads the values that the metadata holds for the cluster keys of server.properties, from feature level 17. A key has
+ * its dynamic cluster default, else its stored value, else its built-in default; no node's own file applies. See
+ * docs/design/cluster-settings.md.
+ */
+public final class ClusterSettings {
+    public static final List<BrokerConfigKey> KEYS = Stream.of(BrokerConfigKey.values())
+            .filter(BrokerConfigKey::isClusterKey)
+            .toList();
+
+    private ClusterSettings() {}
+
+    /** False below feature level 17, and before the first node has registered its static config. */
+    public static boolean isInForce(MetadataImage image) {
+        return !image.brokerConfigs().of(BrokerConfigsImage.FILES).isEmpty();
+    }
+
+    /** The value on which the nodes' files last agreed. */
+    public static Optional<String> stored(MetadataImage image, BrokerConfigKey key) {
+        return Optional.ofNullable(
+                image.brokerConfigs().of(BrokerConfigsImage.STATIC_CONTROLLER).get(key.key()));
+    }
+
+    /** The dynamic cluster default, or else the stored value. */
+    public static Optional<String> configured(MetadataImage image, BrokerConfigKey key) {
+        return Optional.ofNullable(
+                        image.brokerConfigs().of(BrokerConfigsImage.ALL).get(key.key()))
+                .or(() -> stored(image, key));
+    }
+
+    public static String value(MetadataImage image, BrokerConfigKey key) {
+        return configured(image, key).orElse(key.defaultValue());
+    }
+
+    /** The keys that have a {@link #configured} value, by name. */
+    public static SortedMap<String, String> configured(MetadataImage image) {
+        SortedMap<String, String> values = new TreeMap<>();
+        KEYS.forEach(key -> configured(image, key).ifPresent(value -> values.put(key.key(), value)));
+        return values;
+    }
+
+    /**
+     * Forgets what the nodes' files set, and keeps the stored values. A restore needs this: the restored nodes have new
+     * files, and a key that these omit was not removed by the operator.
+     */
+    public static MetadataImage withoutFileValues(MetadataImage image) {
+        BrokerConfigsImage configs = image.brokerConfigs();
+        for (StaticConfig file : StaticConfig.allIn(image)) {
+            Map<String, String> kept = file.withoutValues().entries();
+            for (String entry : file.entries().keySet()) {
+                configs = configs.with(BrokerConfigsImage.FILES, entry, Optional.ofNullable(kept.get(entry)));
+            }
+        }
+        return image.withBrokerConfigs(configs);
+    }
+}
