@@ -50,6 +50,7 @@ class PagedHistoryTest {
                             .join();
                 }
             }
+            RemoteFixture.awaitCheckpoint(bucket);
             Await.until("a checkpoint has the page and every object", TIMEOUT, () -> {
                 boolean paged = !RemoteFixture.objects(bucket, "pages").isEmpty();
                 String report = succeeds(tool.onCheckpoint("verify", 1, "latest"));
