@@ -26,6 +26,7 @@ import io.flotilla.broker.request.api.transaction.TransactionApi;
 import io.flotilla.broker.request.network.ForwardedProduceCall;
 import io.flotilla.broker.request.network.LargeResponses;
 import io.flotilla.broker.request.rpc.admin.AdminService;
+import io.flotilla.broker.request.rpc.admin.ControllerProxyService;
 import io.flotilla.broker.request.rpc.admin.MetadataService;
 import io.flotilla.broker.request.rpc.admin.RestoreService;
 import io.flotilla.broker.request.rpc.data.LogService;
@@ -144,6 +145,7 @@ final class BrokerServices {
                                 base.ports.clock(),
                                 cutOff::onContact)
                         .bindService(),
+                new ControllerProxyService(base.controller).bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 forwardedGroups);
     }

@@ -166,7 +166,7 @@ public final class ControllerRole implements AutoCloseable {
         ScheduledExecutorService timer = threads.single("quorum-timer");
         var leadership = new LeadershipNotifier(active, feed, () -> staleCheck.mayLead(metadata));
         var rejoin = new VoterRejoin(config, discovery, security);
-        var registration = new ControllerRegistration(config, metadata, commands, discovery);
+        var registration = new ControllerRegistration(config, metadata, commands, security::openChannel);
         MetadataRaft member = MetadataRaft.start(
                 rejoin.prepare(raftConfig(config)),
                 new ControllerState(metadata, threads.latestOnly("metadata-digest")::execute),

@@ -2,7 +2,6 @@ package io.flotilla.server.controller;
 
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
-import com.google.common.util.concurrent.MoreExecutors;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -10,12 +9,10 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.ConnectionRefusal;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
 import io.flotilla.proto.internal.v1.HaltRequest;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
 import io.flotilla.proto.internal.v1.QuorumServiceGrpc;
-import io.flotilla.proto.internal.v1.RegisterControllerRequest;
 import io.flotilla.quorum.raft.MetadataRaft;
 import io.flotilla.quorum.raft.config.NodeIdentity;
 import io.flotilla.quorum.raft.storage.HaltMarker;
@@ -302,17 +299,6 @@ final class QuorumDiscovery {
             throw new IOException("interrupted while querying the other controllers", e);
         } finally {
             calls.keySet().forEach(ManagedChannel::shutdownNow);
-        }
-    }
-
-    /** Sends the request to every other controller, of which only the active one accepts it. Does not block. */
-    void register(RegisterControllerRequest request) {
-        for (Endpoint other : others()) {
-            ManagedChannel channel = channels.apply(other);
-            ControllerServiceGrpc.newFutureStub(channel)
-                    .withDeadlineAfter(RESPONSE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
-                    .registerController(request)
-                    .addListener(channel::shutdownNow, MoreExecutors.directExecutor());
         }
     }
 
