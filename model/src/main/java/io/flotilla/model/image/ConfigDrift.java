@@ -33,7 +33,9 @@ public record ConfigDrift(
      */
     public static List<ConfigDrift> in(MetadataImage image) {
         List<ConfigDrift> drift = new ArrayList<>();
-        List<StaticConfig> files = StaticConfig.allIn(image);
+        List<StaticConfig> files = StaticConfig.allIn(image).stream()
+                .filter(file -> !image.isRetired(file.nodeId()))
+                .toList();
         for (StaticConfig file : files) {
             for (BrokerConfigKey key : ClusterSettings.KEYS) {
                 String effective = ClusterSettings.value(image, key);

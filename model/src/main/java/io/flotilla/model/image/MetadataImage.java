@@ -248,6 +248,17 @@ public record MetadataImage(
                 .toList();
     }
 
+    /**
+     * Whether the broker is fenced, cordoned and without replicas: it was drained and stopped, but not unregistered.
+     */
+    public boolean isRetired(int broker) {
+        return brokers.broker(broker).filter(BrokerRegistration::fenced).isPresent()
+                && brokerConfigs.cordons(broker)
+                && topics.byName().values().stream()
+                        .flatMap(topic -> topic.partitions().stream())
+                        .allMatch(state -> state.replica(broker).isEmpty());
+    }
+
     /** The factor used if default.replication.factor is 0: the number of usable brokers, at most 3. */
     public int defaultReplicationFactor() {
         int usable = featureLevel >= FeatureRange.KAFKA_PARITY

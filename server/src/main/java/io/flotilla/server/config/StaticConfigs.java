@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -141,11 +142,27 @@ public final class StaticConfigs implements MetadataListener {
     public void logDrift(MetadataImage image) {
         // Until this process has registered, the image has the file of an earlier one.
         if (isRegisteredIn(image)) {
-            logOnce(ConfigDrift.in(image).stream()
-                    .filter(drift -> drift.nodeId() == nodeId)
-                    .map(drift -> "Config drift: " + drift.description() + "; " + drift.remedy())
-                    .toList());
+            Stream<String> drift = ConfigDrift.in(image).stream()
+                    .filter(one -> one.nodeId() == nodeId)
+                    .map(one -> "Config drift: " + one.description() + "; " + one.remedy());
+            logOnce(Stream.concat(drift, overridden(image)).toList());
         }
+    }
+
+    /** No edit of the files changes such a key, which would surprise an operator who has forgotten the default. */
+    private Stream<String> overridden(MetadataImage image) {
+        Map<String, String> dynamic = image.brokerConfigs().of(BrokerConfigsImage.ALL);
+        return new TreeMap<>(report.getValuesMap())
+                .entrySet().stream()
+                        .filter(own -> !dynamic.getOrDefault(own.getKey(), own.getValue())
+                                .equals(own.getValue()))
+                        .map(own ->
+                                notInEffect(own.getKey(), own.getValue(), String.valueOf(dynamic.get(own.getKey()))));
+    }
+
+    private static String notInEffect(String key, String value, String effective) {
+        return key + "=" + value + " is not in effect: the cluster default is " + effective
+                + "; change it with 'flotilla configs --alter --entity-type brokers --entity-default'";
     }
 
     public boolean isRegisteredIn(MetadataImage image) {
@@ -167,8 +184,7 @@ public final class StaticConfigs implements MetadataListener {
                         + "; upgrade every node, then run 'flotilla features --upgrade'");
             } else if (!effective.equals(value)
                     && !image.brokerConfigs().of(nodeId).containsKey(key)) {
-                warnings.add(key + "=" + value + " is not in effect: the cluster default is " + effective
-                        + "; change it with 'flotilla configs --alter --entity-type brokers --entity-default'");
+                warnings.add(notInEffect(key, value, effective));
             }
         });
         return warnings;

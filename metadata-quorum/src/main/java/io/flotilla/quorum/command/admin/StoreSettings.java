@@ -43,7 +43,10 @@ public final class StoreSettings {
         Optional<StaticConfig> previous = StaticConfig.of(draft.image(), file.nodeId());
         TopicsImage before = draft.image().topics();
         replace(draft, file.nodeId(), file.entries());
-        List<StaticConfig> files = StaticConfig.allIn(draft.image());
+        List<StaticConfig> files = StaticConfig.allIn(draft.image()).stream()
+                .filter(other ->
+                        other.nodeId() == file.nodeId() || !draft.image().isRetired(other.nodeId()))
+                .toList();
         boolean founding = report.getInitialVoter() && previous.isEmpty() && before.partitionCount() == 0;
         for (BrokerConfigKey key : ClusterSettings.KEYS) {
             Optional<String> now = file.value(key);

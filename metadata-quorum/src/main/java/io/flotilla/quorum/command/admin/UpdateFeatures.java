@@ -51,8 +51,9 @@ final class UpdateFeatures {
         UpdateFeaturesRequest request = operation.getUpdateFeatures();
         boolean skipRetired = operation.getSkipRetiredBrokers();
         MetadataImage image = draft.image();
+        // A retired broker must not block the level that is needed to unregister it.
         Collection<BrokerRegistration> brokers = image.brokers().all().stream()
-                .filter(broker -> !skipRetired || !isRetired(image, broker))
+                .filter(broker -> !skipRetired || !image.isRetired(broker.brokerId()))
                 .toList();
         if (brokers.isEmpty() || level(image, brokers, request) < FeatureRange.BROKER_REMOVAL) {
             brokers = image.brokers().all(); // older voters do not skip any
@@ -100,7 +101,7 @@ final class UpdateFeatures {
                 "feature level " + FeatureRange.CLUSTER_SETTINGS + " stores the cluster's settings in the quorum";
         String stay = "; or stop at the level before with --level " + (FeatureRange.CLUSTER_SETTINGS - 1);
         List<Integer> silent = image.brokers().all().stream()
-                .filter(broker -> !isRetired(image, broker))
+                .filter(broker -> !image.isRetired(broker.brokerId()))
                 .map(BrokerRegistration::brokerId)
                 .filter(id -> files.stream().noneMatch(file -> file.nodeId() == id))
                 .toList();
@@ -131,15 +132,6 @@ final class UpdateFeatures {
                 }
             }
         }
-    }
-
-    /** Such a broker must not block the level that is needed to unregister it. */
-    private static boolean isRetired(MetadataImage image, BrokerRegistration broker) {
-        return broker.fenced()
-                && image.brokerConfigs().cordons(broker.brokerId())
-                && image.topics().byName().values().stream()
-                        .flatMap(topic -> topic.partitions().stream())
-                        .allMatch(state -> state.replica(broker.brokerId()).isEmpty());
     }
 
     private static int level(

@@ -62,6 +62,18 @@ class StoreSettingsTest {
         assertThat(drift()).isEmpty();
     }
 
+    /** As in a Helm upgrade that also lowers the number of replicas, and unregisters the broker last. */
+    @Test
+    void aDrainedBrokerThatHasStoppedHoldsNoEditBack() {
+        start(FOR_EVER, 1, 2);
+        Operations.run(cluster, Operations.brokerConfig(2, "cordoned.log.dirs", "*"));
+        cluster.fence(2);
+        start(AN_HOUR, 1);
+
+        assertThat(value(RETENTION)).isEqualTo("3600000");
+        assertThat(drift()).isEmpty();
+    }
+
     @Test
     void oneFileDoesNotDecideForNodesThatOmitTheKey() {
         start(BARE, 1, 2);
