@@ -1,14 +1,21 @@
 package io.flotilla.cli.node;
 
 import io.flotilla.cli.common.Table;
+import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.ConfigMigration;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.SecurityConfig;
 import io.flotilla.server.config.ServerKey;
 import io.flotilla.server.input.InputFileException;
+import io.flotilla.server.security.CertificateDates;
 import io.flotilla.server.security.KeytabAcceptor;
+import java.io.FileNotFoundException;
+import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.LinkedHashSet;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -22,20 +29,49 @@ public final class ConfigCommand {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
 
-    @Command(name = "check", description = "Validate a server.properties file and report all errors.")
+    @Command(
+            name = "check",
+            description = "Validate a server.properties file and its certificates, and report all errors.")
     int check(@Parameters(paramLabel = "FILE", description = "the server.properties file") Path file) {
         try {
             NodeConfig config = NodeConfig.load(file, System.getenv());
+            Set<String> errors = new LinkedHashSet<>();
+            Set<String> warnings = new LinkedHashSet<>(config.remarks());
+            config.security().tlsHosts().keySet().forEach(stores -> checkCertificates(stores, errors, warnings));
+            if (!errors.isEmpty()) {
+                errors.forEach(error -> spec.commandLine().getErr().println(file + ": " + error));
+                warnings.forEach(warning -> spec.commandLine().getErr().println("warning: " + warning));
+                return 1;
+            }
             spec.commandLine()
                     .getOut()
                     .println(file + " is valid: node " + config.nodeId() + " of cluster " + config.clusterId());
-            config.remarks().forEach(remark -> spec.commandLine().getOut().println("warning: " + remark));
+            warnings.forEach(warning -> spec.commandLine().getOut().println("warning: " + warning));
             config.security().kerberos().forEach(this::checkKerberos);
             spec.commandLine().getOut().flush();
             return 0;
         } catch (ConfigException e) {
             spec.commandLine().getErr().println(e.getMessage());
             return 1;
+        }
+    }
+
+    /** Only warns of a store that it cannot read, which may exist only on the node's host or for its user. */
+    private static void checkCertificates(SecurityConfig.Stores stores, Set<String> errors, Set<String> warnings) {
+        try {
+            for (var problem : CertificateDates.check(stores, Instant.ofEpochMilli(new SystemClock().wallMs()))) {
+                if (problem.kind() == CertificateDates.Kind.INVALID) {
+                    errors.add(problem.message() + "; replace it, or correct this host's clock");
+                } else {
+                    warnings.add(problem.message());
+                }
+            }
+        } catch (IOException e) {
+            if (e.getCause() instanceof FileNotFoundException) {
+                warnings.add("the certificates were not checked: " + e.getMessage());
+            } else {
+                errors.add(String.valueOf(e.getMessage()));
+            }
         }
     }
 

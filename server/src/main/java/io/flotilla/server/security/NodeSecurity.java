@@ -30,6 +30,7 @@ import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -205,6 +206,14 @@ public final class NodeSecurity implements MetricGroup {
     private Optional<NodeTls> betweenNodes() {
         return Optional.ofNullable(tls.get(config.stores()))
                 .filter(any -> config.protocols().internal().isTls());
+    }
+
+    /** Checks the dates of the certificates in use. */
+    public List<CertificateDates.Problem> checkCertificates(Instant now) {
+        return tls.entrySet().stream()
+                .flatMap(stores -> stores.getValue().checkDates(stores.getKey(), now).stream())
+                .distinct()
+                .toList();
     }
 
     /** Reloads the key store and trust store if they have changed. Blocks on file I/O. */

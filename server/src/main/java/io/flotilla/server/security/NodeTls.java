@@ -19,6 +19,7 @@ import java.io.IOException;
 import java.security.cert.CertificateException;
 import java.security.cert.CertificateExpiredException;
 import java.security.cert.X509Certificate;
+import java.time.Instant;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -160,6 +161,10 @@ final class NodeTls {
     /** The CAs of the trust store, or the JVM's without one. */
     List<X509Certificate> authorities() {
         return material.authorities();
+    }
+
+    List<CertificateDates.Problem> checkDates(SecurityConfig.Stores stores, Instant now) {
+        return CertificateDates.check(stores, material, now);
     }
 
     /** Blocks on file I/O. */
