@@ -716,6 +716,15 @@ paths:
           description: The name under which ACLs know the caller.
           content: {application/json: {schema: {$ref: "#/components/schemas/Principal"}}}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/cluster/health:
+    get:
+      operationId: describeHealth
+      summary: Check the health of the whole cluster
+      responses:
+        "200":
+          description: The verdict, also if it is bad. Takes up to 4 s.
+          content: {application/json: {schema: {$ref: "#/components/schemas/ClusterHealth"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/cluster/traffic:
     get:
       operationId: describeTraffic
@@ -1055,6 +1064,43 @@ components:
                     failure: {type: string, description: Why the directory is offline; empty if it is online.}
                     log_bytes: {type: integer, format: int64}
                     free_bytes: {type: integer, format: int64, description: -1 if unknown.}
+    HealthStatus: {type: string, enum: [NOT_USED, HEALTHY, UNKNOWN, DEGRADED, UNAVAILABLE]}
+    ClusterHealth:
+      type: object
+      required: [cluster_id, status, summary, checks, findings, nodes]
+      properties:
+        cluster_id: {type: string}
+        status: {$ref: "#/components/schemas/HealthStatus"}
+        summary: {type: string}
+        checks:
+          type: array
+          items:
+            type: object
+            required: [name, status]
+            properties:
+              name: {type: string}
+              status: {$ref: "#/components/schemas/HealthStatus"}
+        findings:
+          type: array
+          items:
+            type: object
+            required: [check, code, status, summary, count, details, remedy]
+            properties:
+              check: {type: string}
+              code: {type: string}
+              status: {$ref: "#/components/schemas/HealthStatus"}
+              summary: {type: string}
+              count: {type: integer}
+              details: {type: array, items: {type: string}, description: The first 20 cases.}
+              remedy: {type: string}
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [id, version]
+            properties:
+              id: {type: integer}
+              version: {type: string, description: Empty if the node did not report.}
     Traffic:
       type: object
       required: [brokers]

@@ -1,7 +1,8 @@
 import { get } from "./api.js";
 import { Chart } from "./chart.js";
 import { Alert, badge, card, div, fill, h, muted, stat } from "./dom.js";
-import { bytes, compact, count, plural } from "./format.js";
+import { bytes, compact, count } from "./format.js";
+import { health } from "./health.js";
 import { queueProblems } from "./queue-problems.js";
 import { reassignments } from "./reassignments.js";
 import { Table } from "./table.js";
@@ -16,7 +17,6 @@ const SILENT_MS = 5000;
 /** @param {Page} page */
 export function showOverview(page) {
   const id = muted("");
-  const health = h("p", { role: "status", hidden: true });
   const stats = div("stats");
   /** @type {Table<Broker>} */
   const brokers = new Table(
@@ -38,16 +38,14 @@ export function showOverview(page) {
     ],
     "",
   );
-  let fullQueues = 0;
   page.start("Overview", id);
-  page.add(health, stats, queueProblems(page, (full) => (fullQueues = full)), reassignments(page), throughput(page));
+  page.add(health(page), stats, queueProblems(page), reassignments(page), throughput(page));
   page.add(div("columns", card("Brokers", brokers.element), card("Metadata quorum", voters.element)), disks(page));
   page.poll(async () => {
-    health.hidden = !page.alert.element.hidden;
     /** @type {[Cluster, {topics: ListedTopic[]}]} */
     const [cluster, { topics }] = await Promise.all([get(["cluster"]), get(["topics"])]);
     id.textContent = `Cluster ${cluster.cluster_id}`;
-    summarize(cluster, topics, fullQueues, health, stats);
+    summarize(cluster, topics, stats);
     brokers.show(cluster.brokers);
     voters.empty = isLeaderless(cluster) ? "No controller responds. Most of them are down or unreachable." : "Seeing the quorum needs Describe on the cluster.";
     voters.show(
@@ -81,31 +79,13 @@ function brokerState(broker) {
   return badge("good", broker.cordoned ? "serving, cordoned" : "serving");
 }
 
-/** @param {Cluster} cluster @param {ListedTopic[]} topics @param {number} fullQueues @param {HTMLElement} health @param {HTMLElement} stats */
-function summarize(cluster, topics, fullQueues, health, stats) {
+/** @param {Cluster} cluster @param {ListedTopic[]} topics @param {HTMLElement} stats */
+function summarize(cluster, topics, stats) {
   /** @param {(topic: ListedTopic) => number} part */
   const sum = (part) => topics.reduce((total, topic) => total + part(topic), 0);
   const offline = sum((topic) => topic.offline_partitions);
   const under = sum((topic) => topic.under_replicated_partitions);
   const fenced = cluster.brokers.filter((broker) => broker.fenced).length;
-  const leaderless = isLeaderless(cluster);
-  const silent = (cluster.quorum?.voters ?? []).filter((voter) => isSilent(voter) && !cluster.brokers.some(({ id, fenced }) => id === voter.node_id && fenced)).length;
-  const problems = [
-    leaderless && "no active controller",
-    silent > 0 && `${plural(silent, "controller")} down`,
-    offline > 0 && `${plural(offline, "partition")} offline`,
-    fenced > 0 && `${plural(fenced, "broker")} down`,
-    under > 0 && `${plural(under, "partition")} under-replicated`,
-    fullQueues > 0 && `${plural(fullQueues, "queue")} full`,
-  ].filter(Boolean);
-  const [tone, verdict] = leaderless || offline > 0 ? ["bad", "Partly unavailable"] : ["warn", "Degraded"];
-  health.hidden = false;
-  health.className = `notice ${problems.length ? tone : "good"}`;
-  if (problems.length) {
-    fill(health, h("b", {}, `${verdict}: `), `${problems.join(", ")}. `, under + offline > 0 && h("a", { href: "#/topics" }, "See the topics"));
-  } else {
-    fill(health, h("b", {}, "Healthy: "), `every broker is serving, and every replica${cluster.quorum ? "" : " of the topics that you may see"} is in sync.`);
-  }
   fill(
     stats,
     stat("Brokers serving", `${cluster.brokers.length - fenced} of ${cluster.brokers.length}`, fenced ? "warn" : ""),

@@ -4,7 +4,7 @@ import { count, plural } from "./format.js";
 import { sum } from "./share-group.js";
 import { Table } from "./table.js";
 
-/** @typedef {{group: string, stuck: number, dropped: number, lost: number, full: string[], warnings: string[], failingSinceMs?: number}} Check */
+/** @typedef {{group: string, stuck: number, dropped: number, lost: number, warnings: string[], failingSinceMs?: number}} Check */
 
 const GROUPS_PER_POLL = 25;
 /** Each denial is audited. After this many, only the groups that were described before are described again. */
@@ -19,8 +19,7 @@ async function check(group, previous) {
   const failed = sum(partitions, "dead_lettering");
   const sinceMs = previous?.failingSinceMs ?? performance.now();
   const stuck = warnings.length || performance.now() - sinceMs >= STUCK_MS ? failed : 0;
-  const full = partitions.filter((partition) => partition.full).map(({ topic }) => topic);
-  return { group, stuck, full, dropped: sum(partitions, "dropped"), lost: sum(partitions, "lost"), warnings, failingSinceMs: failed ? sinceMs : undefined };
+  return { group, stuck, dropped: sum(partitions, "dropped"), lost: sum(partitions, "lost"), warnings, failingSinceMs: failed ? sinceMs : undefined };
 }
 
 /** There are none below their feature level. @returns {Promise<{groups: {group: string}[], error?: object}>} */
@@ -35,9 +34,9 @@ const highlighted = (jobs) => (jobs ? h("b", { className: "bad" }, count(jobs)) 
 
 /**
  * A card that is hidden if all share groups were checked, and none has a problem.
- * @param {import("./page.js").Page} page @param {(count: number) => void} onFull gets the number of full topics
+ * @param {import("./page.js").Page} page
  */
-export function queueProblems(page, onFull) {
+export function queueProblems(page) {
   /** @type {Table<Check>} */
   const table = new Table(
     [
@@ -73,7 +72,6 @@ export function queueProblems(page, onFull) {
       }
     }
     for (const group of checks.keys()) if (!groups.has(group)) checks.delete(group);
-    onFull(new Set([...checks.values()].flatMap((row) => row.full)).size);
     const rows = [...checks.values()].filter((row) => row.stuck || row.dropped || row.lost || row.warnings.length);
     table.show(rows.sort((a, b) => b.stuck - a.stuck || b.dropped + b.lost - a.dropped - a.lost)).hidden = !rows.length;
     fill(

@@ -79,7 +79,7 @@ test("a user logs in with a password, sees only what the ACLs allow, and logs ou
   await shoot("login");
   await field("Password").fill(PASSWORD);
   await click("Log in");
-  await see("Healthy");
+  await see("Seeing the cluster's health needs Describe on the cluster");
   await see("CLUSTER_AUTHORIZATION_FAILED");
   await shoot("secure-overview");
   await open("topics");

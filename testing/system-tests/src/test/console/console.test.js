@@ -175,6 +175,9 @@ test("the overview shows the progress of a reassignment until it ends", async ()
 test("a killed node shows on every page, and a partition says why it is unhealthy", async () => {
   await cluster.flotilla("topics", "--create", "--topic=single", "--replica-assignment=1,2,3");
   await open("", 3);
+  await see("Degraded: 1 topic with too few replicas");
+  await see("single has 1 of 3 replicas");
+  await cluster.flotilla("configs", "--alter", "--topic=single", "--add-config=min.insync.replicas=1");
   await see("Healthy");
   await cluster.kill("--node", "3");
   await see(`${cluster.http(3)} is not responding`);

@@ -129,6 +129,11 @@ public final class Admin implements AutoCloseable {
         }
     }
 
+    /** Returns the client for the cluster's health. */
+    public HealthAdmin health() {
+        return new HealthAdmin(calls);
+    }
+
     /** Returns the client for ACLs, users and quotas. */
     public SecurityAdmin security() {
         return security;

@@ -13,6 +13,8 @@ import io.flotilla.server.broker.BrokerRole;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.controller.ControllerRole;
 import io.flotilla.server.controller.QuorumStartup;
+import io.flotilla.server.diagnostics.ClusterHealthApi;
+import io.flotilla.server.diagnostics.NodeReporter;
 import io.flotilla.server.health.CatchUpCheck;
 import io.flotilla.server.health.StatusPages;
 import io.flotilla.server.health.StopCheck;
@@ -110,7 +112,8 @@ final class Node implements AutoCloseable {
         NodeThreads threads = opened(new NodeThreads(faultHandler));
         NodeSecurity security = openSecurity(threads, clock);
         HttpApi httpApi = openHttp(threads, clock, security);
-        List<ServerServiceDefinition> internal = new ArrayList<>();
+        var reporter = new NodeReporter(config, clock, threads, security, pages::roles, pages::renderMetrics);
+        List<ServerServiceDefinition> internal = new ArrayList<>(List.of(reporter.definition()));
         QuorumStartup quorum =
                 config.controller() ? QuorumStartup.begin(config, clock, threads, faultHandler, security) : null;
         BrokerRole brokerRole = null;
@@ -139,17 +142,22 @@ final class Node implements AutoCloseable {
                 () -> {});
         reachable = true;
         if (brokerRole != null) {
-            brokerRole.awaitLogs();
-            if (stopping) {
-                throw new StartupException("shutdown was requested during log recovery");
-            }
-            pages.onRoleStarted("broker", brokerRole::health, brokerRole.metrics());
-            for (var client : brokerRole.clientListeners(pages::isReady).entrySet()) {
-                listen(client.getKey(), client.getValue(), brokerRole::disconnectClients);
-            }
-            brokerRole.start();
-            opened(httpApi.serve(brokerRole.httpBackend()));
+            serveClients(brokerRole, httpApi, reporter);
         }
+    }
+
+    private void serveClients(BrokerRole brokerRole, HttpApi httpApi, NodeReporter reporter) throws StartupException {
+        brokerRole.awaitLogs();
+        if (stopping) {
+            throw new StartupException("shutdown was requested during log recovery");
+        }
+        pages.onRoleStarted("broker", brokerRole::health, brokerRole.metrics());
+        ClusterHealthApi health = brokerRole.newClusterHealth(reporter);
+        for (var client : brokerRole.clientListeners(pages::isReady, health).entrySet()) {
+            listen(client.getKey(), client.getValue(), brokerRole::disconnectClients);
+        }
+        brokerRole.start();
+        opened(httpApi.serve(brokerRole.httpBackend(health)));
     }
 
     private GrpcRecipientCheck recipientCheck(NodeSecurity security) {

@@ -28,7 +28,10 @@ import picocli.CommandLine.Spec;
 /** Describes the cluster, or waits until it is ready. */
 @Command(
         name = "cluster",
-        description = "Describe the cluster's brokers, print its id, unregister a broker, or wait until it is ready.",
+        description =
+                "Check the cluster's health, describe its brokers, print its id, unregister a broker, or wait until"
+                        + " it is ready.",
+        subcommands = HealthCommand.class,
         mixinStandardHelpOptions = true)
 public final class ClusterCommand {
     private static final Clock CLOCK = new SystemClock();

@@ -27,6 +27,8 @@ import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.server.config.KafkaConfig;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.VotersFile;
+import io.flotilla.server.diagnostics.ClusterHealthApi;
+import io.flotilla.server.diagnostics.NodeReporter;
 import io.flotilla.server.http.Health;
 import io.flotilla.server.http.api.Backend;
 import io.flotilla.server.jmx.BrokerBeans;
@@ -242,8 +244,10 @@ public final class BrokerRole implements AutoCloseable {
     }
 
     /** What configures each client listener, by name. */
-    public Map<String, UnaryOperator<NettyServerBuilder>> clientListeners(BooleanSupplier ready) {
+    public Map<String, UnaryOperator<NettyServerBuilder>> clientListeners(
+            BooleanSupplier ready, ClusterHealthApi clusterHealth) {
         List<ServerServiceDefinition> services = new ArrayList<>(broker.clientServices());
+        services.add(clusterHealth.definition());
         GrpcHealth health = new GrpcHealth(services, ready);
         var unused = threads.single("grpc-health")
                 .scheduleWithFixedDelay(health::refresh, 0, GrpcHealth.REFRESH_MS, TimeUnit.MILLISECONDS);
@@ -317,7 +321,20 @@ public final class BrokerRole implements AutoCloseable {
         return broker.internalServices();
     }
 
-    public Backend httpBackend() {
+    public ClusterHealthApi newClusterHealth(NodeReporter reporter) {
+        // Not all metrics: those of groups wait for other brokers.
+        reporter.onBrokerStarted(List.of(
+                replicaMetrics(),
+                directories.metrics(),
+                new ClockMetrics(base.clock),
+                remoteMetrics(),
+                mirrorMetrics()));
+        var ports = new ClusterHealthApi.Ports(
+                base.clock, base.security, base.applied::image, base.revisions, base.forwarder, base.voters);
+        return new ClusterHealthApi(base.config, ports, reporter, threads.onDemand("health-survey", 1));
+    }
+
+    public Backend httpBackend(ClusterHealthApi clusterHealth) {
         BrokerServices services = broker.services;
         return new Backend(
                 services.publish,
@@ -333,6 +350,7 @@ public final class BrokerRole implements AutoCloseable {
                 services.groups,
                 services.admin,
                 broker.mirrors,
+                clusterHealth,
                 services.topics,
                 base.budget);
     }
@@ -349,9 +367,17 @@ public final class BrokerRole implements AutoCloseable {
                 broker.transactions.metrics(),
                 broker.services.shares.metrics(),
                 new KvMetrics(broker.kv),
-                readings -> broker.remote.ifPresent(remote -> remote.metrics.forEach(group -> group.read(readings))),
-                new MirrorMetrics(broker.mirrorFetchers::stats, broker.mirrors::blockedResources),
+                remoteMetrics(),
+                mirrorMetrics(),
                 new GroupLagMetrics(broker.groups.lags(), broker.groups.shareLags()));
+    }
+
+    private MetricGroup remoteMetrics() {
+        return readings -> broker.remote.ifPresent(remote -> remote.metrics.forEach(group -> group.read(readings)));
+    }
+
+    private MetricGroup mirrorMetrics() {
+        return new MirrorMetrics(broker.mirrorFetchers::stats, broker.mirrors::blockedResources);
     }
 
     private ReplicaMetrics replicaMetrics() {

@@ -94,6 +94,10 @@ final class CheckpointEngine implements MetricGroup {
                 Map.of(),
                 handler.ageMs() / 1_000.0);
         readings.gauge(
+                "backup_checkpoint_known",
+                "1 once this broker has heard of a checkpoint since it started.",
+                handler.knowsCheckpoint() ? 1 : 0);
+        readings.gauge(
                 "backup_stale_partitions",
                 "Partitions that were unavailable for the newest checkpoint.",
                 Map.of(),

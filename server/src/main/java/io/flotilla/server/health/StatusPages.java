@@ -57,7 +57,12 @@ public final class StatusPages {
         return roles().stream().allMatch(Health.Role::ready);
     }
 
-    private List<Health.Role> roles() {
+    /** Blocks while another scrape runs. */
+    public String renderMetrics() {
+        return metrics.render();
+    }
+
+    public List<Health.Role> roles() {
         List<Health.Role> now = new ArrayList<>();
         roles.forEach((name, status) ->
                 now.add(stopping ? new Health.Role(name, "this node is shutting down", Map.of()) : status.get()));

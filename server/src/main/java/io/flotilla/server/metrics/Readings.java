@@ -94,6 +94,18 @@ public final class Readings {
                 .sum();
     }
 
+    /** The values of a gauge by its label, or under "" if it has none. Empty if it was not added. */
+    public Map<String, Double> gauges(String name) {
+        Map<String, Double> values = new LinkedHashMap<>();
+        GaugeSnapshot.Builder gauge = gauges.get(name);
+        if (gauge != null) {
+            for (GaugeDataPointSnapshot point : gauge.build().getDataPoints()) {
+                values.put(point.getLabels().isEmpty() ? "" : point.getLabels().getValue(0), point.getValue());
+            }
+        }
+        return values;
+    }
+
     private static String stem(String counter) {
         return PREFIX + counter.substring(0, counter.length() - TOTAL.length());
     }

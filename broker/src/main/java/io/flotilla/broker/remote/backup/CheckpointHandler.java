@@ -51,6 +51,7 @@ public final class CheckpointHandler implements MetadataListener {
     private ControlLoop.Timer parkTimer = ControlLoop.Timer.NONE;
     private volatile long newestMs;
     private volatile int stalePartitions;
+    private volatile boolean knowsCheckpoint;
 
     /** This broker's transaction coordinator. Thread-safe. */
     public interface Transactions {
@@ -84,6 +85,10 @@ public final class CheckpointHandler implements MetadataListener {
     /** The age of the newest checkpoint, or the time since the start if this broker knows of none. */
     public long ageMs() {
         return Math.max(0, ports.clock().wallMs() - newestMs);
+    }
+
+    public boolean knowsCheckpoint() {
+        return knowsCheckpoint;
     }
 
     /** Of the newest checkpoint. */
@@ -160,6 +165,7 @@ public final class CheckpointHandler implements MetadataListener {
             if (request.hasPrevious()) {
                 newestMs = request.getPrevious().getTimeMs();
                 stalePartitions = request.getPrevious().getStalePartitions();
+                knowsCheckpoint = true;
             } else if (last.hasPrevious() && request.getPhase() == CheckpointPhase.CHECKPOINT_PHASE_PREPARE) {
                 saver.forgetUploads(); // that checkpoint is damaged
             }

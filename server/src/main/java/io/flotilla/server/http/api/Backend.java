@@ -15,6 +15,7 @@ import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
 import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.mirror.MirrorApi;
+import io.flotilla.server.diagnostics.ClusterHealthApi;
 
 /** The parts of a running broker that the HTTP API calls. */
 public record Backend(
@@ -31,5 +32,6 @@ public record Backend(
         GroupApi groups,
         AdminApi admin,
         MirrorApi mirrors,
+        ClusterHealthApi health,
         TopicResolver topics,
         MemoryBudget budget) {}

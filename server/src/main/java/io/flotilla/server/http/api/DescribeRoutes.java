@@ -196,6 +196,10 @@ final class DescribeRoutes {
                         })));
     }
 
+    static void health(ApiCall call) {
+        call.respondWith(() -> call.backend().health().describe(call.lookup()));
+    }
+
     static void principal(ApiCall call) {
         call.respond(json -> json.writeStringField(
                 "principal", Authorizer.principal(call.caller().principal())));

@@ -132,6 +132,7 @@ public final class HttpApi {
                 route("GET", "/v1/transactional-ids/{id}", List.of(), TransactionRoutes::describe),
                 route("POST", "/v1/transactional-ids/{id}/abort", List.of(), TransactionRoutes::abort),
                 route("GET", "/v1/cluster/log-dirs", List.of(), DescribeRoutes::logDirs),
+                route("GET", "/v1/cluster/health", List.of(), DescribeRoutes::health),
                 route("GET", "/v1/cluster/traffic", List.of(), DescribeRoutes::traffic),
                 route("GET", "/v1/cluster/topic-sizes", List.of(), SizeRoutes::topics),
                 route("GET", "/v1/cluster/reassignments", List.of(), SizeRoutes::reassignments),

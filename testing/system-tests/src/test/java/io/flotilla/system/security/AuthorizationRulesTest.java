@@ -129,7 +129,8 @@ class AuthorizationRulesTest {
             cluster.ALTER: AdminService/DescribeRemoteStorage, AdminService/ResumeExpiry
             cluster.ALTER: QuorumAdminService/AddController, QuorumAdminService/RemoveController
             cluster.ALTER: QuorumAdminService/TransferLeadership
-            cluster.DESCRIBE: MirrorService/DescribeMirrors
+            cluster.DESCRIBE: MirrorService/DescribeMirrors, ClusterHealthService/DescribeHealth
+            cluster.DESCRIBE cluster.DESCRIBE_CONFIGS: ClusterHealthService/DescribeNode
             cluster.ALTER: MirrorService/CheckMirror, MirrorService/CreateMirror, MirrorService/AlterMirror
             cluster.ALTER: MirrorService/PromoteMirror, MirrorService/DeleteMirror
             cluster.ALTER topic.CREATE: RestoreService/BeginTopicRestore
@@ -190,7 +191,7 @@ class AuthorizationRulesTest {
             topic.DESCRIBE: GET /v1/topics/{topic}/consumers
             topic.DESCRIBE cluster.DESCRIBE: GET /v1/topics/{topic}/size
             cluster.DESCRIBE: GET /v1/cluster/topic-sizes, GET /v1/cluster/reassignments, GET /v1/users, GET /v1/acls
-            cluster.DESCRIBE: GET /v1/mirrors
+            cluster.DESCRIBE: GET /v1/mirrors, GET /v1/cluster/health
             group.DELETE: DELETE /v1/groups/{group}
             group.DESCRIBE: GET /v1/share-groups/{group}
             group.READ topic.READ: POST /v1/share-groups/{group}/redrive

@@ -31,7 +31,7 @@ public record CertificateAuthority(Path folder) {
         run(Shell.SCRIPTS + "/make-certificate.sh --secrets " + folder + " " + arguments);
     }
 
-    Path pkcs12(String name, String password) throws Exception {
+    public Path pkcs12(String name, String password) throws Exception {
         Path store = folder.resolve(name + ".p12");
         run("openssl pkcs12 -export -in " + pem(name) + " -out " + store + " -passout pass:" + password);
         return store;
