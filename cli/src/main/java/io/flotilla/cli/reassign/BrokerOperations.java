@@ -133,6 +133,17 @@ final class BrokerOperations {
         return status != 0 ? status : restorePreferredLeaders();
     }
 
+    int reassign(ClusterAssignments cluster, Map<TopicPartition, List<Integer>> plan, int movesMax) throws IOException {
+        summarize(cluster, plan);
+        if (dryRun) {
+            return 0;
+        }
+        Runnable restoreThrottle = applyThrottle(cluster, plan);
+        int status = plan.isEmpty() ? 0 : run(cluster, plan, movesMax);
+        restoreThrottle.run();
+        return status;
+    }
+
     /** Also covers the moves of an interrupted run. Returns what restores the earlier rates. */
     private Runnable applyThrottle(ClusterAssignments cluster, Map<TopicPartition, List<Integer>> plan) {
         if (throttle == null) {

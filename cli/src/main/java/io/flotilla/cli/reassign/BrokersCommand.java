@@ -2,16 +2,20 @@ package io.flotilla.cli.reassign;
 
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.HealthText;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription.BrokerDescription;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.server.diagnostics.Problem;
 import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -120,7 +124,24 @@ public final class BrokersCommand implements Callable<Integer> {
             } else if (action.removeAbove != null) {
                 return new ScaleDown(admin, out(), action.removeAbove).remove();
             }
-            return action.rebalance ? operations.rebalance(movesMax) : describe(admin);
+            int status = action.rebalance ? operations.rebalance(movesMax) : describe(admin);
+            if (!output.isJson()) {
+                warnOfTooFewReplicas(admin);
+            }
+            return status;
+        }
+    }
+
+    /** Neither new brokers nor a rebalance add replicas to a topic. */
+    private void warnOfTooFewReplicas(Admin admin) {
+        PrintWriter err = spec.commandLine().getErr();
+        try {
+            admin.health().describe().getFindingsList().stream()
+                    .filter(finding -> finding.getCode().equals(Problem.TOO_FEW_REPLICAS.code()))
+                    .forEach(finding -> HealthText.lines("warning", finding).forEach(err::println));
+            err.flush();
+        } catch (FlotillaException e) { // an older broker, or a user who may describe only topics
+            LoggerFactory.getLogger(BrokersCommand.class).debug("could not check the replication factors", e);
         }
     }
 

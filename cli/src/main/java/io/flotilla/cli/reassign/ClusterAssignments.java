@@ -7,6 +7,8 @@ import io.flotilla.client.PartitionReassignment;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.MetadataImage;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -61,6 +63,40 @@ final class ClusterAssignments {
                 .removeIf(
                         partition -> !present.getOrDefault(partition, List.of()).contains(broker));
         plan.putAll(planner(id -> id != broker).drain(broker, assigned));
+        return plan;
+    }
+
+    /** The replication factor to which brokers raise the internal topics. */
+    int internalReplicationFactor() {
+        return (int) brokers.stream()
+                .filter(broker -> !broker.cordoned())
+                .limit(MetadataImage.DEFAULT_REPLICATION_FACTOR_MAX)
+                .count();
+    }
+
+    /** The targets of the partitions that do not have this many replicas yet, including those that are on their way. */
+    Map<TopicPartition, List<Integer>> withReplicationFactor(Collection<TopicDescription> topics, int factor)
+            throws CommandFailure {
+        Set<Integer> eligible = eligible(id -> true);
+        var planner = new ReplicaCountPlanner(racks(), eligible, assigned.values());
+        Set<TopicPartition> moving =
+                moves.stream().map(PartitionReassignment::partition).collect(Collectors.toSet());
+        Map<TopicPartition, List<Integer>> plan = new TreeMap<>();
+        for (TopicDescription topic : topics) {
+            for (var state : topic.partitions()) {
+                var partition = new TopicPartition(topic.name(), state.partition());
+                List<Integer> target = planner.resize(
+                        assigned.getOrDefault(partition, state.replicas()), state.isr(), state.leader(), factor);
+                if (target.size() < factor) {
+                    throw new CommandFailure("--replication-factor " + factor + ": partition " + partition
+                            + " can have replicas on only " + target.size() + " brokers, " + target
+                            + "; add, start or uncordon a broker");
+                } else if (!target.equals(state.replicas()) || moving.contains(partition)) {
+                    plan.put(partition, target);
+                }
+            }
+        }
+        requireLeaders(plan);
         return plan;
     }
 
@@ -119,15 +155,20 @@ final class ClusterAssignments {
     }
 
     private ReplicaPlan planner(IntPredicate included) {
+        return new ReplicaPlan(racks(), eligible(included));
+    }
+
+    private Map<Integer, String> racks() {
         Map<Integer, String> racks = new TreeMap<>();
-        Set<Integer> eligible = new TreeSet<>();
-        for (BrokerDescription broker : brokers) {
-            racks.put(broker.id(), broker.rack());
-            if (included.test(broker.id()) && isEligible(broker)) {
-                eligible.add(broker.id());
-            }
-        }
-        return new ReplicaPlan(racks, eligible);
+        brokers.forEach(broker -> racks.put(broker.id(), broker.rack()));
+        return racks;
+    }
+
+    private Set<Integer> eligible(IntPredicate included) {
+        return brokers.stream()
+                .filter(broker -> included.test(broker.id()) && isEligible(broker))
+                .map(BrokerDescription::id)
+                .collect(Collectors.toSet());
     }
 
     private static boolean isEligible(BrokerDescription broker) {

@@ -6,6 +6,7 @@ import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.cli.common.TopicFilter;
+import io.flotilla.cli.reassign.ReplicationFactorChange;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewPartitions;
@@ -65,7 +66,10 @@ public final class TopicsCommand implements Callable<Integer> {
         @Option(names = "--describe", description = "print partitions, leaders, replicas and in-sync replicas")
         private boolean describe;
 
-        @Option(names = "--alter", description = "increase the topic's partition count to --partitions")
+        @Option(
+                names = "--alter",
+                description =
+                        "increase the partition count to --partitions, or change the --replication-factor and wait for it")
         private boolean alter;
 
         @Option(names = "--delete", description = "permanently delete the topic and its records")
@@ -133,10 +137,26 @@ public final class TopicsCommand implements Callable<Integer> {
     @Option(names = "--unavailable-partitions", description = "with --describe: only partitions without a leader")
     private boolean unavailable;
 
+    @Mixin
+    private ReplicationFactorChange factorChange = new ReplicationFactorChange();
+
     @Override
     public Integer call() throws Exception {
+        boolean hasFactor = spec.commandLine().getParseResult().hasMatchedOption("--replication-factor");
+        boolean changesFactor = action.alter && hasFactor && partitions == 0;
+        if (!changesFactor && factorChange.hasOptions()) {
+            throw new CommandFailure(
+                    "--dry-run and --throttle need --alter --replication-factor, without --partitions");
+        } else if (changesFactor && replicaAssignment != null) {
+            throw new CommandFailure(
+                    "to choose the brokers of existing partitions, use 'flotilla reassign-partitions'");
+        } else if (action.alter && hasFactor && !changesFactor) {
+            err().println("warning: --replication-factor is ignored with --partitions; change it in a second command");
+        }
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
-            if (action.create) {
+            if (changesFactor) {
+                return factorChange.run(admin, selected(admin), replicationFactor, out(), err());
+            } else if (action.create) {
                 return create(admin);
             } else if (action.list) {
                 var filter = new TopicFilter(topic == null ? ".*" : topic);
@@ -233,7 +253,8 @@ public final class TopicsCommand implements Callable<Integer> {
     /** As in Kafka's tool, the assignment lists all partitions, and the existing ones are left unchanged. */
     private int alter(Admin admin, String name) throws CommandFailure {
         if (partitions < 1) {
-            throw new CommandFailure("--alter needs --partitions; other configs are changed by 'flotilla configs'");
+            throw new CommandFailure("--alter needs --partitions or --replication-factor; other configs are changed by"
+                    + " 'flotilla configs'");
         }
         Map<Integer, List<Integer>> added = assignments();
         if (!added.isEmpty()) {

@@ -35,7 +35,7 @@ public record MetadataImage(
         PMap<String, PMap<String, String>> groupConfigs,
         PMap<String, Mirror> mirrors,
         RemoteGenerations remote) {
-    private static final int DEFAULT_REPLICATION_FACTOR_MAX = 3;
+    public static final int DEFAULT_REPLICATION_FACTOR_MAX = 3;
 
     /** The image before bootstrap. */
     public static final MetadataImage EMPTY = new MetadataImage(
