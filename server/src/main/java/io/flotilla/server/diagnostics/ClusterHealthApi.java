@@ -6,6 +6,7 @@ import io.flotilla.broker.membership.metadata.KnownVoters;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.rpc.ServiceBuilder;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -24,6 +25,7 @@ import io.flotilla.proto.v1.DescribeHealthResponse;
 import io.flotilla.proto.v1.DescribeNodeRequest;
 import io.flotilla.proto.v1.DescribeNodeResponse;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
+import io.flotilla.proto.v1.HealthFinding;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.security.NodeSecurity;
 import io.grpc.Context;
@@ -94,7 +96,22 @@ public final class ClusterHealthApi {
     }
 
     public CompletableFuture<DescribeHealthResponse> describe(CallContext caller) {
-        return ports.security().authorizer().ifAllowed(caller, AclOperation.DESCRIBE, Resource.CLUSTER, survey::run);
+        Authorizer authorizer = ports.security().authorizer();
+        return authorizer
+                .ifAllowed(caller, AclOperation.DESCRIBE, Resource.CLUSTER, survey::run)
+                .thenApply(health -> authorizer.allows(caller, AclOperation.DESCRIBE_CONFIGS, Resource.CLUSTER)
+                        ? health
+                        : withoutConfigValues(health));
+    }
+
+    static DescribeHealthResponse withoutConfigValues(DescribeHealthResponse health) {
+        DescribeHealthResponse.Builder hidden = health.toBuilder();
+        for (HealthFinding.Builder finding : hidden.getFindingsBuilderList()) {
+            if (finding.getCheck().equals(Problem.Check.DRIFT.label())) {
+                finding.clearDetails().addDetails("seeing the keys and values needs DescribeConfigs on the cluster");
+            }
+        }
+        return hidden.build();
     }
 
     private CompletableFuture<DescribeNodeResponse> describeNode(DescribeNodeRequest request, CallContext caller) {

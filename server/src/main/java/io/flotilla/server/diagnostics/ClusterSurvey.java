@@ -3,11 +3,16 @@ package io.flotilla.server.diagnostics;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.ClusterSettings;
+import io.flotilla.model.image.ConfigDifference;
+import io.flotilla.model.image.ConfigDrift;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicSettings;
+import io.flotilla.model.wire.StaticConfigMessages;
 import io.flotilla.proto.internal.v1.ReportNodeResponse;
 import io.flotilla.proto.v1.DescribeHealthResponse;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
@@ -45,6 +50,7 @@ record ClusterSurvey(
             checkPartitions(topic, collected);
         }
         checkReplicationFactors(collected);
+        checkDrift(collected);
         List<HealthFinding> findings = collected.toList();
         var response = DescribeHealthResponse.newBuilder()
                 .setClusterId(clusterId)
@@ -141,6 +147,21 @@ record ClusterSurvey(
         });
         if (anyNode(ReportNodeResponse::getTakesCheckpoints) && !anyNode(ReportNodeResponse::getKnowsCheckpoint)) {
             findings.add(Problem.NO_CHECKPOINT_YET, "no broker has heard of a checkpoint since it started");
+        }
+    }
+
+    private void checkDrift(Findings findings) {
+        if (ClusterSettings.isInForce(image)) {
+            for (ConfigDrift drift : ConfigDrift.in(image)) {
+                findings.add(Problem.CONFIG_DRIFT, () -> drift.description() + "; " + drift.remedy());
+            }
+        } else if (image.bootstrapped()) {
+            List<StaticConfig> files = nodes.values().stream()
+                    .filter(ReportNodeResponse::hasStaticConfig)
+                    .map(report -> StaticConfigMessages.config(report.getStaticConfig()))
+                    .toList();
+            ConfigDifference.among(files)
+                    .forEach(difference -> findings.add(Problem.FILES_DISAGREE, difference::description));
         }
     }
 

@@ -9,8 +9,10 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.NodeReportServiceGrpc;
 import io.flotilla.proto.internal.v1.ReportNodeRequest;
 import io.flotilla.proto.internal.v1.ReportNodeResponse;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
 import io.flotilla.server.BuildInfo;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.StaticConfigs;
 import io.flotilla.server.http.Health;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.metrics.MetricGroup;
@@ -40,6 +42,7 @@ public final class NodeReporter {
     private final Clock clock;
     private final NodeSecurity security;
     private final Supplier<List<Health.Role>> roles;
+    private final StaticConfigReport staticConfig;
     private final SharedTask<ReportNodeResponse> report;
     private final SharedTask<Map<String, String>> files;
 
@@ -58,6 +61,7 @@ public final class NodeReporter {
         this.clock = clock;
         this.security = security;
         this.roles = roles;
+        this.staticConfig = new StaticConfigs(config).report();
         // A disk that hangs holds one thread of each, however often the node is asked.
         Executor checks = threads.latestOnly("health-check");
         Executor scrapes = threads.latestOnly("health-scrape");
@@ -169,6 +173,7 @@ public final class NodeReporter {
         return ReportNodeResponse.newBuilder()
                 .setNodeId(config.nodeId())
                 .setVersion(BuildInfo.describe())
+                .setStaticConfig(staticConfig)
                 .addAllFindings(findings.toList());
     }
 }

@@ -192,6 +192,18 @@ public enum Problem {
             "# queue(s) full",
             "Add workers, or raise partition.max.bytes",
             "monitoring.md#full-queue"),
+    CONFIG_DRIFT(
+            Check.DRIFT,
+            HEALTH_STATUS_DEGRADED,
+            "# node setting(s) unlike the cluster's",
+            "This is normal during a rolling edit of the files",
+            "cluster-settings.md#drift"),
+    FILES_DISAGREE(
+            Check.DRIFT,
+            HEALTH_STATUS_DEGRADED,
+            "# cluster key(s) on which the files disagree",
+            "Each node uses its own value. Give the key one value in all files, and restart those nodes",
+            "cluster-settings.md#upgrading"),
     NODE_NOT_CHECKED(
             Check.NODES,
             HEALTH_STATUS_UNKNOWN,
@@ -238,7 +250,8 @@ public enum Problem {
         CERTIFICATES,
         BACKUPS,
         MIRRORS,
-        QUEUES;
+        QUEUES,
+        DRIFT;
 
         String label() {
             return name().toLowerCase(Locale.ROOT);

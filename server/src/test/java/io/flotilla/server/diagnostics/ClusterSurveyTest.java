@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.ReportNodeResponse;
+import io.flotilla.proto.internal.v1.StaticConfigReport;
 import io.flotilla.proto.v1.DescribeHealthResponse;
 import io.flotilla.proto.v1.DescribeQuorumResponse;
 import io.flotilla.proto.v1.HealthFinding;
@@ -72,11 +73,30 @@ class ClusterSurveyTest {
                 .isEqualTo("Degraded: 1 fan stopped");
     }
 
+    @Test
+    void belowTheFeatureLevelTheNodesFilesAreCompared() {
+        var file = StaticConfigReport.newBuilder().setBroker(true);
+        var first = FINE.toBuilder().setStaticConfig(file.setNodeId(1)).build();
+        var second = FINE.toBuilder()
+                .setStaticConfig(file.setNodeId(2).putValues("log.retention.ms", "-1"))
+                .build();
+        DescribeHealthResponse health = verdict(REVISION, List.of(first, second));
+
+        assertThat(health.getStatus()).isEqualTo(HealthStatus.HEALTH_STATUS_DEGRADED);
+        assertThat(health.getFindings(0).getDetailsList())
+                .containsExactly("log.retention.ms is 604800000 on nodes [1], -1 on nodes [2]");
+        assertThat(ClusterHealthApi.withoutConfigValues(health).toString()).doesNotContain("604800000");
+    }
+
     private static DescribeHealthResponse verdict(long applied, List<ReportNodeResponse> reports) {
         var nodes = new TreeMap<Integer, ReportNodeResponse>();
         reports.forEach(report -> nodes.put(nodes.size() + 1, report));
         var quorum = DescribeQuorumResponse.newBuilder().setMetadataRevision(REVISION);
-        return new ClusterSurvey("test", MetadataImage.EMPTY.withRevision(applied), Optional.of(quorum.build()), nodes)
+        return new ClusterSurvey(
+                        "test",
+                        MetadataImage.EMPTY.withCluster("test", "first").withRevision(applied),
+                        Optional.of(quorum.build()),
+                        nodes)
                 .verdict();
     }
 }

@@ -182,6 +182,21 @@ class ClusterHealthTest {
         }
     }
 
+    @Test
+    void aFileThatDiffersIsNamedWithBothValues() {
+        try (var cluster = InProcessCluster.ofBrokers(1, 2)) {
+            Map<String, String> properties = cluster.layout().properties(2, cluster.home(2), false);
+            properties.put("log.cleanup.policy", "compact");
+            cluster.put(2, InProcessCluster.newNode(properties));
+            cluster.startInOrder(1, 2);
+
+            Command result = run(cluster.address(1), "cluster health");
+            assertThat(result.code()).as(result.output()).isEqualTo(DEGRADED);
+            assertThat(result.output())
+                    .contains("node 2 has log.cleanup.policy=compact, but the cluster uses delete; correct the file");
+        }
+    }
+
     private static JsonNode get(String url) throws IOException {
         try (var body = URI.create(url).toURL().openStream()) {
             return JSON.readTree(body);
