@@ -29,7 +29,9 @@ port_of() { sed -n "s|.*, *$1://[^,]*:\([0-9][0-9]*\).*|\1|p" <<<",$2"; }
 if [ "${1:-}" = healthy ]; then
   # shellcheck source=scripts/lib.sh
   . "${flotilla%/*}/lib.sh"
-  listeners=$(read_properties "$properties" | sed -n 's/^listeners=//p' | tail -n 1)
+  # A JVM for each check would be costly, so only a file in another syntax than KEY=VALUE gets one.
+  listeners=$(value_of listeners "$properties")
+  [ -n "$(port_of INTERNAL "$listeners")" ] || listeners=$(script_plan property "file=$properties" key=listeners)
   exec 3<>"/dev/tcp/127.0.0.1/$(port_of INTERNAL "$listeners")"
   exit 0
 fi

@@ -112,7 +112,7 @@ self_test
 if [ $# = 0 ]; then
   cd "$FLOTILLA_ROOT"
   set -- scripts/{flotilla,kafka/kafka-tool} scripts/{lib,build,quickstart,start-cluster,stop-cluster,cluster-status,archive-classes}.sh \
-    scripts/lib/{deploy,hosts,node,plan,restore,secrets,systemd}.sh mvnw scripts/{test,shards,lib/maven}.sh
+    scripts/lib/{deploy,hosts,node,restore,secrets,systemd}.sh mvnw scripts/{test,shards,lib/maven}.sh
 fi
 for file in "$@"; do [ -f "$file" ] || die "$file: there is no such file"; done
 check "$@" || die "macOS has bash 3.2 and BSD's tools; see --help"

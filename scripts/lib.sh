@@ -84,30 +84,15 @@ trial_disables_c2() {
   [ "$1" -gt 1 ] && [ "$(core_count)" -lt $((2 * $1)) ] && [[ ${FLOTILLA_OPTS:-} != *TieredStopAtLevel* ]]
 }
 
-# read_properties FILE: prints a properties file as KEY=VALUE lines. Accepts the encodings, line endings, separators and
-# continuation lines that the server does (docs/reference/input-files.md); of the escapes, only those of punctuation.
-read_properties() {
-  local start
-  start=$(od -An -tx1 -N2 "$1") || return
-  case ${start//[[:space:]]/} in
-    fffe | ??00) iconv -f UTF-16LE -t UTF-8 "$1" ;;
-    feff | 00??) iconv -f UTF-16BE -t UTF-8 "$1" ;;
-    *) cat "$1" ;;
-  esac | LC_ALL=C sed $'s/^\357\273\277//; s/\r$//' | LC_ALL=C tr '\r' '\n' | LC_ALL=C sed -E '
-    s/^[[:space:]]+//
-    /^([#!]|$)/d
-    :join
-    /(^|[^\\])(\\\\)*\\$/ {
-      $! {
-        N
-        s/\\\n[[:space:]]*//
-        b join
-      }
-    }
-    s/^([^=:[:space:]]*)[[:space:]]*[=:]?[[:space:]]*/\1=/
-    s/\\([[:punct:] ])/\1/g
-    s/[[:space:]]+$//'
+# script_plan STEP NAME=VALUE...: runs the planner (io.flotilla.cli.plan) of this version, since FLOTILLA_LIB may be an older one.
+script_plan() {
+  local lib
+  for lib in "$FLOTILLA_ROOT/lib" "$FLOTILLA_ROOT/cli/target/flotilla/lib" "$FLOTILLA_LIB"; do [ ! -d "$lib" ] || break; done
+  FLOTILLA_LIB=$lib FLOTILLA_OPTS='' "$FLOTILLA_SCRIPTS/flotilla" script-plan "$@"
 }
+
+# value_of KEY FILE: for the plain KEY=VALUE lines of our own files; empty if it has no such key. Users' files need script_plan.
+value_of() { sed -n "s/^$1=//p" "$2" | tr -d '\r' | tail -n 1; }
 
 # java_on_path java|javac: empty if there is none. Those in /usr/bin of macOS are stubs, which exist without a JDK too.
 java_on_path() {
@@ -257,39 +242,6 @@ server_pid_from_ps() {
 }
 
 node_running() { [ -n "$(node_pid "$1")" ]; }
-
-# value_of KEY LINES: the value in the last of the KEY=VALUE lines that has this key; empty if none has.
-value_of() { say "$2" | LC_ALL=C sed -n "s/^${1//./\\.}=//p" | tail -n 1; }
-
-# node_property N KEY: the value in server.properties; empty if it is not set.
-node_property() { value_of "$2" "$(read_properties "$(node_dir "$1")/server.properties")"; }
-
-# node_endpoint N LISTENER: the advertised HOST:PORT; empty if the node has no such listener.
-node_endpoint() {
-  local listeners
-  listeners=,$(node_property "$1" advertised.listeners),$(node_property "$1" listeners)
-  if [[ ${listeners//[[:space:]]/} =~ ,"$2"://([^,]*) ]]; then printf '%s\n' "${BASH_REMATCH[1]}"; fi
-}
-
-# node_http N: the advertised HTTP address; empty if HTTP is disabled. It defaults to INTERNAL's port plus 2.
-node_http() {
-  local given internal
-  given=$(node_property "$1" http.listener)
-  internal=$(node_endpoint "$1" INTERNAL)
-  [ -n "$internal" ] || return 0
-  case "$given" in
-    none) ;;
-    '') printf '%s:%s' "${internal%:*}" $((${internal##*:} + 2)) ;;
-    0.0.0.0:*) printf '%s:%s' "${internal%:*}" "${given##*:}" ;;
-    *) printf '%s' "$given" ;;
-  esac
-}
-
-# cluster_endpoints: the client endpoints of the cluster on this host, joined by commas.
-cluster_endpoints() {
-  local id
-  for id in $(node_ids); do node_endpoint "$id" CLIENT; done | paste -sd, -
-}
 
 engine_answers() { docker info >/dev/null 2>&1; }
 

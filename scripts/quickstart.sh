@@ -19,6 +19,8 @@
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+# shellcheck source=scripts/lib/hosts.sh
+. "$FLOTILLA_SCRIPTS/lib/hosts.sh"
 
 file='' kill=leader producer=kafka start_options=()
 while [ $# -gt 0 ]; do
@@ -49,7 +51,9 @@ ensure_tools
 "$FLOTILLA_SCRIPTS/build.sh"
 
 "$FLOTILLA_SCRIPTS/start-cluster.sh" --dir "$FLOTILLA_CLUSTER" "${start_options[@]}" | sed '/^Try next/,$d'
-endpoints=$(cluster_endpoints)
+open_hosts
+inspect_hosts
+endpoints=$(found_endpoints)
 
 [ -n "$file" ] || file=$(find_text)
 
@@ -66,8 +70,7 @@ fi
 [ $status = 0 ] || die "quickstart FAILED; the servers' logs are $FLOTILLA_CLUSTER/node-*/server.log"
 
 say ""
-first=$(node_ids | sed -n 1p)
-if [ "$(node_property "$first" http.api.enable)" = true ]; then say "Web console: http://$(node_http "$first")/"; fi
+if [ -n "$console" ]; then say "Web console: http://$console/"; fi
 say "The cluster is up. Try next:"
 say "  scripts/cluster-status.sh"
 say "  scripts/flotilla topics --bootstrap-server ${endpoints%%,*} --describe"

@@ -21,14 +21,14 @@ set -euo pipefail
 . "$FLOTILLA_SCRIPTS/lib/hosts.sh"
 # shellcheck source=scripts/lib/secrets.sh
 . "$FLOTILLA_SCRIPTS/lib/secrets.sh"
-# shellcheck source=scripts/lib/plan.sh
-. "$FLOTILLA_SCRIPTS/lib/plan.sh"
 # shellcheck source=scripts/lib/deploy.sh
 . "$FLOTILLA_SCRIPTS/lib/deploy.sh"
 
-# By node id: the requested host or -; the Raft endpoint of a voter; the client endpoint and the rack of a registered broker.
-declare -A named=() raft_of=() client_of=() rack_of=()
-given_roles='' accept_loss=false timeout=600 install_java=false enable_http_api=false stop_seconds=120
+# By node id: the requested host or -; the Raft endpoint of a voter.
+declare -A named=() raft_of=()
+# What the planner sets, by node id. plan_file is that of a new node, or that with which an existing one rejoins, if plan_changes.
+plan_host=() plan_roles=() plan_client=() plan_internal=() plan_ports=() plan_file=() plan_changes=()
+given_roles='' accept_loss=false timeout=600 install_java=false stop_seconds=120
 while [ $# -gt 0 ]; do
   case "$1" in
     --node)
@@ -76,6 +76,7 @@ deploy() {
 }
 
 launch() {
+  on_host "${plan_host[$1]}" check "$1" "${node_log_dir[$1]:-}"
   deploy "${plan_host[$1]}"
   if $has_units; then on_host "${plan_host[$1]}" install_unit "$1" "$launcher"; fi
   on_host "${plan_host[$1]}" start "$1" "$launcher"
@@ -89,75 +90,27 @@ launch_survivors() {
   done
 }
 
-# ask_cluster: sets raft_of, client_of and rack_of. Fails while a lost broker is not fenced: it may run on another host.
+# ask_cluster: sets raft_of, and writes $work/brokers. Fails while a lost broker is not fenced: it may run on another host.
 ask_cluster() {
-  local id endpoint rack state
+  local id endpoint state
   tool metadata-quorum describe --replication --bootstrap-server "$endpoints" >"$work/voters" || return
   tool cluster describe --bootstrap-server "$endpoints" >"$work/brokers" || return
   raft_of=()
   while read -r id endpoint; do raft_of[$id]=$endpoint; done < <(awk 'NR > 1 && $5 != "Observer" { print $1, $2 }' "$work/voters")
-  while IFS=$'\t' read -r id endpoint rack state _; do
-    client_of[$id]=$endpoint rack_of[$id]=$rack
+  while IFS=$'\t' read -r id endpoint _ state _; do
     if is_lost "$id" && [ "$state" != fenced ]; then
       say "broker $id is still $state at $endpoint; stop it if it runs" >&2
       return 1
     fi
-  done < <(broker_rows)
-}
-
-broker_rows() { sed -E '1d; s/ {2,}/\t/g' "$work/brokers"; }
-
-# ask_racks: sets rack_of without a quorum, if a running broker still has the metadata.
-ask_racks() {
-  local id rack
-  tool cluster describe --bootstrap-server "$endpoints" >"$work/brokers" 2>"$work/errors" || return 0
-  while IFS=$'\t' read -r id _ rack _; do rack_of[$id]=$rack; done < <(broker_rows)
-}
-
-# plan_lost_node ID: a node without a server.properties gets the roles, host and ports under which the cluster knows it.
-plan_lost_node() {
-  local id=$1 roles=broker address='' port=${plan_port[${survivors[0]}]} host
-  if [ -n "${raft_of[$id]:-}" ]; then
-    roles=controller address=${raft_of[$id]%:*} port=$((${raft_of[$id]##*:} - 2))
-    if [ -n "${client_of[$id]:-}" ] || { [ ${#client_of[@]} = 0 ] && [ "$(count_of broker,controller)" -gt 0 ]; }; then
-      roles=broker,controller
-    fi
-  elif [ -n "${client_of[$id]:-}" ]; then
-    address=${client_of[$id]%:*} port=${client_of[$id]##*:}
-  elif [ ${#client_of[@]} -gt 0 ] && [ -z "$given_roles" ]; then
-    refuse "node $id is neither a broker nor a voter of the cluster; check the id, or give its --roles"
-  fi
-  if [ "${named[$id]}" != - ]; then address=${named[$id]#*@}; elif ! $remote; then address=127.0.0.1; fi
-  host=$(host_with_address "$address")
-  if [ -z "$host" ] || is_unreachable "$host"; then
-    refuse "the host of node $id (${address:-unknown}) is not listed or not reachable; choose one of --hosts with --node $id@HOST"
-  fi
-  while [[ ,$(each_endpoint '' client), == *",$address:$port,"* ]]; do port=$((port + 10)); done
-  plan_node "$id" "$host" "${given_roles:-$roles}" "$port"
-}
-
-# new_properties ID: its own keys, then the others of the most similar survivor. A default retention could delete records.
-new_properties() {
-  local id model=${survivors[0]} shared
-  for id in "${survivors[@]}"; do
-    if has_role "$id" "${plan_roles[$1]%,*}" && [ "${plan_roles[$model]}" != "${plan_roles[$1]}" ]; then model=$id; fi
-  done
-  shared=$(on_host "${node_at[$model]}" shared_properties "$model") ||
-    refuse "write $(at "${plan_host[$1]}")$(dir_on "${plan_host[$1]}")/node-$1/server.properties yourself, and run this again"
-  planned_properties "$1" "$cluster_id"
-  if has_role "$1" broker && [ -z "${rack_of[$1]:-}" ]; then
-    say "no broker reports the rack of node $1; if it had one, add broker.rack to its server.properties afterwards, and restart it" >&2
-  fi
-  [ "${rack_of[$1]:--}" = - ] || echo "broker.rack=${rack_of[$1]}"
-  printf '%s\n' "${shared//"${node_home[$model]}/"/"$(dir_on "${plan_host[$1]}")/node-$1/"}"
+  done < <(sed -E '1d; s/ {2,}/\t/g' "$work/brokers")
 }
 
 # prepare ID: precedes any change of the quorum, so that a second run still finds the node's roles.
 prepare() {
-  local host=${plan_host[$1]} properties=''
-  [ -n "${node_at[$1]:-}" ] || properties=$(new_properties "$1")
+  local host=${plan_host[$1]}
   on_host "$host" stop_unit "$1"
-  on_host "$host" check "$1" "$properties"
+  # shellcheck disable=SC2086  # a list of numbers
+  on_host "$host" check "$1" '' ${plan_ports[$1]}
   if $has_units; then on_host "$host" check_systemd; fi
   deploy "$host"
   if needs_keys "$1"; then
@@ -165,8 +118,17 @@ prepare() {
     send_keys "$host" "$1"
   fi
   if [ ${#forgotten[@]} -gt 0 ] && ! records_forgotten "$host"; then on_host "$host" forget "${!forgotten[@]}"; fi
-  on_host "$host" write "$1" "$properties"
+  [ -n "${node_at[$1]:-}" ] || on_host "$host" write "$1" "${plan_file[$1]}"
 }
+
+rejoin() {
+  local node_file=''
+  if ${plan_changes[$1]}; then node_file=${plan_file[$1]}; fi
+  on_host "${plan_host[$1]}" rejoin "$1" "${node_metadata_dir[$1]:-}"
+}
+
+# recover ID [OPTION]: runs metadata-quorum recover for a stopped voter.
+recover() { on_host "${node_at[$1]}" tool "$launcher" metadata-quorum recover --metadata-dir "${node_metadata_dir[$1]}" "${@:2}"; }
 
 # recover_quorum: the surviving voter with the most recent log becomes the only one. The others rejoin like the lost ones.
 recover_quorum() {
@@ -175,7 +137,7 @@ recover_quorum() {
   for id in "${keepers[@]}"; do
     on_host "${node_at[$id]}" stop false "$stop_seconds" "$id" >/dev/null
     node_state[id]=down
-    if ! on_host "${node_at[$id]}" recover "$id" "$launcher" >"$work/log.$id"; then
+    if ! recover "$id" >"$work/log.$id"; then
       launch_survivors
       refuse "the metadata of node $id is unreadable; if it is lost too, stop the node, and add --node $id"
     fi
@@ -192,7 +154,7 @@ recover_quorum() {
     launch_survivors
     refuse "node $unknown is a voter too; list its host, or if it is lost, add --node $unknown"
   elif [ $((2 * alive)) -le ${#listed[@]} ]; then
-    on_host "${node_at[$best]}" recover "$best" "$launcher" --accept-data-loss >/dev/null
+    recover "$best" --accept-data-loss >/dev/null
     say "recovered the metadata quorum from node $best"
     listed=("$best")
   fi
@@ -235,15 +197,12 @@ for id in $(named_ids); do
 done
 open_secrets
 require_secrets
-plan_found_nodes
+plan nodes
 record_cluster_id
-for voter in $(tr ',' ' ' <<<"${stored_voters:-$plan_voters}"); do
-  id=${voter%%@*}
-  [ -z "${forgotten[$id]:-}" ] || continue
-  raft_of[$id]=${voter#*@}
+for id in "${!voter_at[@]}"; do
+  raft_of[$id]=${voter_at[$id]}
   [[ " ${keepers[*]} " == *" $id "* ]] || missing+=("$id")
 done
-plan_voters='' # so that no new node can create a quorum
 has_majority=true
 if [ ${#missing[@]} -ge ${#keepers[@]} ]; then
   has_majority=false
@@ -268,19 +227,21 @@ if $remote; then
   make_package
   launcher=$package_name/scripts/flotilla
 fi
+: >"$work/brokers"
 if $has_majority; then
   launch_survivors
   [ -z "$endpoints" ] || retry "$timeout" ask_cluster
 elif [ -n "$endpoints" ] && [ -n "${running:-}" ]; then
-  ask_racks
+  # For the racks: a running broker may still have the metadata.
+  tool cluster describe --bootstrap-server "$endpoints" >"$work/brokers" 2>"$work/errors" || true
 fi
 for id in $(lost_ids); do
   if $has_majority && [ -n "${raft_of[$id]:-}" ] && [ -z "$endpoints" ]; then
     refuse "changing the quorum needs another broker; replace or add one first"
   fi
-  [ -n "${node_at[$id]:-}" ] || plan_lost_node "$id"
 done
-plan_controllers=$(each_endpoint controller internal)
+plan replace "lost=$(for id in $(lost_ids); do echo "$id@${named[$id]}"; done)" "survivors=${survivors[*]}" "roles=$given_roles" \
+  "voters=$(for id in "${!raft_of[@]}"; do echo "$id@${raft_of[$id]}"; done)" "brokers=$(<"$work/brokers")" "majority=$has_majority"
 for id in $(lost_ids); do prepare "$id"; done
 if ! $has_majority; then
   recover_quorum
@@ -292,7 +253,7 @@ for id in $(lost_ids); do
     retry "$timeout" tool metadata-quorum remove-controller --bootstrap-server "$endpoints" --controller-id "$id"
     say "removed voter $id"
   fi
-  on_host "${plan_host[$id]}" rejoin "$id" "$plan_controllers"
+  rejoin "$id"
 done
 for id in $(lost_ids); do
   launch "$id"
@@ -300,17 +261,17 @@ for id in $(lost_ids); do
 done
 brokers=0
 for id in $(for_each_line "${survivors[@]}" "${!named[@]}" | sort -nu); do
-  has_role "$id" broker || continue
+  [[ ${plan_roles[$id]} == broker* ]] || continue
   brokers=$((brokers + 1))
-  endpoints=${endpoints:-${node_client[$id]:-$(endpoint_of "$id" client)}}
+  endpoints=${endpoints:-${plan_client[$id]}}
 done
 for id in $(named_ids); do
-  if ! has_role "$id" controller; then
+  if [ "${plan_roles[$id]}" = broker ]; then
     retry "$timeout" tool cluster ready --bootstrap-server "$endpoints" --brokers "$brokers" --timeout-ms 15000
     continue
   fi
   retry "$timeout" tool metadata-quorum add-controller --bootstrap-server "$endpoints" --controller-id "$id" \
-    --endpoint "${node_internal[$id]:-$(endpoint_of "$id" internal)}"
+    --endpoint "${plan_internal[$id]}"
   on_host "${plan_host[$id]}" end_rejoin "$id"
   say "node $id is a voter"
   say "its server.properties has a RAFT listener in place of controller.quorum.voters"

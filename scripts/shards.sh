@@ -38,7 +38,7 @@ fi
 
 # setting KEY: a positive number in .ci/shard.
 setting() {
-  read_properties "$position" | sed -n "s/^$1=//p" | grep -xE '[1-9][0-9]*' || die "$position needs a line '$1=N', with N from 1"
+  value_of "$1" "$position" | grep -xE '[1-9][0-9]*' || die "$position needs a line '$1=N', with N from 1"
 }
 
 # Prints "KIND NAME" for everything that needs a shard. Reads the sources, because the plan is needed before the build.
@@ -171,9 +171,8 @@ rotation=$(setting rotation)
 shard=$(setting shard)
 [ "$shard" -le "$shards" ] || die "$position: shard=$shard must be at most $shards"
 # A shard that did not fit continues with the item "next". The base is the last commit that CI passed.
-settings=$(read_properties "$position")
-base=$(value_of base "$settings") next=$(value_of next "$settings") part=1
-[ -z "$(value_of part "$settings")" ] || part=$(setting part)
+base=$(value_of base "$position") next=$(value_of next "$position") part=1
+[ -z "$(value_of part "$position")" ] || part=$(setting part)
 case "$1 $#" in
   'check 1' | 'advance 1' | 'record 1') "$1" ;;
   'list 1') list_next_run ;;

@@ -26,7 +26,8 @@
 #                        the administrator's credentials go to DIR/secrets; with --hosts, to run/secrets on this machine
 #   --systemd            run the nodes as systemd units, which restart after a crash and a reboot; user units unless root
 #   --clean              first delete the data and secrets of a stopped cluster in DIR; local clusters only
-#   --set KEY=VALUE      add a line to each new node's server.properties, such as remote.storage.uri=s3://bucket/prefix
+#   --set KEY=VALUE      add a line to each new node's server.properties, such as remote.storage.uri=s3://bucket/prefix. Added
+#                        nodes get the cluster's settings and its remote storage without it
 #   --restore CHECKPOINT fill empty nodes from remote storage (docs/operate/backup.md): latest, an id or a time. The cluster id
 #                        and, without counts, the brokers are the checkpoint's, and up to three nodes are controllers
 #   --fewer-brokers      with --restore and counts: start only those nodes, and move all replicas to them
@@ -50,13 +51,23 @@ started=$(now_ms)
 . "$FLOTILLA_SCRIPTS/lib/hosts.sh"
 # shellcheck source=scripts/lib/secrets.sh
 . "$FLOTILLA_SCRIPTS/lib/secrets.sh"
-# shellcheck source=scripts/lib/plan.sh
-. "$FLOTILLA_SCRIPTS/lib/plan.sh"
 # shellcheck source=scripts/lib/deploy.sh
 . "$FLOTILLA_SCRIPTS/lib/deploy.sh"
 # shellcheck source=scripts/lib/restore.sh
 . "$FLOTILLA_SCRIPTS/lib/restore.sh"
 
+# add_setting KEY=VALUE: replaces the key's earlier value.
+add_setting() {
+  local index
+  [[ $1 =~ ^[a-z][a-z0-9._-]*=[^[:cntrl:]]*$ ]] || die "--set ${1%%=*}: must be KEY=VALUE, on one line"
+  if [[ $1 =~ ^((node|broker).id|process.roles|(advertised.)?listeners|(metadata.)?log.dirs?|controller.quorum.(voters|bootstrap.servers))= ]]; then
+    die "--set ${1%%=*}: this script sets that key for each node; edit the node's server.properties"
+  fi
+  for ((index = 0; index < ${#set_keys[@]}; index++)); do [[ ${set_keys[index]} != "${1%%=*}="* ]] || break; done
+  set_keys[index]=$1
+}
+
+set_keys=()
 nodes='' controllers='' brokers='' base_port='' clean=false timeout=60 install_java=false systemd=false combined=false
 while [ $# -gt 0 ]; do
   case "$1" in
@@ -137,50 +148,34 @@ if $remote; then
   name_package
   launcher=$package_name/scripts/flotilla
 fi
+checkpoint=''
 if [ -n "$restore" ]; then
-  plan_restored_cluster
-elif [ -n "$restoring" ]; then
-  die "nothing was started: a restore did not complete; run this again with --restore $restoring"
-elif [ ${#node_at[@]} -gt 0 ]; then
-  plan_existing_cluster
-elif [ ${#unreachable[@]} -gt 0 ]; then
-  die "nothing was started: the first time, every host must be reachable"
-elif [ ${#forgotten[@]} -gt 0 ]; then
-  die "$cluster_dir has only forgotten nodes; list all hosts of the cluster, or for a new one choose another --dir"
-else
-  plan_new_cluster
+  plan check-restore
+  describe_checkpoint
+  checkpoint=$(<"$work/checkpoint")
 fi
-apply_settings
+gateway_jar=("$FLOTILLA_LIB"/flotilla-gateway-*.jar) gateway=false
+if [ -f "${gateway_jar[0]}" ]; then gateway=true; fi
+# What the planner sets. By node id; only a new node has a file, which is short without the cluster's settings:
+plan_host=() plan_client=() plan_internal=() plan_ports=() plan_file=() plan_short_file=()
+# Node ids: those on reachable hosts that may run, those of them to start, the new ones, those that join the quorum, the skipped ones.
+active=() down=() added=() joining=() left_out=()
+down_hosts=() cluster_id='' endpoints='' serving=0 shape='' http=- api=- new_api=false adds_broker=false settings_level=0
+plan start "nodes=$nodes" "controllers=$controllers" "brokers=$brokers" "base-port=$base_port" "combined=$combined" "secure=$secure" \
+  "dry-run=$dry_run" "gateway=$gateway" "restore=$restore" "fewer-brokers=$fewer_brokers" "restore-options=${restore_options[*]:-}" \
+  "checkpoint=$checkpoint" ${set_keys[@]+"${set_keys[@]/#/set=}"}
 if [ ${#added[@]} -gt 0 ] && $has_units; then systemd=true; fi
-# Without --secure the HTTP API has no authentication, so only a new cluster on loopback gets it, and the brokers that are
-# added to one that has it. An older build in FLOTILLA_LIB, which has no gateway, would reject the key.
-enable_http_api=false gateway_jar=("$FLOTILLA_LIB"/flotilla-gateway-*.jar)
-if ! $secure && ! $remote && [ -f "${gateway_jar[0]}" ]; then
-  if [ ${#node_at[@]} = 0 ] || { [ ${#added[@]} -gt 0 ] && [ -n "$console" ]; }; then enable_http_api=true; fi
-fi
-if $dry_run; then cluster_id='(generated on first start)'; fi
-cluster_id=${cluster_id:-$(od -An -N16 -tx1 /dev/urandom | tr -d ' \n')}
 
-# The nodes to start, and their hosts.
-down=() down_hosts=() endpoints='' serving=0
-for host in "${reachable[@]}"; do
-  before=${#down[@]}
-  for id in $(planned_on "$host"); do
-    [ "${node_state[$id]:-down}" = running ] || down+=("$id")
-    if has_role "$id" broker; then
-      endpoint=${node_client[$id]:-$(endpoint_of "$id" client)}
-      [ "$endpoint" = - ] || endpoints+=${endpoints:+,}$endpoint
-      serving=$((serving + 1))
-    fi
-  done
-  [ "$before" = ${#down[@]} ] || down_hosts+=("$host")
-done
-down_on() { local id; for id in "${down[@]}"; do if [ "${plan_host[$id]}" = "$1" ]; then echo "$id"; fi; done; }
+# nodes_on HOST ID...: those of the nodes that are there.
+nodes_on() { local id; for id in "${@:2}"; do if [ "${plan_host[$id]}" = "$1" ]; then echo "$id"; fi; done; }
+planned_on() { nodes_on "$1" "${active[@]}"; }
+down_on() { nodes_on "$1" "${down[@]}"; }
 
 check() {
   local id sound=true
   for id in $(planned_on "$1"); do
-    on_host "$1" check "$id" "$(planned_properties "$id" "$cluster_id")" || sound=false
+    # shellcheck disable=SC2086  # a list of numbers
+    on_host "$1" check "$id" "${node_log_dir[$id]:-}" ${plan_ports[$id]} || sound=false
   done
   if $systemd; then on_host "$1" check_systemd || sound=false; fi
   $sound
@@ -188,27 +183,21 @@ check() {
 
 # require_unused_ids: exits if an added node would take the id of a broker on a host that is not listed.
 require_unused_ids() {
-  local id other endpoint running=''
-  for id in $(found_ids); do
-    if [ "${node_state[$id]}" = running ] && [ "${node_client[$id]}" != - ]; then running+=${running:+,}${node_client[$id]}; fi
-  done
-  if [ -z "$running" ]; then
-    # No broker can be asked. A second broker on a host is the sign of a host that is missing from the list.
-    for id in "${added[@]}"; do
-      for other in $(found_ids); do
-        if $remote && [ "${plan_host[$other]}" = "${plan_host[$id]}" ] && has_role "$other" broker && has_role "$id" broker; then
-          die "nothing was started: node $id may be on a host that is not listed; list all hosts, and add nodes once the cluster runs"
-        fi
-      done
-    done
-    return 0
-  fi
-  registered_brokers "$running" >"$work/registered" || die "nothing was started: cannot list the cluster's brokers"
+  local id endpoint
+  registered_brokers "$(running_endpoints -)" >"$work/registered" || die "nothing was started: cannot list the cluster's brokers"
   while read -r id endpoint; do
-    if [[ " ${added[*]} " == *" $id "* ]] && [ "$endpoint" != "$(endpoint_of "$id" client)" ]; then
+    if [[ " ${added[*]} " == *" $id "* ]] && [ "$endpoint" != "${plan_client[$id]}" ]; then
       die "nothing was started: broker $id is registered at $endpoint; list its host, or run: flotilla brokers --decommission $id"
     fi
   done <"$work/registered"
+}
+
+# follow_stored_settings: added nodes need no copy of the settings if the quorum holds them.
+follow_stored_settings() {
+  local id level
+  level=$(tool features --describe --bootstrap-server "$(running_endpoints -)" | awk 'NR == 2 { print $4 }') || return 0
+  [ "${level:-0}" -ge "$settings_level" ] || return 0
+  for id in "${added[@]}"; do plan_file[id]=${plan_short_file[$id]}; done
 }
 
 install_units() {
@@ -227,8 +216,7 @@ write() {
   for id in $(down_on "$1"); do
     if needs_keys "$id"; then send_keys "$1" "$id" || return; fi
     if [ -n "$restore" ]; then on_host "$1" begin_restore "$id" "$restore" || return; fi
-    on_host "$1" write "$id" "$({ planned_properties "$id" "$cluster_id"; if $secure; then security_properties "$id"; fi; } |
-      with_settings)" || return
+    if [ -n "${plan_file[$id]:-}" ]; then on_host "$1" write "$id" "${plan_file[$id]}" || return; fi
   done
 }
 
@@ -275,12 +263,9 @@ wait_ready() {
 }
 
 each_host check "${reachable[@]}" || die "nothing was started"
-if [ ${#added[@]} -gt 0 ]; then
-  if $has_logins && ! $secure; then
-    die "nothing was started: the nodes have logins or ACLs, which node ${added[0]} would lack; create its" \
-      "node-${added[0]}/server.properties from another node's, and run this again"
-  fi
+if [ ${#added[@]} -gt 0 ] && [ -n "$(running_endpoints -)" ]; then
   require_unused_ids
+  follow_stored_settings
 fi
 if [ ${#down[@]} -gt 0 ]; then
   if $secure; then
@@ -295,9 +280,9 @@ if [ ${#down[@]} -gt 0 ]; then
   fi
   each_host write "${down_hosts[@]}" || die "nothing was started"
   if [ -n "$restore" ]; then restore_nodes; fi
-  if ! $remote && trial_disables_c2 ${#plan_ids[@]}; then
+  if ! $remote && trial_disables_c2 ${#plan_host[@]}; then
     export FLOTILLA_OPTS="-XX:TieredStopAtLevel=1 ${FLOTILLA_OPTS:-}"
-    say "disabling the C2 compiler: ${#plan_ids[@]} nodes share $(core_count) core(s);" \
+    say "disabling the C2 compiler: ${#plan_host[@]} nodes share $(core_count) core(s);" \
       "for sustained load, set FLOTILLA_OPTS=-XX:TieredStopAtLevel=4"
   fi
 fi
@@ -307,17 +292,13 @@ wait_ready
 if $dry_run; then exit 0; fi
 
 if [ ${#down[@]} = 0 ]; then
-  say "all nodes of $(shape_text) $(if [ ${#unreachable[@]} -gt 0 ]; then echo "on reachable hosts "; fi)are already running"
+  say "all nodes of $shape $(if [ ${#unreachable[@]} -gt 0 ]; then echo "on reachable hosts "; fi)are already running"
 else
-  say "cluster of $(shape_text) ready after $(seconds_since "$started") s"
+  say "cluster of $shape ready after $(seconds_since "$started") s"
 fi
 say "  endpoints  $endpoints"
-http=${node_http_at[${plan_ids[0]}]:-$(endpoint_of "${plan_ids[0]}" http)}
 if [ "$http" != - ]; then say "  metrics    $scheme://$http/metrics (likewise on each node); /health/ready reports readiness"; fi
-new_api=false
-if $enable_http_api || { $secure && [ ${#node_at[@]} = 0 ]; }; then new_api=true; fi
-api=$(each_endpoint broker http)
-api=$scheme://${api%%,*}
+api=$scheme://$api
 if $new_api || [ -n "$console" ]; then say "  console    ${console:+$scheme://}${console:-$api}/"; fi
 if $systemd; then say "  systemd    units flotilla-node-*, started at boot; stop-cluster.sh --disable removes them"; fi
 for host in "${reachable[@]}"; do
@@ -329,18 +310,14 @@ if $secure; then say "  secrets    $secrets (the CA and the administrator's cred
 if [ ${#unreachable[@]} -gt 0 ]; then
   die "skipped unreachable hosts: ${unreachable[*]}; run this again when they are back"
 fi
-if [ ${#left_out[@]} -gt 0 ]; then die "skipped (see above): node ${!left_out[*]}"; fi
+if [ ${#left_out[@]} -gt 0 ]; then die "skipped (see above): node ${left_out[*]}"; fi
 connection="--bootstrap-server ${endpoints%%,*}$(shell_words ${command_config[@]+"${command_config[@]}"})" curl=curl
 if [ ${#added[@]} -gt 0 ]; then
   say "added node ${added[*]}. Next:"
-  rebalance=false
-  for id in "${added[@]}"; do
-    if has_role "$id" broker; then rebalance=true; fi
-    if joins_quorum "$id"; then
-      say "  $bin_dir/flotilla metadata-quorum add-controller $connection --controller-id $id --endpoint $(endpoint_of "$id" internal)"
-    fi
+  for id in "${joining[@]}"; do
+    say "  $bin_dir/flotilla metadata-quorum add-controller $connection --controller-id $id --endpoint ${plan_internal[$id]}"
   done
-  if $rebalance; then say "  $bin_dir/flotilla brokers $connection --rebalance"; fi
+  if $adds_broker; then say "  $bin_dir/flotilla brokers $connection --rebalance"; fi
   exit 0
 fi
 if $secure; then curl+=$(shell_words --cacert "$secrets/ca.pem" --cert "$secrets/admin.pem"); fi

@@ -44,7 +44,12 @@ done
 [[ $timeout =~ ^[0-9]+$ ]] || die "--timeout $timeout: must be a number of seconds"
 if $forget && ! [[ $only =~ ^[1-9][0-9]{0,8}$ ]]; then die "--forget needs --node with the node's id"; fi
 open_hosts
-inspect_hosts
+if ! inspect_hosts; then
+  # Nodes must stop without Java or a build too.
+  if $forget || $keep_quorum; then die "nothing was stopped: the nodes' files cannot be read (see above)"; fi
+  say "warning: the nodes' files cannot be read (see above), so the nodes stop in any order, and the quorum is not checked" >&2
+  for id in $(found_ids); do node_roles_at[id]=broker; done
+fi
 
 # stop: stops the host's nodes that are listed in $leaving.
 stop() {
@@ -61,14 +66,6 @@ running() {
       if [ -z "$only" ] || [ "$only" = "$id" ]; then echo "$id"; fi
     fi
   done | paste -sd' ' -
-}
-
-# running_endpoints: the client endpoints of the running brokers, except that of node $1.
-running_endpoints() {
-  local id
-  for id in $(found_ids); do
-    if [ "$id" != "${1:-}" ] && [ "${node_state[$id]}" = running ] && [ "${node_client[$id]}" != - ]; then say "${node_client[$id]}"; fi
-  done | paste -sd, -
 }
 
 # quorum_loss VOTERS LIVE: says so if the nodes to stop leave no majority, unless they are the whole cluster. Both are ids between
@@ -93,12 +90,13 @@ quorum_loss() {
 # guard_quorum: decides by the nodes' files and processes. --keep-quorum also asks the cluster, since a process may hang.
 guard_quorum() {
   local loss status answer voters live
-  loss=$(quorum_loss "$voter_ids" "$voter_ids")
+  voters=" $(for_each_line "${!voter_at[@]}" | tr '\n' ' ')"
+  loss=$(quorum_loss "$voters" "$voters")
   if $keep_quorum && [ -z "$loss" ] && [ -n "$(running controller)$(running broker,controller)" ]; then
-    [ -n "$(running_endpoints)" ] || die "nothing was stopped: --keep-quorum needs a running broker to ask; list all hosts"
+    [ -n "$(running_endpoints -)" ] || die "nothing was stopped: --keep-quorum needs a running broker to ask; list all hosts"
     open_secrets
     require_secrets
-    status=$(tool metadata-quorum describe --status --bootstrap-server "$(running_endpoints)") ||
+    status=$(tool metadata-quorum describe --status --bootstrap-server "$(running_endpoints -)") ||
       die "nothing was stopped: the quorum does not respond; see $bin_dir/cluster-status.sh$(again)"
     voters=$(sed -n 's/^CurrentVoters://p' <<<"$status" | tr -c 0-9 ' ') live=$(sed -n 's/^LiveVoters://p' <<<"$status" | tr -c 0-9 ' ')
     loss=$(quorum_loss "$voters" "${live:-$voters}")

@@ -35,7 +35,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-ci_setting() { read_properties "$FLOTILLA_ROOT/.ci/shard" | sed -n "s/^$1=//p" | grep . || die ".ci/shard has no line '$1=N'"; }
+ci_setting() { value_of "$1" "$FLOTILLA_ROOT/.ci/shard" | grep . || die ".ci/shard has no line '$1=N'"; }
 
 shard='' list=false all=false full=false fast=false containers=true minutes=0.1 seeds='' mutants=false kafka=false with_packages=false
 checks=false compatibility=false system=false keep_going=false jdk='' whole_shard='' plan='' changed='' base='' within=''

@@ -17,7 +17,7 @@ candidates() {
   if [ -n "$base" ]; then
     from=$(git merge-base "$base" HEAD 2>/dev/null) || die "--changed $base: must be a commit or branch that shares history with HEAD"
   else
-    from=$(value_of base "$(read_properties .ci/shard)")
+    from=$(value_of base .ci/shard)
     is_known "$from" || say "every feature counts as touched, because git does not know '$from'; try: test.sh --changed HEAD" >&2
   fi
   touched HEAD "$tested"

@@ -1,5 +1,5 @@
 # Where the nodes of a cluster are, and how to reach them: this host, or several over ssh. Sourced after lib.sh.
-# shellcheck shell=bash disable=SC2034  # the scripts that source this file read its variables
+# shellcheck shell=bash disable=SC2034,SC2154  # lib.sh and the planner set what this file reads; others read what it sets
 
 # shellcheck source=scripts/lib/node.sh
 . "$FLOTILLA_SCRIPTS/lib/node.sh"
@@ -71,11 +71,6 @@ close_hosts() {
 
 # address_of HOST: the address that its nodes advertise.
 address_of() { if $remote; then printf '%s' "${1#*@}"; else printf '127.0.0.1'; fi; }
-# host_with_address ADDRESS: its entry in --hosts; empty if there is none.
-host_with_address() {
-  local host
-  for host in "${hosts[@]}"; do if [ "$(address_of "$host")" = "$1" ]; then printf '%s' "$host"; fi; done
-}
 # index_of HOST: its position in --hosts, by which the arrays with an element per host are indexed.
 index_of() {
   local index
@@ -84,7 +79,6 @@ index_of() {
 }
 # dir_on HOST: the cluster's directory there; empty if the host was not inspected.
 dir_on() { printf '%s' "${dir_at[$(index_of "$1")]:-}"; }
-is_unreachable() { [[ " ${unreachable[*]:-} " == *" $1 "* ]]; }
 records_forgotten() { [ -n "${forgotten_at[$(index_of "$1")]:-}" ]; }
 # at HOST: the prefix for messages about the host.
 at() { if $remote; then printf '%s: ' "$1"; fi; }
@@ -117,10 +111,12 @@ on_host() {
   node_program | ssh "${ssh_options[@]}" "$host" "$line"
 }
 
+# node_program: also passes the variables that may hold secrets, which ps would show as arguments.
 node_program() {
   printf 'set -euo pipefail\n'
   cat "$FLOTILLA_SCRIPTS"/{lib,lib/node,lib/systemd}.sh
   if [ -n "${node_pem:-}" ]; then printf 'node_pem=%q ca_pem=%q\n' "$node_pem" "${ca_pem:-}"; fi
+  if [ -n "${node_file:-}" ]; then printf 'node_file=%q\n' "$node_file"; fi
   # shellcheck disable=SC2016  # for the bash that reads it
   printf 'node_command "$@"\n'
 }
@@ -130,7 +126,7 @@ dry_line() {
   local host=$1 line=$2 word text=''
   shift 2
   for word in "$@"; do
-    if [[ $word == *$'\n'* ]]; then text=$'\n'$word line+=' PROPERTIES'; else line+=" $word"; fi
+    if [[ $word == *$'\n'* ]]; then text=$'\n'$word line+=' PROPERTIES'; else line+=${word:+ $word}; fi
   done
   [[ $line == *" write "* ]] || text=''
   printf '%s$ %s\n' "$host" "${line}${text//$'\n'/$'\n'    }"
@@ -158,21 +154,38 @@ each_host() {
   [ ${#failed[@]} = 0 ]
 }
 
-inspect() { on_host "$1" inspect; }
+# plan STEP NAME=VALUE...: has the planner decide on what the hosts reported. It sets variables, warns, or exits.
+plan() {
+  script_plan "$@" "work=$work" "hosts=${hosts[*]}" "unreachable=${unreachable[*]:-}" "remote=$remote" "dir=$cluster_dir" \
+    "bin=$bin_dir" "options=$(again)" || return
+  # shellcheck source=/dev/null
+  . "$work/plan"
+}
 
-# inspect_hosts: collects the state of every host. Fills the arrays reachable and unreachable.
-# Sets by node id: node_at, node_state, node_pid_at, node_cluster, node_roles_at, node_client, node_internal, node_http_at,
-# node_used, node_voters, node_home; by index_of: java_at, dir_at, packages_at; and secure_first_host, which is empty
-# unless a node uses TLS; and console, the HTTP address of a broker that serves the web console, if any. Also sets
-# bootstrap_servers, has_units, has_logins, and the indexes of forgotten (node ids) and of forgotten_at (the hosts that record one).
-# By node id again, node_metadata and keyless; and stored_voters, the newest list that a broker has, as in controller.quorum.voters.
-# And storage_keys, the settings of remote storage as KEY=VALUE lines; and restoring, the checkpoint of an unfinished restore.
+inspect() { on_host "$1" inspect ${probes[@]+"${probes[@]}"}; }
+
+# inspect_hosts: collects the state of every host. Fails if the planner cannot run, after setting what collect_reports does.
+# Sets by node id: node_cluster, node_roles_at, node_client, node_internal, node_http_at (- for a missing endpoint), node_log_dir,
+# node_metadata_dir, node_metadata (present, lost or empty), keyless, and voter_at, the Raft endpoints of the voters that the files
+# know. Sets secure_first_host, which is empty unless a node uses TLS, and console, the HTTP address of a web console, if any.
 inspect_hosts() {
+  probes=()
+  read_hosts && { [ ${#probes[@]} = 0 ] || read_hosts; }
+}
+
+read_hosts() {
+  node_cluster=() node_roles_at=() node_client=() node_internal=() node_http_at=() node_log_dir=() node_metadata_dir=()
+  node_metadata=() keyless=() voter_at=() secure_first_host='' console=''
+  collect_reports
+  [ ${#node_at[@]} = 0 ] || plan found
+}
+
+# collect_reports: fills the arrays reachable and unreachable. Sets by node id: node_at, node_state, node_pid_at, node_home and
+# forgotten; by index_of: java_at, dir_at, packages_at and forgotten_at; and has_units.
+collect_reports() {
   local host kind rest id
-  node_at=() node_state=() node_pid_at=() node_cluster=() node_roles_at=() node_client=() node_internal=() node_http_at=()
-  node_used=() node_voters=() node_home=() node_metadata=() keyless=() forgotten=()
-  java_at=() dir_at=() packages_at=() forgotten_at=() unreachable=() storage_keys='' restoring=''
-  reachable=() secure_first_host='' console='' bootstrap_servers='' has_units=false has_logins=false stored_voters='' stored_at=0
+  node_at=() node_state=() node_pid_at=() node_home=() forgotten=() has_units=false
+  java_at=() dir_at=() packages_at=() forgotten_at=() reachable=() unreachable=()
   each_host inspect "${hosts[@]}" || true
   if $dry_run; then
     reachable=("${hosts[@]}")
@@ -189,34 +202,20 @@ inspect_hosts() {
       continue
     fi
     reachable+=("$host")
-    while read -r kind rest; do "found_$kind" "$host" "$rest"; done <"$work/inspect.$host"
+    while read -r kind rest; do
+      case $kind in host | package | forgotten | node | unit) "found_$kind" "$host" "$rest" ;; esac
+    done <"$work/inspect.$host"
   done
   # A node keeps its directory if its host was unreachable when it was forgotten.
   for id in "${!forgotten[@]}"; do
     if [ "${node_state[$id]:-}" = down ]; then unset "node_at[$id]"; fi
   done
-  voter_ids=' '
-  for id in $(tr ',' '\n' <<<"${stored_voters:-$(for_each_line "${node_voters[@]}" | sed -n '/@/p' | sed -n 1p)}" | sed 's/@.*//'); do
-    [ -n "${forgotten[$id]:-}" ] || voter_ids+="$id "
-  done
 }
 
 found_host() { read -r "java_at[$(index_of "$1")]" "dir_at[$(index_of "$1")]" <<<"$2"; }
 found_package() { packages_at[$(index_of "$1")]+=" $2 "; }
-found_console() { console=${console:-$2}; }
-found_bootstrap() { bootstrap_servers+=,$2; }
-found_metadata() { node_metadata[${2% *}]=${2#* }; }
-found_keyless() { keyless[$2]=yes; }
-found_voters() {
-  if ! [[ $2 =~ ^[0-9]+\ ([0-9]+@[A-Za-z0-9._-]+:[0-9]+,?)+$ ]] || [ "${2% *}" -lt "$stored_at" ]; then return 0; fi
-  stored_at=${2% *} stored_voters=$(tr ',' '\n' <<<"${2#* }" | awk -F: '{ print $1 ":" $2 + 1 }' | paste -sd, -)
-}
-found_storage() { storage_keys+=$2$'\n'; }
-found_restoring() { restoring=$2; }
-found_logins() { has_logins=true; }
 found_unit() { has_units=true; }
 found_forgotten() { forgotten[10#$2]=yes forgotten_at[$(index_of "$1")]=yes; }
-found_secure() { secure_first_host=$2; }
 found_node() {
   local id=${2%% *}
   if [ -n "${node_at[$id]:-}" ]; then
@@ -225,8 +224,7 @@ found_node() {
   fi
   node_at[id]=$1
   # shellcheck disable=SC2229  # the names are elements of arrays
-  read -r id "node_state[$id]" "node_pid_at[$id]" "node_cluster[$id]" "node_roles_at[$id]" "node_client[$id]" \
-    "node_internal[$id]" "node_http_at[$id]" "node_used[$id]" "node_voters[$id]" "node_home[$id]" <<<"$2"
+  read -r id "node_state[$id]" "node_pid_at[$id]" _ "node_home[$id]" <<<"$2"
 }
 
 # found_ids: the ids of the existing nodes, sorted.
@@ -243,6 +241,14 @@ found_on() {
 found_endpoints() {
   local id
   for id in $(found_ids); do if [ "${node_client[$id]}" != - ]; then echo "${node_client[$id]}"; fi; done | paste -sd, -
+}
+
+# running_endpoints ID: those of the running brokers, except this node; - for none.
+running_endpoints() {
+  local id
+  for id in $(found_ids); do
+    if [ "$id" != "$1" ] && [ "${node_state[$id]}" = running ] && [ "${node_client[$id]}" != - ]; then say "${node_client[$id]}"; fi
+  done | paste -sd, -
 }
 
 # again: the options with which another script finds the same cluster.

@@ -14,135 +14,65 @@ node_command() {
   "host_$command" "$@"
 }
 
-# host_inspect: prints the host's state, one item per line:
-#   host JAVA DIR                                        JAVA is - or its major version
+# host_inspect [ID:DIRECTORY...]: prints the host's state, one item per line. It reads no properties, since the host may have no
+# Java: the planner does, and asks again with the directories that a file names, if they are not the default ones.
+#   host JAVA DIR                JAVA is - or its major version
 #   package NAME
-#   node ID STATE PID CLUSTER ROLES CLIENT INTERNAL HTTP USED VOTERS DIR    STATE is running or down, USED is yes or no
-#   secure HOST                                          after a node that uses TLS; HOST is its first controller's
-#   logins                                               after a node with SASL or an authorizer
-#   console HTTP                                         after a broker with the HTTP API
-#   bootstrap SERVERS                                    after a node; its controller.quorum.bootstrap.servers
-#   unit                                                 after a node that has a systemd unit
-#   metadata ID present|lost                             after a controller; lost if it has run, and could now create a quorum
-#   voters TIME ID@INTERNAL,...                          after a broker, for each copy of the voters that it has stored
-#   keyless ID                                           after a node whose node.pem is missing
-#   storage KEY=VALUE                                    after a node, for each of its keys of remote storage
-#   restoring CHECKPOINT                                 after a node, until all nodes are restored
 #   forgotten ID
+#   node ID STATE PID USED DIR   STATE is running or down, USED is yes or no. The remaining items are about the last node
+#   file HEX                     its server.properties
+#   unit                         it has a systemd unit
+#   restoring CHECKPOINT         until all nodes are restored
+#   probed DIRECTORY
+#   path PATH                    a file of interest that exists
+#   voters TIME ID@INTERNAL,...  a copy of the voters that the broker has stored
 host_inspect() {
-  local id state pid used java package folder
+  local id state pid used java home path
   java=$(java_major)
-  printf 'host %s %s\n' "${java:--}" "$FLOTILLA_CLUSTER"
-  for package in "$FLOTILLA_CLUSTER"/flotilla-*/; do
-    if [ -d "$package" ]; then printf 'package %s\n' "$(basename "$package")"; fi
+  say "host ${java:--} $FLOTILLA_CLUSTER"
+  for path in "$FLOTILLA_CLUSTER"/flotilla-*/; do
+    if [ -d "$path" ]; then say "package $(basename "$path")"; fi
+  done
+  for path in "$FLOTILLA_CLUSTER"/forgotten-node-*; do
+    if [[ $path =~ -node-([0-9]{1,9})$ ]]; then say "forgotten ${BASH_REMATCH[1]}"; fi
   done
   for id in $(node_ids); do
-    state=down pid=- used=no
-    if node_running "$id"; then state=running pid=$(node_pid "$id"); fi
-    [ -z "$(ls -A "$(node_dir "$id")/data" 2>/dev/null)" ] || used=yes
-    printf 'node %s %s %s %s %s %s %s %s %s %s %s\n' "$id" "$state" "$pid" \
-      "$(or_dash "$(node_property "$id" cluster.id)")" "$(roles_of "$id")" \
-      "$(or_dash "$(node_endpoint "$id" CLIENT)")" "$(or_dash "$(node_endpoint "$id" INTERNAL)")" \
-      "$(or_dash "$(node_http "$id")")" "$used" \
-      "$(or_dash "$(node_property "$id" controller.quorum.voters | tr -d ' ')")" "$(node_dir "$id")"
-    if [[ $(node_property "$id" listener.security.protocol.map | tr -d ' ') =~ (^|,)(CLIENT|INTERNAL):(SASL_)?SSL ]]; then
-      printf 'secure %s\n' "$(or_dash "$(node_property "$id" controller.quorum.bootstrap.servers | cut -d: -f1)")"
-    fi
-    if [ -n "$(node_property "$id" authorizer.class.name)" ] || [[ $(node_property "$id" listener.security.protocol.map) == *SASL_* ]]; then
-      printf 'logins\n'
-    fi
-    if [ "$(node_property "$id" http.api.enable)" = true ] && [[ $(roles_of "$id") == broker* ]]; then
-      printf 'console %s\n' "$(node_http "$id")"
-    fi
-    printf 'bootstrap %s\n' "$(node_property "$id" controller.quorum.bootstrap.servers | tr -d ' ')"
-    if has_unit "$id"; then printf 'unit\n'; fi
-    inspect_files "$id"
-  done
-  for folder in "$FLOTILLA_CLUSTER"/forgotten-node-*; do
-    if [[ $folder =~ -node-([0-9]+)$ ]]; then printf 'forgotten %s\n' "${BASH_REMATCH[1]}"; fi
+    home=$(node_dir "$id") pid=$(node_pid "$id") state=running used=no
+    [ -n "$pid" ] || state=down
+    [ -z "$(ls -A "$home/data" 2>/dev/null)" ] || used=yes
+    say "node $id $state ${pid:--} $used $home"
+    say "file $(od -An -v -tx1 "$home/server.properties" | tr -d ' \n')"
+    if has_unit "$id"; then say unit; fi
+    if [ -f "$home/restoring" ]; then say "restoring $(<"$home/restoring")"; fi
+    for path in "$id:$home" "$id:$home/data" "$id:$home/data/__metadata" "$@"; do
+      if [ "${path%%:*}" = "$id" ]; then probe "${path#*:}"; fi
+    done
   done
 }
 
-inspect_files() {
-  local home given logs metadata roles directory
-  home=$(node_dir "$1")
-  given=$(read_properties "$home/server.properties")
-  LC_ALL=C sed -nE 's/^(remote|backup)\.[a-z.]+=/storage &/p' <<<"$given"
-  if [ -f "$home/restoring" ]; then printf 'restoring %s\n' "$(<"$home/restoring")"; fi
-  logs=$(value_of log.dirs "$given") metadata=$(value_of metadata.log.dir "$given") roles=$(value_of process.roles "$given")
-  metadata=${metadata:-$(default_metadata_dir "${logs:-.}")}
-  if [[ ${roles:-controller} == *controller* && $metadata == /* ]]; then
-    if [ -d "$metadata/raft" ]; then
-      printf 'metadata %s present\n' "$1"
-    elif [ -f "$home/server.log" ] && [ -n "$(value_of controller.quorum.voters "$given")" ] && ! node_running "$1"; then
-      printf 'metadata %s lost\n' "$1"
-    fi
-  fi
-  while read -r -d , directory; do
-    [ -f "$directory/voters" ] || continue
-    printf 'voters %s %s\n' "$(date -r "$directory/voters" +%s)" "$(paste -sd, "$directory/voters")"
-  done <<<"${logs:-.},"
-  if [ "$(value_of ssl.keystore.location "$given")" = "$home/node.pem" ] && ! [ -f "$home/node.pem" ]; then printf 'keyless %s\n' "$1"; fi
+probe() {
+  local name
+  say "probed $1"
+  for name in server.log node.pem meta.properties raft; do
+    if [ -e "$1/$name" ]; then say "path $1/$name"; fi
+  done
+  if [ -f "$1/voters" ]; then say "voters $(date -r "$1/voters" +%s) $(paste -sd, "$1/voters")"; fi
 }
 
-first_log_dir() { node_property "$1" log.dirs | sed 's/ *,.*//'; }
-
-# default_metadata_dir LOG_DIRS: as the server chooses it, in the entry that has the metadata, else in the first.
-default_metadata_dir() {
-  local directory chosen=''
-  while read -r -d , directory; do
-    if [ -f "$directory/__metadata/meta.properties" ]; then
-      chosen=$directory
-      break
-    fi
-    chosen=${chosen:-$directory}
-  done <<<"$1,"
-  printf '%s' "$chosen/__metadata"
-}
-
-metadata_dir() {
-  local given
-  given=$(node_property "$1" metadata.log.dir)
-  printf '%s' "${given:-$(default_metadata_dir "$(node_property "$1" log.dirs)")}"
-}
-
-# properties_without ID KEYS: the node's file, without comments and the keys that match the regular expression.
-properties_without() { read_properties "$(node_dir "$1")/server.properties" | LC_ALL=C sed -E "/^($2)=/d"'; s/\\([^u]|$)/\\\\\1/g'; }
-
-# host_shared_properties ID: the keys that another node can take over. Fails if they would not be enough.
-host_shared_properties() {
-  local shared own='process.roles|(node|broker|cluster).id|(advertised.)?listeners|http.listener|broker.rack|log.dirs|metadata.log.dir'
-  shared=$(properties_without "$1" "$own|controller.quorum.(voters|bootstrap.servers)")
-  if ! [[ $(node_property "$1" listeners) =~ ^(\ *(CLIENT|INTERNAL|RAFT):[^,]*,?)+$ ]] || [[ $shared == *password* ]] ||
-    [[ $(first_log_dir "$1") != "$(node_dir "$1")"/* ]]; then
-    die "node $1 has its own listeners, passwords or log.dirs, which cannot be copied to another node"
-  fi
-  printf '%s\n' "$shared"
-}
-
-# host_rejoin ID CONTROLLERS: makes a stopped node, which is not a voter, join the quorum of these controllers. Its previous
-# file and metadata move to a folder replaced-*. The file changes first: an initial voter without metadata creates a quorum.
+# host_rejoin ID METADATA_DIR: makes a stopped node, which is not a voter, join the quorum. The variable node_file, unless it is
+# empty, is its new file. Its previous file and metadata move to a folder replaced-*. The file changes first: an initial voter
+# without metadata creates a quorum.
 # Linux only: replace-node.sh.
 host_rejoin() {
-  local home raft listeners advertised metadata kept
-  home=$(node_dir "$1") metadata=$(metadata_dir "$1")
+  local home kept
+  home=$(node_dir "$1")
   if node_running "$1"; then die "node $1 is running; stop it, and run this again"; fi
-  raft=$(node_property "$1" controller.quorum.voters | tr -d ' ' | tr ',' '\n' | sed -n "s/^$1@//p")
-  if [ -z "$raft" ] && ! [ -d "$metadata" ] && [ "$(node_property "$1" controller.quorum.bootstrap.servers)" = "$2" ]; then return 0; fi
-  listeners=$(node_property "$1" listeners) advertised=$(node_property "$1" advertised.listeners)
-  if [ -n "$raft" ] && [[ $listeners != *RAFT://* ]] && [[ $listeners =~ INTERNAL://([^,]*): ]]; then
-    listeners+=,RAFT://${BASH_REMATCH[1]}:${raft##*:} advertised+=${advertised:+,RAFT://$raft}
-  fi
+  [ -n "${node_file:-}" ] || [ -d "$2" ] || return 0
   kept=$(mktemp -d "$home/replaced-XXXXXX")
   cp -p "$home/server.properties" "$kept"
-  write_private "$home/server.properties" "$(
-    properties_without "$1" '(advertised.)?listeners|controller.quorum.(voters|bootstrap.servers)'
-    printf '%s\n' "listeners=$listeners" ${advertised:+"advertised.listeners=$advertised"} "controller.quorum.bootstrap.servers=$2"
-  )"
+  [ -z "${node_file:-}" ] || write_private "$home/server.properties" "$node_file"
   sync "$home/server.properties" "$home"
-  if [[ $(roles_of "$1") == *controller ]] && [ -d "$metadata" ]; then
-    find "$metadata/" -mindepth 1 -maxdepth 1 \( -name raft -o -name meta.properties \) -exec mv -t "$kept" {} +
-  fi
+  if [ -d "$2" ]; then find "$2/" -mindepth 1 -maxdepth 1 \( -name raft -o -name meta.properties \) -exec mv -t "$kept" {} +; fi
   say "the previous configuration and metadata of node $1 are in $kept"
 }
 
@@ -158,9 +88,6 @@ host_tool() {
   [[ $launcher == /* ]] || launcher=$FLOTILLA_CLUSTER/$launcher
   FLOTILLA_OPTS='' "$launcher" "${@:2}" </dev/null
 }
-
-# host_recover ID LAUNCHER [OPTION]: runs metadata-quorum recover for a stopped voter.
-host_recover() { host_tool "$2" metadata-quorum recover --metadata-dir "$(metadata_dir "$1")" "${@:3}"; }
 
 # host_begin_restore ID CHECKPOINT: keeps start-cluster.sh from starting the node empty, until host_end_restore ID.
 host_begin_restore() { mkdir -p "$(node_dir "$1")" && write_private "$(node_dir "$1")/restoring" "$2"; }
@@ -179,22 +106,12 @@ host_forget() {
   done
 }
 
-# roles_of ID: the node's process.roles, sorted; both roles if the key is not set.
-roles_of() {
-  local roles
-  roles=$(node_property "$1" process.roles | tr -d ' ' | tr ',' '\n' | sort | paste -sd, -)
-  printf '%s' "${roles:-broker,controller}"
-}
-
-or_dash() { printf '%s' "${1:--}"; }
-
-# host_check ID PROPERTIES: reports why the node cannot start from its file, or if it has none, with these properties.
+# host_check ID LOG_DIR PORT...: reports why the node cannot start. LOG_DIR is the first of an existing node's log.dirs.
 host_check() {
-  local id=$1 properties=$2 file problems
-  file=$(node_dir "$id")/server.properties
-  if [ -f "$file" ]; then properties=$(read_properties "$file"); fi
-  problems=$(writable_folder; taken_ports "$id" "$properties")
+  local problems
+  problems=$(writable_folder; taken_ports "$1" "${@:3}")
   [ -z "$problems" ] || die "$problems"
+  node_running "$1" || require_own_data "$1" "$2"
 }
 
 writable_folder() {
@@ -207,18 +124,12 @@ writable_folder() {
 taken_ports() {
   local id=$1 port
   if node_running "$id"; then return 0; fi
-  for port in $(ports_of "$id" "$2"); do
+  for port in "${@:2}"; do
     if listened_on "$port"; then
       printf 'port %s, which node %s needs, is in use; stop the process using it (lsof -i :%s) or choose another --base-port\n' \
         "$port" "$id" "$port"
     fi
   done
-}
-
-# ports_of ID PROPERTIES: the ports of the node's listeners and of its entry in controller.quorum.voters.
-ports_of() {
-  sed -n 's/^listeners=//p' <<<"$2" | tr ',' '\n' | sed 's/.*://'
-  sed -n 's/^controller\.quorum\.voters=//p' <<<"$2" | tr ',' '\n' | sed -n "s/^$1@.*://p"
 }
 
 # listened_on PORT: whether any socket on this host listens on the port; 0A is the kernel's LISTEN state.
@@ -294,7 +205,6 @@ start_node() {
     node_pid "$1" >"$home/pid" # systemd may have restarted it
     return 0
   fi
-  require_own_data "$1"
   [[ $launcher == /* ]] || launcher=$FLOTILLA_CLUSTER/$launcher
   link_launcher "$launcher"
   # The node rotates server.log; server.out has what the launcher and the JVM print, since the previous start.
@@ -309,10 +219,10 @@ start_node() {
   fi
 }
 
-# require_own_data ID: log.dirs is absolute, so a copied node would run on the original's data, and a moved one on none.
+# require_own_data ID LOG_DIR: log.dirs is absolute, so a copied node would run on the original's data, and a moved one on none.
 require_own_data() {
   local home data
-  home=$(node_dir "$1") data=$(first_log_dir "$1")
+  home=$(node_dir "$1") data=$2
   if [[ $data != */node-$1/data ]] || [ "$data" -ef "$home/data" ] || [ -z "$(ls -A "$home/data" 2>/dev/null)" ]; then return 0; fi
   if [ -f "${data%/data}/server.properties" ] || ! [ -e "$data" ]; then
     die "node $1 was copied or moved, and its log.dirs still names $data; in $home/server.properties, set log.dirs=$home/data" \

@@ -1,6 +1,6 @@
 # A secure cluster's secrets folder, which stays on this machine: the CA, the certificates it issued, and client.properties
 # for the tools. Sourced after hosts.sh.
-# shellcheck shell=bash disable=SC2034,SC2154  # hosts.sh and plan.sh set what this file reads; others read what it sets
+# shellcheck shell=bash disable=SC2034,SC2154  # hosts.sh and the planner set what this file reads; others read what it sets
 
 secure=false scheme=http command_config=()
 

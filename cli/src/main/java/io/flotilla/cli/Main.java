@@ -21,6 +21,7 @@ import io.flotilla.cli.node.ConfigCommand;
 import io.flotilla.cli.node.DumpLogCommand;
 import io.flotilla.cli.node.ServerCommand;
 import io.flotilla.cli.node.StorageCommand;
+import io.flotilla.cli.plan.PlanCommand;
 import io.flotilla.cli.reassign.BrokersCommand;
 import io.flotilla.cli.reassign.ReassignPartitionsCommand;
 import io.flotilla.cli.security.AclsCommand;
@@ -40,6 +41,7 @@ import io.flotilla.server.ServerProcess;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
@@ -109,6 +111,9 @@ public final class Main {
     static int run(String... args) {
         if (isPlainServer(args)) {
             return ServerProcess.run(Path.of(args[1]), Map.of(), System.getenv());
+        }
+        if (args.length > 0 && args[0].equals(PlanCommand.NAME)) {
+            return PlanCommand.run(List.of(args).subList(1, args.length), System.out, System.err);
         }
         ServerProcess.bridgeLogs();
         CommandLine commandLine = commandLine();

@@ -7,7 +7,6 @@ import io.flotilla.system.support.Shell;
 import io.flotilla.testkit.internal.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -72,42 +71,6 @@ class LauncherTest {
                         + "/flotilla config check $name");
 
         assertThat(run).isEqualTo(new Shell.Run(0, "grün is valid: node 1 of cluster test\n"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "GBK"})
-    void scriptsReadServerPropertiesAsTheServerDoes(Charset charset) throws Exception {
-        String text = """
-                listeners = CLIENT://a:1,\\
-                    INTERNAL://a:2\s
-                # 上海 \\
-                controller.quorum.bootstrap.servers: a\\:2,a:12,b:2
-                """;
-        Path file = Files.createDirectory(folder.resolve("node-1")).resolve("server.properties");
-        Files.writeString(file, (charset.name().equals("GBK") ? "" : "\uFEFF") + text.replace("\n", "\r\n"), charset);
-
-        Shell.Run run = Shell.run(
-                Map.of("FLOTILLA_CLUSTER", folder.toString()),
-                ". " + SCRIPTS + "/lib.sh; cluster_endpoints; node_property 1 controller.quorum.bootstrap.servers;"
-                        + " node_http 1");
-
-        assertThat(run).isEqualTo(new Shell.Run(0, "a:1\na:2,a:12,b:2\na:4"));
-    }
-
-    @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "listeners=CLIENT://0.0.0.0:1,INTERNAL://b:2\nadvertised.listeners=CLIENT://a:1\n",
-                "listeners=CLIENT://a:1 , INTERNAL://0.0.0.0:2\nadvertised.listeners=INTERNAL://b:2"
-            })
-    void listenerThatIsNotAdvertisedKeepsItsAddress(String text) throws Exception {
-        Files.writeString(Files.createDirectory(folder.resolve("node-1")).resolve("server.properties"), text);
-
-        Shell.Run run = Shell.run(
-                Map.of("FLOTILLA_CLUSTER", folder.toString()),
-                "set -euo pipefail; . " + SCRIPTS + "/lib.sh; cluster_endpoints; node_endpoint 1 RAFT; node_http 1");
-
-        assertThat(run).isEqualTo(new Shell.Run(0, "a:1\nb:4"));
     }
 
     @Test

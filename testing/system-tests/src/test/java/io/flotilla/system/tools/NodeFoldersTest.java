@@ -56,7 +56,7 @@ class NodeFoldersTest {
     void copiedOrMovedNodeIsNotStartedOnTheOldPath(@TempDir Path other) throws Exception {
         Path node = node(1, "");
         Map<String, String> where = Map.of("FLOTILLA_CLUSTER", other.toString());
-        String start = NODE_FUNCTIONS + "host_start 1 /bin/true";
+        String start = Shell.SCRIPTS + "/start-cluster.sh";
 
         Shell.Run copied = Shell.run(where, "cp -R " + node + " " + other + "; " + start);
         Shell.Run moved = Shell.run(where, "rm -r " + node + "; " + start);
@@ -104,6 +104,21 @@ class NodeFoldersTest {
             assertThat(stop.code()).as(stop.output()).isZero();
             assertThat(stop.output()).contains("stopped node 1, which was moved or deleted");
             assertThat(running.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        } finally {
+            running.destroyForcibly();
+        }
+    }
+
+    @Test
+    void nodesStopWithoutABuild(@TempDir Path checkout) throws Exception {
+        Process running = startByHand(node(1, ""));
+        try {
+            Shell.Run stop = Shell.run(
+                    Map.of("FLOTILLA_LIB", ""),
+                    "cd " + checkout + "; cp -R " + Shell.SCRIPTS + " .; scripts/stop-cluster.sh --dir " + folder);
+
+            assertThat(stop.code()).as(stop.output()).isZero();
+            assertThat(stop.output()).contains("is not built", "stopped 1 of 1 nodes");
         } finally {
             running.destroyForcibly();
         }
@@ -195,54 +210,16 @@ class NodeFoldersTest {
         assertThat(stop.output()).contains("node 1 runs as ", "may not stop it");
     }
 
-    /** The remaining majority must start without the voter whose disk is lost. */
     @Test
-    void voterWithoutAFolderIsSkippedAndTheOthersStart() throws Exception {
-        node(1, "controller.quorum.voters=" + VOTERS);
-        node(2, "controller.quorum.voters=" + VOTERS);
-
-        assertThat(plan(":"))
-                .contains("node 3 is skipped", "replace-node.sh --dir " + folder + " --node 3")
-                .endsWith("start 1 2; add \n");
-    }
-
-    @Test
-    void soleSurvivorStartsWithoutTheHostsOfTheOtherVoters() throws Exception {
-        node(3, "controller.quorum.voters=1@a:31002,2@b:31002,3@127.0.0.1:31022");
-
-        assertThat(plan(":")).contains("the host of node 1 is not listed").endsWith("start 3; add \n");
-    }
-
-    @Test
-    void missingVoterThatJoinedLaterIsNotCreatedAsABroker() throws Exception {
-        Files.writeString(
-                node(1, "").resolve("data/voters"), "1@127.0.0.1:31001\n2@127.0.0.1:31011\n3@127.0.0.1:31021\n");
-        node(3, "");
-
-        assertThat(plan(":")).contains("node 2 is skipped").endsWith("start 1 3; add \n");
-    }
-
-    @Test
-    void emptiedInitialVoterDoesNotCreateASecondQuorum() throws Exception {
-        Files.createFile(node(1, "controller.quorum.voters=1@127.0.0.1:31002").resolve("server.log"));
-        Files.createDirectories(node(2, "").resolve("data/__metadata/raft"));
-
-        assertThat(plan(":")).contains("node 1 is skipped").endsWith("start 2; add \n");
-    }
-
-    @Test
-    void metadataAndVotersAreFoundInAnyLogDirectory() throws Exception {
-        Path data = folder.resolve("node-1/data");
+    void metadataAndVotersAreFoundInAnyLogDirectory(@TempDir Path data) throws Exception {
         Path node = node(1, "controller.quorum.voters=" + VOTERS + "\nlog.dirs=" + folder + "/new , " + data);
         Files.createFile(node.resolve("server.log"));
         Files.createDirectories(data.resolve("__metadata/raft"));
         Files.createFile(data.resolve("__metadata/meta.properties"));
         Files.writeString(data.resolve("voters"), "1@127.0.0.1:31001\n");
 
-        Shell.Run run = Shell.run(
-                Map.of("FLOTILLA_CLUSTER", folder.toString()), NODE_FUNCTIONS + "inspect_files 1; metadata_dir 1");
-
-        assertThat(run.output()).contains("metadata 1 present", "1@127.0.0.1:31001", data + "/__metadata");
+        assertThat(inspect("${node_metadata[1]} ${node_metadata_dir[1]} ${voter_at[*]}"))
+                .isEqualTo("present " + data + "/__metadata 127.0.0.1:31002\n");
     }
 
     @Test
@@ -272,78 +249,21 @@ class NodeFoldersTest {
     }
 
     @Test
-    void higherCountAddsBrokersOnTheNextPorts() throws Exception {
-        threeVoters();
-
-        assertThat(plan("nodes=5"))
-                .contains("process.roles=broker\nnode.id=5\n", "listeners=CLIENT://127.0.0.1:31040,")
-                .doesNotContain("controller.quorum.voters")
-                .endsWith("start 1 2 3 4 5; add 4 5\n");
-        assertThat(plan("nodes=2")).contains("a cluster of 3 combined nodes, which does not match --nodes 2");
-    }
-
-    @Test
-    void addedCombinedNodeJoinsTheQuorumUpToFiveVoters() throws Exception {
-        threeVoters();
-
-        assertThat(plan("nodes=4 combined=true"))
-                .contains("process.roles=broker,controller", "RAFT://127.0.0.1:31032")
-                .doesNotContain("controller.quorum.voters");
-        assertThat(plan("nodes=6 combined=true")).contains("at most 5 nodes can be controllers");
-    }
-
-    /** The changes of "Add a voter" and "Remove a voter" in docs/operate/operations.md. */
-    @Test
-    void nodesKeepTheRolesOfTheirOwnFiles() throws Exception {
-        threeVoters();
-        node(3, "process.roles=broker");
-        node(4, "process.roles=controller\nlisteners=INTERNAL://127.0.0.1:31031,RAFT://127.0.0.1:31032");
-
-        assertThat(plan(":")).isEqualTo("2 combined nodes and 1 controllers and 1 brokers: start 1 2 3 4; add \n");
-    }
-
-    @Test
-    void forgottenVoterIsNotExpectedAndItsIdAndPortsAreNotReused() throws Exception {
+    void forgottenVoterKeepsItsFilesAndIsNotExpected() throws Exception {
         threeVoters();
 
         assertThat(Shell.run(Map.of(), NODE_FUNCTIONS + "node_command forget " + folder + " 1"))
                 .isEqualTo(new Shell.Run(0, ""));
 
         assertThat(folder.resolve("forgotten-node-1/node-1/data/something")).exists();
-        assertThat(plan("base_port=31000")).isEqualTo("2 combined nodes: start 2 3; add \n");
-        assertThat(plan("nodes=3")).contains("CLIENT://127.0.0.1:31030").endsWith("start 2 3 4; add 4\n");
+        assertThat(inspect("${!node_at[*]}, ${!voter_at[*]}")).isEqualTo("2 3, 2 3\n");
     }
 
-    @Test
-    void restoreTakesItsBrokersFromTheCheckpoint() throws Exception {
-        assertThat(planRestore("1 2 4 7", ":"))
-                .isEqualTo("2 combined nodes and 1 controllers and 2 brokers: 1 2 3 4 7\n");
-        assertThat(planRestore("4 5 6", ":")).isEqualTo("3 controllers and 3 brokers: 1 2 3 4 5 6\n");
-        assertThat(planRestore("1 2 3", "nodes=1")).isEqualTo("1 combined nodes and 2 brokers: 1 2 3\n");
-        assertThat(planRestore("1 2 3", "controllers=1 brokers=3")).contains("node 1 would not be one");
-    }
-
-    @Test
-    void restoreRefusesDataUnlessItWasInterruptedAndThenNothingElseStartsTheNodes() throws Exception {
-        Path node = node(1, "controller.quorum.voters=" + VOTERS);
-        assertThat(planRestore("1 2 3", ":")).contains(node + " has data");
-        Files.writeString(node.resolve("restoring"), "latest");
-        assertThat(planRestore("1 2 3", ":")).isEqualTo("3 combined nodes: 1 2 3\n");
-        assertThat(Shell.run(Map.of(), Shell.SCRIPTS + "/start-cluster.sh --dir " + folder)
-                        .output())
-                .contains("run this again with --restore latest");
-    }
-
-    private String planRestore(String brokers, String variables) throws Exception {
-        return Shell.run(Map.of("SCRIPTS", Shell.SCRIPTS.toString(), "DIR", folder.toString()), """
-                set -euo pipefail
-                for file in lib lib/hosts lib/plan lib/restore; do . "$SCRIPTS/$file.sh"; done
-                describe_checkpoint() { { echo "Checkpoint: 1/1"; echo "Brokers: %s"; } >"$work/checkpoint"; }
-                nodes= controllers= base_port= combined=false restore=latest; %s
-                cluster_option --dir "$DIR"; open_hosts; inspect_hosts; plan_restored_cluster
-                echo "$(shape_text):" $(planned_on here)
-                """.formatted(
-                                brokers, variables))
+    /** The text, with the variables that the scripts have after they have inspected the folder. */
+    private String inspect(String text) throws Exception {
+        String inspect =
+                ". " + Shell.SCRIPTS + "/lib.sh; . " + Shell.SCRIPTS + "/lib/hosts.sh; open_hosts; inspect_hosts";
+        return Shell.run(Map.of("FLOTILLA_CLUSTER", folder.toString()), inspect + "; echo \"" + text + '"')
                 .output();
     }
 
@@ -351,19 +271,6 @@ class NodeFoldersTest {
         for (int id = 1; id <= 3; id++) {
             node(id, "controller.quorum.voters=" + VOTERS);
         }
-    }
-
-    /** Prints what start-cluster.sh plans with these variables: the added nodes' files, then a summary. */
-    private String plan(String variables) throws Exception {
-        return Shell.run(
-                        Map.of("SCRIPTS", Shell.SCRIPTS.toString(), "DIR", folder.toString()), """
-                . "$SCRIPTS/lib.sh"; . "$SCRIPTS/lib/hosts.sh"; . "$SCRIPTS/lib/plan.sh"
-                nodes= controllers= base_port= combined=false enable_http_api=false; %s
-                cluster_option --dir "$DIR"; open_hosts; inspect_hosts; plan_existing_cluster
-                for id in "${added[@]}"; do planned_properties "$id" one; done
-                echo "$(shape_text): start" $(planned_on here)"; add ${added[*]}"
-                """.formatted(variables))
-                .output();
     }
 
     /** Creates the folder of a combined node with data. The ports of node n start at 31000 + 10(n-1). */
