@@ -120,7 +120,7 @@ public final class ServerProperties {
     }
 
     /** From values that are already validated, which are taken as they are. */
-    static ServerProperties ofValid(Map<ServerKey, String> given) {
+    public static ServerProperties ofValid(Map<ServerKey, String> given) {
         var properties = new ServerProperties("the cluster's settings");
         for (ServerKey key : ServerKey.values()) {
             key.defaultValue().ifPresent(fallback -> properties.values.put(key, fallback));

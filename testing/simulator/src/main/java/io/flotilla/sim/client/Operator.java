@@ -2,6 +2,7 @@ package io.flotilla.sim.client;
 
 import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
@@ -52,6 +53,11 @@ import java.util.function.Supplier;
 /** A simulated administrator: creates the planned topics, retrying until they exist, and submits admin commands. */
 public final class Operator {
     private static final long PAUSE_NANOS = 300 * World.MS;
+
+    /** Multiples of this set {@code compression.type}. The seeds that SimulationTest pins are not among them. */
+    private static final int CODEC_SEED_INTERVAL = 8;
+
+    private static final List<String> CODECS = List.of("producer", "gzip", "lz4", "uncompressed");
 
     private final World world;
     private final Random random;
@@ -153,7 +159,10 @@ public final class Operator {
         alterMinIsr(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER, "", minIsr);
     }
 
-    /** Sets the static default, as a controller with another server.properties would; the active one reverts it. */
+    /**
+     * Sets the static default, as a controller with another server.properties would; the active one reverts it. It has
+     * no effect from feature level 17.
+     */
     public void setStaticMinIsr(int minIsr) {
         submit(Command.newBuilder()
                 .setSetStaticConfigs(SetStaticConfigsCommand.newBuilder()
@@ -176,6 +185,10 @@ public final class Operator {
     private void alterMinIsr(ConfigResourceType type, String name, OptionalInt minIsr) {
         ConfigChange.Builder change = ConfigChange.newBuilder().setKey(TopicConfigKey.MIN_INSYNC_REPLICAS.key());
         minIsr.ifPresent(value -> change.setValue(Integer.toString(value)));
+        alter(type, name, change);
+    }
+
+    private void alter(ConfigResourceType type, String name, ConfigChange.Builder change) {
         AdministrativeOperation.Builder operation = AdministrativeOperation.newBuilder();
         operation
                 .getAlterConfigsBuilder()
@@ -258,7 +271,22 @@ public final class Operator {
         }
         overrides.forEach(
                 (name, configs) -> committed.get().topics().named(name).ifPresent(topic -> alter(topic, configs)));
+        if (world.seed() % CODEC_SEED_INTERVAL == 0
+                && committed.get().featureLevel() >= FeatureRange.TOPIC_COMPRESSION) {
+            committed.get().brokers().byId().keySet().forEach(this::setCodec);
+        }
         world.at(PAUSE_NANOS, this::work);
+    }
+
+    /** The brokers' codecs differ, so that a retry at a new leader gets another one than the stored batch has. */
+    private void setCodec(int broker) {
+        String key = TopicConfigKey.COMPRESSION_TYPE.key();
+        if (!committed.get().brokerConfigs().of(broker).containsKey(key)) {
+            alter(
+                    ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER,
+                    Integer.toString(broker),
+                    ConfigChange.newBuilder().setKey(key).setValue(CODECS.get(broker % CODECS.size())));
+        }
     }
 
     private void alter(TopicImage topic, Map<String, String> configs) {

@@ -1,5 +1,6 @@
 package io.flotilla.sim.fault;
 
+import io.flotilla.model.image.ClusterSettings;
 import java.util.List;
 import java.util.OptionalInt;
 
@@ -21,7 +22,7 @@ final class ChangedDefaultMinIsr implements Fault {
             return false;
         }
         context.operator().inheritMinIsr(topics.get(context.random().nextInt(topics.size())));
-        if (context.random().nextBoolean()) {
+        if (context.random().nextBoolean() || ClusterSettings.isInForce(context.image())) {
             context.operator().setDefaultMinIsr(OptionalInt.of(RAISED_MIN_ISR));
             context.healAfter(
                     context.between(500, 4_000), () -> context.operator().setDefaultMinIsr(OptionalInt.empty()));

@@ -17,9 +17,12 @@ import io.flotilla.quorum.rpc.ControllerHints;
 import io.flotilla.quorum.rpc.ControllerService;
 import io.flotilla.quorum.rpc.ControllerSettings;
 import io.flotilla.quorum.rpc.GrpcProber;
+import io.flotilla.quorum.rpc.LeaderBalancing;
 import io.flotilla.quorum.rpc.MetadataFeedService;
 import io.flotilla.quorum.rpc.QuorumDescription;
 import io.flotilla.quorum.rpc.RaftCommands;
+import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.StaticConfigs;
 import io.flotilla.sim.quorum.Voter;
 import io.flotilla.sim.world.OsProcess;
 import io.flotilla.sim.world.TaskThread;
@@ -43,6 +46,10 @@ final class ControllerWiring {
     private static final long SESSION_MS = 3_000;
     private static final long PROBE_TIMEOUT_MS = 800;
 
+    /** Below feature level 17; from then on, the controller uses the cluster's settings. */
+    private static final TopicDefaults DEFAULTS =
+            TopicDefaults.newBuilder().setPartitions(1).build();
+
     /** A follower only probes, so it skips ticks to save events. */
     private static final int FOLLOWER_TICKS = 8;
 
@@ -52,7 +59,7 @@ final class ControllerWiring {
     private final List<BindableService> services;
     private long ticks;
 
-    ControllerWiring(Environment env, OsProcess process, Random random) {
+    ControllerWiring(Environment env, OsProcess process, Random random, NodeConfig config) {
         Supplier<UUID> ids = () -> new UUID(random.nextLong(), random.nextLong());
         CommittedMetadata metadata = new CommittedMetadata();
         Voter[] member = new Voter[1];
@@ -61,7 +68,6 @@ final class ControllerWiring {
         commands = new RaftCommands(hints, COMMAND_TIMEOUT);
         ControlLoop controllerLoop = new TaskThread(process);
         ControlLoop feedLoop = new TaskThread(process);
-        TopicDefaults defaults = TopicDefaults.newBuilder().setPartitions(1).build();
         active = new ActiveController(
                 new ActiveController.Ports(
                         controllerLoop,
@@ -74,8 +80,7 @@ final class ControllerWiring {
                         hints,
                         ids,
                         commands::resign),
-                new ControllerSettings(
-                        NodeSettings.CLUSTER_ID, LivenessConfig.ofMs(SESSION_MS, PROBE_TIMEOUT_MS), Map.of()),
+                settings(config),
                 process.node());
         MetadataFeed feed = new MetadataFeed(
                 new FeedConfig(20 + random.nextInt(200), 1 << 20, 1 + random.nextInt(20), 1 << 16),
@@ -101,8 +106,19 @@ final class ControllerWiring {
                 hints);
         services = List.of(
                 new ControllerService(
-                        commands, active, description, defaults, new ControllerService.Origin(process.clock(), ids)),
+                        commands, active, description, DEFAULTS, new ControllerService.Origin(process.clock(), ids)),
                 new MetadataFeedService(feed, () -> true));
+    }
+
+    private static ControllerSettings settings(NodeConfig config) {
+        var statics = new StaticConfigs(config);
+        return new ControllerSettings(
+                NodeSettings.CLUSTER_ID,
+                LivenessConfig.ofMs(SESSION_MS, PROBE_TIMEOUT_MS),
+                statics.forController(),
+                LeaderBalancing.DEFAULT,
+                List.of(),
+                statics.report());
     }
 
     /** Bootstraps the cluster as the release with that feature level did. */

@@ -3,7 +3,10 @@ package io.flotilla.sim.node;
 import io.flotilla.broker.storage.producer.ProducerStateBudget;
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.ServerKey;
 import io.flotilla.server.config.ServerProperties;
+import io.flotilla.sim.rpc.Wire;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -40,8 +43,11 @@ public record NodeSettings(
 
     private static final int SEGMENT_BYTES_MIN = 1_500;
 
-    /** Multiples of this set {@code compression.type}. The seeds that SimulationTest pins are not among them. */
-    private static final int CODEC_SEED_INTERVAL = 8;
+    /** Nothing listens on it: the voters share a simulated log. */
+    private static final int RAFT_PORT = 9094;
+
+    /** Far longer than a run, so only a wrong clock can expire a record. */
+    private static final long RETENTION_MS = 86_400_000;
 
     public NodeSettings {
         nodes = List.copyOf(nodes);
@@ -89,7 +95,7 @@ public record NodeSettings(
     }
 
     /**
-     * The configuration of a node's broker. The node's disks and controller are set up separately.
+     * The server.properties of a node. Its disks, and the timeouts of its controller, are set up separately.
      *
      * @param parks whether share partitions have so little memory that they park a few dozen records
      * @param remote whether checkpoints must expire within the run, although a wrong clock has paused expiry
@@ -99,16 +105,20 @@ public record NodeSettings(
         String controllers = voters.stream()
                 .map(voter -> Node.internalEndpoint(voter).toString())
                 .collect(Collectors.joining(","));
+        String quorum = voters.stream()
+                .map(voter -> voter + "@" + Wire.endpoint(voter, RAFT_PORT))
+                .collect(Collectors.joining(","));
         Map<String, String> entries = Map.ofEntries(
                 Map.entry("node.id", String.valueOf(id)),
                 Map.entry("cluster.id", CLUSTER_ID),
-                Map.entry("process.roles", "broker"),
+                Map.entry("process.roles", voters.contains(id) ? "broker,controller" : "broker"),
                 Map.entry("broker.rack", rack),
                 Map.entry(
                         "listeners",
                         "CLIENT://" + Node.clientEndpoint(id) + ",INTERNAL://" + Node.internalEndpoint(id)),
                 Map.entry("controller.quorum.bootstrap.servers", controllers),
-                Map.entry("compression.type", compressionType(id, seed)),
+                Map.entry("log.segment.bytes", String.valueOf(segmentBytes)),
+                Map.entry("log.retention.ms", String.valueOf(RETENTION_MS)),
                 Map.entry("log.dirs", "unused"),
                 Map.entry("broker.clock.skew.max.ms", "" + CLOCK_SKEW_MS_MAX),
                 Map.entry("broker.clock.settle.ms", remote ? "40000" : "1800000"), // longer than a clock is wrong
@@ -127,17 +137,17 @@ public record NodeSettings(
                 Map.entry("kv.replication.factor", "3"),
                 Map.entry("kv.history.max.bytes", "32768"),
                 Map.entry("group.coordinator.offsets.max.bytes", unlimited));
+        Map<ServerKey, String> given = new EnumMap<>(ServerKey.class);
+        entries.forEach((key, value) -> given.put(ServerKey.named(key).orElseThrow(), value));
+        if (voters.contains(id)) {
+            given.put(ServerKey.CONTROLLER_QUORUM_VOTERS, quorum);
+        }
         try {
-            return NodeConfig.of(CLUSTER_ID, ServerProperties.of(CLUSTER_ID, entries, Map.of()));
+            // The values are not checked one by one, because the segments are far below the configurable minimum.
+            return NodeConfig.of(CLUSTER_ID, ServerProperties.ofValid(given));
         } catch (ConfigException e) {
             throw new IllegalStateException(e);
         }
-    }
-
-    /** The brokers' codecs differ, so that a retry at a new leader gets another one than the stored batch has. */
-    private static String compressionType(int id, long seed) {
-        List<String> types = List.of("producer", "gzip", "lz4", "uncompressed");
-        return types.get(seed % CODEC_SEED_INTERVAL == 0 ? id % types.size() : 0);
     }
 
     public NodeSettings withoutScrub() {

@@ -39,6 +39,7 @@ import io.flotilla.proto.internal.v1.CommandResult;
 import io.flotilla.server.broker.Broker;
 import io.flotilla.server.broker.BrokerContext;
 import io.flotilla.server.broker.BrokerPorts;
+import io.flotilla.server.config.LogDefaults;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.security.NodeSecurity;
 import io.flotilla.sim.rpc.KafkaProduceService;
@@ -75,8 +76,6 @@ public final class NodeWiring {
     private static final int INDEX_INTERVAL_BYTES = 512;
     private static final long DELETE_DELAY_MS = 8_000;
     private static final long RETENTION_CHECK_NANOS = 2 * World.SECOND;
-    /** Far longer than a run, so only a wrong clock can expire a record. */
-    private static final long RETENTION_MS = 86_400_000;
 
     /** Name of the invariant that a node reports no disk failure or corruption unless one was injected. */
     static final String SOUND_DISK = "SoundDisk";
@@ -142,9 +141,6 @@ public final class NodeWiring {
 
     private void open() {
         Random random = node.random();
-        openDirectories(random);
-        LogManager logs = new LogManager(directories);
-        logs.recover(directory -> Runnable::run).toCompletableFuture().join();
         boolean parks = env.world().random("share memory").nextInt(3) > 0;
         NodeConfig config = env.settings()
                 .config(
@@ -153,6 +149,9 @@ public final class NodeWiring {
                         parks,
                         env.world().seed(),
                         env.bucket().isPresent());
+        openDirectories(random, config.storage().logs());
+        LogManager logs = new LogManager(directories);
+        logs.recover(directory -> Runnable::run).toCompletableFuture().join();
         BrokerPorts ports = ports();
         NodeSecurity security = NodeSecurity.withoutTls(config.security(), ports.clock());
         BrokerContext context = new BrokerContext(config, ports, security);
@@ -171,7 +170,7 @@ public final class NodeWiring {
         made.coordinatorLoops().forEach(loop -> loops.add(new LoopDriver(process, loop, () -> {})));
         List<ServerServiceDefinition> internal = new ArrayList<>(made.internalServices());
         if (env.settings().voters().contains(node.id())) {
-            ControllerWiring voter = new ControllerWiring(env, process, random);
+            ControllerWiring voter = new ControllerWiring(env, process, random, config);
             controller = voter;
             voter.services().stream().map(BindableService::bindService).forEach(internal::add);
             voter.start();
@@ -184,7 +183,7 @@ public final class NodeWiring {
         made.start();
     }
 
-    private void openDirectories(Random random) {
+    private void openDirectories(Random random, LogDefaults file) {
         for (Drive drive : node.drives()) {
             directories.add(LogDirectory.open(
                     drive.disk(),
@@ -193,11 +192,12 @@ public final class NodeWiring {
                             node.id(),
                             new DirectoryId(new UUID(random.nextLong(), random.nextLong())),
                             new LogConfig(
-                                    env.settings().segmentBytes(),
+                                    file.segmentBytes(),
                                     INDEX_INTERVAL_BYTES,
                                     producers.limits(),
-                                    LogConfig.DEFAULT.segmentMs(),
-                                    new RetentionPolicy(RETENTION_MS, RetentionPolicy.UNLIMITED, DELETE_DELAY_MS)),
+                                    file.segmentMs(),
+                                    new RetentionPolicy(file.retentionMs(), file.retentionBytes(), DELETE_DELAY_MS),
+                                    file.compaction()),
                             env.settings().freeBytesMin()),
                     drive.flushExecutor(new TaskThread(process, node.delays()::syncNanos)),
                     drive.flushExecutor(sync -> process.at(node.delays().syncNanos(), sync)),

@@ -142,7 +142,7 @@ class SimulationTest {
 
     @Test
     void anUpgradeEnablesTheStoreAndIsDeterministic() {
-        var outcome = run(Family.KV.seed(814));
+        var outcome = run(Family.KV.seed(806));
 
         assertThat(outcome.failure()).isEmpty();
         assertThat(outcome.counts())
