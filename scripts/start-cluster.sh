@@ -262,6 +262,12 @@ wait_ready() {
   esac
 }
 
+# report_drift: the findings of flotilla cluster health about settings, each a paragraph. Older nodes report none.
+report_drift() {
+  { tool cluster health --bootstrap-server "$endpoints" 2>/dev/null || true; } |
+    awk -v RS= '/^[a-z]+: [^\n]*(unlike the cluster|the files disagree)/ { sub(/^[a-z]+/, "warning"); print }' >&2
+}
+
 each_host check "${reachable[@]}" || die "nothing was started"
 if [ ${#added[@]} -gt 0 ] && [ -n "$(running_endpoints -)" ]; then
   require_unused_ids
@@ -307,6 +313,7 @@ for host in "${reachable[@]}"; do
 done
 if ! $remote; then say "  folder     $cluster_dir (configuration, data and logs, one directory per node)"; fi
 if $secure; then say "  secrets    $secrets (the CA and the administrator's credentials; keep a backup)"; fi
+if [ ${#node_at[@]} -gt 0 ]; then report_drift; fi
 if [ ${#unreachable[@]} -gt 0 ]; then
   die "skipped unreachable hosts: ${unreachable[*]}; run this again when they are back"
 fi

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -59,6 +60,20 @@ class GrowthScriptTest {
                 awaitRetentionOnBothNodes(admin, producer);
                 assertThat(startOffsets(admin, "kept")).containsExactly(0L, 0L);
             }
+        } finally {
+            run(Shell.SCRIPTS + "/stop-cluster.sh --kill --dir " + folder);
+        }
+    }
+
+    @Test
+    void startReportsAFileThatDiffersAndASettingThatTakesNoEffect() throws Exception {
+        String start = Shell.SCRIPTS + "/start-cluster.sh --timeout 240 --dir " + folder;
+        try {
+            run(start + " --nodes 1 --base-port " + FreePorts.takeConsecutive(14));
+
+            assertThat(run(start + " --nodes 2 --set log.cleanup.policy=compact"))
+                    .contains("only once the file of node 1 has it too")
+                    .contains("the file of node 2 has log.cleanup.policy=compact, but the cluster uses delete");
         } finally {
             run(Shell.SCRIPTS + "/stop-cluster.sh --kill --dir " + folder);
         }
