@@ -1,5 +1,8 @@
 package io.flotilla.model.image;
 
+import java.util.stream.Collectors;
+import org.pcollections.TreePMap;
+import org.pcollections.PMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -16,6 +19,11 @@ public final class ClusterSettings {
     public static final List<BrokerConfigKey> KEYS = Stream.of(BrokerConfigKey.values())
             .filter(BrokerConfigKey::isClusterKey)
             .toList();
+
+    /** By topic config name. */
+    static final PMap<String, String> BUILT_IN_LOG_DEFAULTS = TreePMap.from(KEYS.stream()
+            .filter(key -> key.owner() == BrokerConfigKey.Owner.BROKERS && key.topicKey().isPresent())
+            .collect(Collectors.toMap(key -> key.topicKey().orElseThrow().key(), BrokerConfigKey::defaultValue)));
 
     private ClusterSettings() {}
 
@@ -39,6 +47,13 @@ public final class ClusterSettings {
 
     public static String value(MetadataImage image, BrokerConfigKey key) {
         return configured(image, key).orElse(key.defaultValue());
+    }
+
+    /** The value for one broker, which may have a dynamic one of its own. Empty if that broker's file decides. */
+    public static Optional<String> onBroker(MetadataImage image, int broker, BrokerConfigKey key) {
+        return image.brokerConfigs()
+                .configured(broker, key)
+                .or(() -> key.isClusterKey() && isInForce(image) ? Optional.of(key.defaultValue()) : Optional.empty());
     }
 
     /** The keys that have a {@link #configured} value, by name. */

@@ -6,7 +6,6 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.compress.CodecLevel;
-import java.util.Map;
 import java.util.Optional;
 import org.pcollections.PMap;
 import org.pcollections.PVector;
@@ -96,17 +95,19 @@ public record TopicImage(
     }
 
     /**
-     * The topic as a broker with these defaults of its own sees it. An internal topic inherits no rule for timestamps,
-     * which could reject or change a coordinator's records.
+     * The topic as one broker sees it. From feature level 17 it has every log default of the cluster, so that none
+     * comes from the broker's file. An internal topic inherits no rule for timestamps, which could reject or change a
+     * coordinator's records.
      */
-    public TopicImage onBroker(Map<String, String> brokerDefaults) {
-        PMap<String, String> merged = defaults.plusAll(brokerDefaults);
+    public TopicImage onBroker(MetadataImage image, int broker) {
+        PMap<String, String> merged = defaults.plusAll(image.brokerConfigs().topicDefaultsOf(broker));
+        if (InternalTopic.named(name).isPresent()) {
+            merged = merged.minusAll(merged.keySet().stream()
+                    .filter(key -> key.startsWith("message.timestamp."))
+                    .toList());
+        }
         return withDefaults(
-                InternalTopic.named(name).isEmpty()
-                        ? merged
-                        : merged.minusAll(merged.keySet().stream()
-                                .filter(key -> key.startsWith("message.timestamp."))
-                                .toList()));
+                ClusterSettings.isInForce(image) ? ClusterSettings.BUILT_IN_LOG_DEFAULTS.plusAll(merged) : merged);
     }
 
     TopicImage withDefaults(PMap<String, String> newDefaults) {

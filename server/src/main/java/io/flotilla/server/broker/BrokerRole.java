@@ -1,5 +1,6 @@
 package io.flotilla.server.broker;
 
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.broker.coordinator.share.RetentionPoller;
 import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.loop.ScheduledControlLoop;
@@ -207,14 +208,15 @@ public final class BrokerRole implements AutoCloseable {
         broker.engine.moves().start(new ScheduledControlLoop(directories.mover()));
         scheduleRetention(config.storage().logs().checkIntervalMs());
         Executor resolver = threads.latestOnly("connection-limits");
-        base.applied.addListeners(change -> applyDynamicConfigs(change.after().brokerConfigs(), resolver));
+        base.applied.addListeners(change -> applyDynamicConfigs(change.after(), resolver));
     }
 
     /** Waits for this incarnation's registration. By then the metadata is current, and each log has its configs. */
-    private void applyDynamicConfigs(BrokerConfigsImage configs, Executor resolver) {
+    private void applyDynamicConfigs(MetadataImage image, Executor resolver) {
+        BrokerConfigsImage configs = image.brokerConfigs();
         if (base.security.isCaughtUp() && !configs.equals(appliedConfigs)) {
             appliedConfigs = configs;
-            Function<BrokerConfigKey, Optional<String>> dynamic = key -> configs.configured(base.config.nodeId(), key);
+            Function<BrokerConfigKey, Optional<String>> dynamic = key -> ClusterSettings.onBroker(image, base.config.nodeId(), key);
             directories.configure(base.config.storage(), dynamic);
             resolver.execute(() -> network.limitConnections(dynamic));
         }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.remote.backup;
 
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
@@ -189,10 +190,7 @@ final class CheckpointHistory {
     }
 
     static long retentionMs(CheckpointPorts ports) {
-        return ports.image()
-                .get()
-                .brokerConfigs()
-                .configured(ports.brokerId(), BrokerConfigKey.BACKUP_RETENTION_MS)
+        return ClusterSettings.onBroker(ports.image().get(), ports.brokerId(), BrokerConfigKey.BACKUP_RETENTION_MS)
                 .map(Long::parseLong)
                 .orElse(ports.remote().settings().backupRetentionMs());
     }

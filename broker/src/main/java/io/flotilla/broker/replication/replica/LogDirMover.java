@@ -258,7 +258,7 @@ public final class LogDirMover {
                 from,
                 to,
                 new LogMove.NamedPartition(partition, topic.name()),
-                topic.onBroker(context.image().get().brokerConfigs().topicDefaultsOf(context.brokerId()))
+                topic.onBroker(context.image().get(), context.brokerId())
                         .settings()
                         .log());
     }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.replication.replica;
 
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.broker.replication.partition.context.TieringConfig;
 import io.flotilla.broker.replication.replica.ReplicaChange.Abandon;
 import io.flotilla.broker.replication.replica.ReplicaChange.AwaitLeader;
@@ -70,7 +71,7 @@ public final class ReplicaChanges {
     }
 
     private TopicSnapshot side(MetadataImage image, Optional<TopicImage> topic) {
-        return new TopicSnapshot(image, isRegistered(image), topic.map(known -> known.onBroker(ownDefaults(image))));
+        return new TopicSnapshot(image, isRegistered(image), topic.map(known -> known.onBroker(image, brokerId)));
     }
 
     private Map<String, String> ownDefaults(MetadataImage image) {
@@ -112,6 +113,7 @@ public final class ReplicaChanges {
                 changedBrokers(change.before().brokers(), change.after().brokers());
         if (change.delta().isEmpty()
                 || change.changesTopicDefaults()
+                || ClusterSettings.isInForce(change.before()) != ClusterSettings.isInForce(change.after())
                 || ExpiryHold.isIn(change.before()) != ExpiryHold.isIn(change.after())
                 || change.before().batchBytesMax() != change.after().batchBytesMax()
                 || !ownDefaults(change.before()).equals(ownDefaults(change.after()))

@@ -1,5 +1,7 @@
 package io.flotilla.broker.replication.replica;
 
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.image.LogSettings;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.loop.Loop;
 import io.flotilla.broker.replication.partition.Partition;
@@ -176,7 +178,11 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
      * for a while, so that an operator can recover from an accidental deletion.
      */
     private void handleStrayLogs(MetadataImage image) {
-        StrayLogs strays = StrayLogs.of(unassigned(context.logManager().logs()), image, previousBrokerEpoch);
+        List<PartitionId> unassigned = unassigned(context.logManager().logs());
+        // No topic configures these logs, so the cleaner would follow this broker's file.
+        LogSettings uncompacted = LogSettings.of(Map.of(TopicConfigKey.CLEANUP_POLICY.key(), "delete"));
+        unassigned.forEach(id -> context.logManager().log(id).ifPresent(open -> open.log().configure(uncompacted)));
+        StrayLogs strays = StrayLogs.of(unassigned, image, previousBrokerEpoch);
         strays.logSummary(DELETED_TOPIC_RETENTION);
         strays.reassigned().forEach(id -> updateTargetRole(new Remove(id)));
         if (!strays.deleted().isEmpty()) {
