@@ -144,7 +144,7 @@ final class ErrorReference {
             case VOTER_NOT_FOUND -> "No voter has this id";
             case INCONSISTENT_GROUP_PROTOCOL ->
                 "The group has members of another protocol. Stop them, or use another group";
-            case TOPIC_DELETION_DISABLED -> "The broker has `delete.topic.enable=false`";
+            case TOPIC_DELETION_DISABLED -> "The cluster has `delete.topic.enable=false`";
             case ILLEGAL_GENERATION, REBALANCE_IN_PROGRESS, FENCED_INSTANCE_ID, GROUP_SUBSCRIBED_TO_TOPIC ->
                 "Concerns only Kafka clients, and means what it does in Kafka";
             default -> securityRemedy(code);

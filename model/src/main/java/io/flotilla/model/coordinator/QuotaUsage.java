@@ -35,6 +35,13 @@ public final class QuotaUsage<K> {
         return new QuotaUsage<>(limit, QuotaCounter::singleThreaded, new LinkedHashMap<>());
     }
 
+    /** A single-threaded copy with another limit. */
+    public QuotaUsage<K> withLimit(long newLimit) {
+        QuotaUsage<K> copy = singleThreaded(newLimit);
+        byOwner.forEach(copy::add);
+        return copy;
+    }
+
     public long limit() {
         return limit;
     }

@@ -1,14 +1,14 @@
 package io.flotilla.model.image;
 
-import java.util.stream.Collectors;
-import org.pcollections.TreePMap;
-import org.pcollections.PMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.pcollections.PMap;
+import org.pcollections.TreePMap;
 
 /**
  * Reads the values that the metadata holds for the cluster keys of server.properties, from feature level 17. A key has
@@ -22,7 +22,8 @@ public final class ClusterSettings {
 
     /** By topic config name. */
     static final PMap<String, String> BUILT_IN_LOG_DEFAULTS = TreePMap.from(KEYS.stream()
-            .filter(key -> key.owner() == BrokerConfigKey.Owner.BROKERS && key.topicKey().isPresent())
+            .filter(key -> key.owner() == BrokerConfigKey.Owner.BROKERS
+                    && key.topicKey().isPresent())
             .collect(Collectors.toMap(key -> key.topicKey().orElseThrow().key(), BrokerConfigKey::defaultValue)));
 
     private ClusterSettings() {}

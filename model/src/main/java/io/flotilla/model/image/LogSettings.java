@@ -6,8 +6,8 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * A topic's segment, retention and timestamp overrides; below feature level 17, empty values fall back to each
- * broker's file.
+ * A topic's segment, retention and timestamp overrides; below feature level 17, empty values fall back to each broker's
+ * file.
  *
  * @param segmentBytes a segment is rolled before it would exceed this size
  * @param segmentMs a segment is rolled once its records span more than this time

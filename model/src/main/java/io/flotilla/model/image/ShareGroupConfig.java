@@ -34,6 +34,8 @@ public record ShareGroupConfig(
 
     /** @param overrides valid values by config name */
     public static ShareGroupConfig of(Map<String, String> overrides) {
+        int sessionMs = Integer.parseInt(GroupConfigKey.SHARE_SESSION_TIMEOUT_MS.valueIn(overrides));
+        int heartbeatMs = Integer.parseInt(GroupConfigKey.SHARE_HEARTBEAT_INTERVAL_MS.valueIn(overrides));
         return new ShareGroupConfig(
                 Integer.parseInt(GroupConfigKey.SHARE_RECORD_LOCK_DURATION_MS.valueIn(overrides)),
                 Integer.parseInt(GroupConfigKey.SHARE_PARTITION_MAX_RECORD_LOCKS.valueIn(overrides)),
@@ -48,8 +50,9 @@ public record ShareGroupConfig(
                 GroupConfigKey.SHARE_ORDERING.valueIn(overrides).equals("key"),
                 GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.valueIn(overrides),
                 Boolean.parseBoolean(GroupConfigKey.ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE.valueIn(overrides)),
-                Integer.parseInt(GroupConfigKey.SHARE_SESSION_TIMEOUT_MS.valueIn(overrides)),
-                Integer.parseInt(GroupConfigKey.SHARE_HEARTBEAT_INTERVAL_MS.valueIn(overrides)));
+                sessionMs,
+                // A changed default can contradict the other value.
+                heartbeatMs < sessionMs ? heartbeatMs : Math.max(1, sessionMs / 2));
     }
 
     /** The wait after the given number of failed deliveries, at least 1. It doubles with each. */

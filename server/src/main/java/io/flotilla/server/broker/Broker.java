@@ -46,7 +46,9 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
+import io.flotilla.server.config.Groups;
 import io.flotilla.server.config.NodeConfig;
+import io.flotilla.server.config.SettingsWarnings;
 import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
@@ -55,6 +57,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -86,6 +89,7 @@ public final class Broker {
     /**
      * @param probes one per log directory, polled by the caller
      * @param mover moves logs between directories
+     * @param groupSettings {@link Groups#coordinator}, except in the simulator
      * @param onFatal receives the reason why the process must exit
      * @param onUnregistered receives the reason why this broker no longer serves, although nothing has failed
      */
@@ -94,7 +98,7 @@ public final class Broker {
             LogManager logs,
             List<DiskProbe> probes,
             Executor mover,
-            GroupSettings groupSettings,
+            Function<Groups, GroupSettings> groupSettings,
             Consumer<String> onFatal,
             Consumer<String> onUnregistered) {
         this.base = base;
@@ -107,8 +111,9 @@ public final class Broker {
         base.coordinators.addService(transactions.internal(groups.shards));
         var store = base.coordinators.register(
                 InternalTopic.KV,
-                new InternalTopicCreator.Settings(1, config.kv().replicationFactor()),
-                ports -> new KvCoordinatorService(ports, config.kv().store(), base.security.authorizer()));
+                () -> new InternalTopicCreator.Settings(1, base.settings().kv().replicationFactor()),
+                ports -> new KvCoordinatorService(
+                        ports, () -> base.settings().kv().store(), base.security.authorizer()));
         this.kv = store.coordinator;
         var kvRouter =
                 store.serve(KvStoreServiceGrpc.getKvMethod(), KvRequest::getClusterId, KvCoordinatorService::handle);
@@ -161,6 +166,7 @@ public final class Broker {
                 watch,
                 base.incarnation,
                 base.statics,
+                new SettingsWarnings(base.effective),
                 peerClocks);
     }
 

@@ -1,6 +1,5 @@
 package io.flotilla.server.broker;
 
-import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.broker.coordinator.share.RetentionPoller;
 import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.loop.ScheduledControlLoop;
@@ -22,9 +21,11 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
+import io.flotilla.server.config.Groups;
 import io.flotilla.server.config.KafkaConfig;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.VotersFile;
@@ -184,7 +185,7 @@ public final class BrokerRole implements AutoCloseable {
                 recovery.logs(),
                 directories.probes(),
                 directories.mover(),
-                GroupEngine.settings(config.groups()),
+                Groups::coordinator,
                 faultHandler::stop,
                 base.config.controller()
                         ? reason -> LOG.warn("Set process.roles=controller and restart this node: {}", reason)
@@ -216,7 +217,8 @@ public final class BrokerRole implements AutoCloseable {
         BrokerConfigsImage configs = image.brokerConfigs();
         if (base.security.isCaughtUp() && !configs.equals(appliedConfigs)) {
             appliedConfigs = configs;
-            Function<BrokerConfigKey, Optional<String>> dynamic = key -> ClusterSettings.onBroker(image, base.config.nodeId(), key);
+            Function<BrokerConfigKey, Optional<String>> dynamic =
+                    key -> ClusterSettings.onBroker(image, base.config.nodeId(), key);
             directories.configure(base.config.storage(), dynamic);
             resolver.execute(() -> network.limitConnections(dynamic));
         }
@@ -286,7 +288,7 @@ public final class BrokerRole implements AutoCloseable {
                         base.config.nodeId(),
                         config.recompressFetches(),
                         config.fetchBytesMax(),
-                        config.autoCreateTopics(),
+                        () -> base.settings().kafka().autoCreateTopics(),
                         KafkaConfig.configTypes()),
                 services.clientPath,
                 new KafkaContext.Apis(

@@ -27,6 +27,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
@@ -49,7 +50,9 @@ final class CoordinatorHost implements MetadataListener {
 
     /** Runs a coordinator for the partitions of the topic that this broker leads. */
     <C extends Coordinator> Hosted<C> register(
-            InternalTopic topic, InternalTopicCreator.Settings size, Function<CoordinatorRuntime.Ports, C> factory) {
+            InternalTopic topic,
+            Supplier<InternalTopicCreator.Settings> size,
+            Function<CoordinatorRuntime.Ports, C> factory) {
         var hosted = new Hosted<>(topic, size, factory);
         coordinators.add(hosted);
         return hosted;
@@ -64,14 +67,17 @@ final class CoordinatorHost implements MetadataListener {
 
         private Hosted(
                 InternalTopic topic,
-                InternalTopicCreator.Settings size,
+                Supplier<InternalTopicCreator.Settings> size,
                 Function<CoordinatorRuntime.Ports, C> factory) {
             this.locator = new CoordinatorLocator(topic, base.image, base.image);
             var environment = new InternalTopicCreator.Environment(base.clock, base.ports.uuids());
             this.topicCreator =
                     new InternalTopicCreator(topic, base.forwarder, base.revisions, base.image, environment, size);
-            this.topicGrower =
-                    new InternalTopicGrower(topic, base.forwarder, base.ports.metadataLoop(), size.replicationFactor());
+            this.topicGrower = new InternalTopicGrower(
+                    topic,
+                    base.forwarder,
+                    base.ports.metadataLoop(),
+                    () -> size.get().replicationFactor());
             ThreadsConfig threads = base.config.threads();
             int count = Math.min(
                     topic.equals(InternalTopic.OFFSETS) ? threads.groupLoops() : threads.coordinatorLoops(),

@@ -7,7 +7,6 @@ import io.flotilla.broker.coordinator.group.core.assignor.RangeAssignor;
 import io.flotilla.broker.coordinator.group.core.assignor.UniformAssignor;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
 import io.flotilla.broker.replication.partition.request.TransactionClient;
-import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.group.GroupAdminClient;
 import io.flotilla.broker.request.api.group.GroupApi;
 import io.flotilla.broker.request.api.group.GroupLagCollector;
@@ -20,7 +19,7 @@ import io.flotilla.server.config.Groups;
 import io.flotilla.server.metrics.GroupQuotaMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 
 /** This broker's group coordinator, with its quota and services. */
 final class GroupEngine {
@@ -29,10 +28,9 @@ final class GroupEngine {
     private final GroupQuota quota;
     final GroupCoordinatorService shards;
 
-    GroupEngine(BrokerContext base, GroupSettings settings, TransactionClient transactions) {
+    GroupEngine(BrokerContext base, Function<Groups, GroupSettings> settings, TransactionClient transactions) {
         this.base = base;
-        Groups.Offsets offsets = base.config.groups().offsets();
-        Groups.Quota limits = base.config.groups().quota();
+        Groups.Quota limits = base.settings().groups().quota();
         this.quota = GroupQuota.of(
                 limits.groupsMax(),
                 limits.memberBytesMax(),
@@ -41,26 +39,15 @@ final class GroupEngine {
                 CoordinatorRuntime::newUsage);
         this.hosted = base.coordinators.register(
                 InternalTopic.OFFSETS,
-                new InternalTopicCreator.Settings(offsets.partitions(), offsets.replicationFactor()),
+                () -> base.settings().groups().offsets().topic(),
                 ports -> new GroupCoordinatorService(
-                        ports, settings, List.of(new UniformAssignor(), new RangeAssignor()), quota, transactions));
+                        ports,
+                        () -> settings.apply(base.settings().groups()),
+                        List.of(new UniformAssignor(), new RangeAssignor()),
+                        quota,
+                        transactions));
         this.shards = hosted.coordinator;
         base.coordinators.addService(new CoordinationService(shards, base.admission).bindService());
-    }
-
-    static GroupSettings settings(Groups groups) {
-        return new GroupSettings(
-                groups.sessions().timeoutMs(),
-                groups.sessions().kafkaTimeoutMs(),
-                groups.sessions().timeoutMsMin(),
-                groups.sessions().timeoutMsMax(),
-                groups.sessions().heartbeatMs(),
-                groups.initialRebalanceDelayMs(),
-                groups.membersMax(),
-                groups.offsets().metadataBytesMax(),
-                TimeUnit.MINUTES.toMillis(groups.offsets().retentionMinutes()),
-                groups.offsets().retentionCheckIntervalMs(),
-                groups.classic());
     }
 
     MetricGroup metrics() {

@@ -45,7 +45,7 @@ final class RemoteEngine {
     static Optional<RemoteEngine> assemble(BrokerContext base, TransactionEngine transactions, LogManager logs) {
         var hosted = base.coordinators.register(
                 InternalTopic.REMOTE,
-                new InternalTopicCreator.Settings(ManifestCoordinator.SHARDS, 0),
+                () -> new InternalTopicCreator.Settings(ManifestCoordinator.SHARDS, 0),
                 runtime -> new ManifestCoordinator(runtime, Runtime.getRuntime().maxMemory() / 8));
         ManifestClient manifests = ManifestCoordinator.client(hosted.serve(
                 ManifestServiceGrpc.getManifestMethod(), ManifestRequest::getClusterId, ManifestCoordinator::handle));

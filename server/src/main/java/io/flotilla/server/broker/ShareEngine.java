@@ -35,7 +35,7 @@ final class ShareEngine {
     private final PeerShareHandler handler;
 
     ShareEngine(BrokerContext base, GroupEngine groups, PublishApi publish) {
-        this.quota = new ShareQuota(base.config.groups().quota().shareBytesMax());
+        this.quota = new ShareQuota(base.settings().groups().quota().shareBytesMax());
         this.router = groups.hosted.router(ShareServiceGrpc.getShareMethod(), this::handle);
         this.partitions = new SharePartitionManager(
                 new SharePorts(

@@ -22,7 +22,6 @@ import io.flotilla.model.image.InternalTopic;
 import io.flotilla.proto.internal.v1.ForwardTransactionRequest;
 import io.flotilla.proto.internal.v1.ForwardTransactionResponse;
 import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
-import io.flotilla.server.config.Transactions;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.TransactionMetrics;
 import io.grpc.ServerServiceDefinition;
@@ -41,9 +40,9 @@ final class TransactionEngine {
 
     TransactionEngine(BrokerContext base) {
         this.base = base;
-        Transactions config = base.config.transactions();
         this.peers = base.coordinators.newPeerClient();
-        this.quota = new TransactionQuota(CoordinatorRuntime.newUsage(config.bytesMax()));
+        this.quota = new TransactionQuota(
+                CoordinatorRuntime.newUsage(base.settings().transactions().bytesMax()));
         var groups = new CoordinatorLocator(InternalTopic.OFFSETS, base.image, base.image);
         // Markers create no topic: a group joins a transaction only after its topic exists.
         var markers = new Router<>(
@@ -56,8 +55,12 @@ final class TransactionEngine {
                 new MarkerSender(markers, timers), base.producerIds::next, timers);
         var hosted = base.coordinators.register(
                 InternalTopic.TRANSACTION_STATE,
-                config.topic(),
-                ports -> new TransactionCoordinatorService(ports, dependencies, config.coordinator(), quota));
+                () -> base.settings().transactions().topic(),
+                ports -> new TransactionCoordinatorService(
+                        ports,
+                        dependencies,
+                        () -> base.settings().transactions().coordinator(),
+                        quota));
         this.coordinator = hosted.coordinator;
         this.router = hosted.router(peers.method(TransactionCoordinationServiceGrpc.getForwardTransactionMethod()));
         this.client = new CoordinatorClient(router, peers, base.coordinators.newLoop());

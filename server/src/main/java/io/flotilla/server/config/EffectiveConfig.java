@@ -94,7 +94,7 @@ public final class EffectiveConfig {
                 LogDefaults.of(properties),
                 Groups.of(properties),
                 Transactions.of(properties),
-                KvConfig.of(properties),
+                KvConfig.of(properties).fitting(config.kv()),
                 KafkaConfig.of(properties),
                 config.settings().stream()
                         .map(setting -> cluster.getOrDefault(setting.key(), setting))

@@ -2,7 +2,10 @@ package io.flotilla.server.config;
 
 import io.flotilla.broker.coordinator.group.core.GroupSettings;
 import io.flotilla.broker.coordinator.group.core.classic.ClassicSettings;
+import io.flotilla.broker.request.api.InternalTopicCreator;
+import io.flotilla.model.image.GroupTimeouts;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The settings of this node's group coordinator.
@@ -36,7 +39,11 @@ public record Groups(
             int replicationFactor,
             int retentionMinutes,
             int retentionCheckIntervalMs,
-            int metadataBytesMax) {}
+            int metadataBytesMax) {
+        public InternalTopicCreator.Settings topic() {
+            return new InternalTopicCreator.Settings(partitions, replicationFactor);
+        }
+    }
 
     /** The session timeouts and heartbeat interval of group members. */
     public record Sessions(int timeoutMs, int kafkaTimeoutMs, int timeoutMsMin, int timeoutMsMax, int heartbeatMs) {}
@@ -82,39 +89,34 @@ public record Groups(
         return bytes > 0 ? bytes : Runtime.getRuntime().maxMemory() / DEFAULT_HEAP_DIVISOR;
     }
 
+    /**
+     * Resolves {@link GroupTimeouts#conflicts}, which arise when the files change one key while another is dynamic: a
+     * range is widened to hold the session timeout, and heartbeats become more frequent.
+     */
+    public GroupSettings coordinator() {
+        int timeoutMs = Math.max(2, sessions.timeoutMs());
+        return new GroupSettings(
+                timeoutMs,
+                Math.max(timeoutMs, sessions.kafkaTimeoutMs()),
+                Math.min(timeoutMs, sessions.timeoutMsMin()),
+                Math.max(timeoutMs, sessions.timeoutMsMax()),
+                Math.min(timeoutMs / 2, sessions.heartbeatMs()),
+                initialRebalanceDelayMs,
+                membersMax,
+                offsets.metadataBytesMax(),
+                TimeUnit.MINUTES.toMillis(offsets.retentionMinutes()),
+                offsets.retentionCheckIntervalMs(),
+                new ClassicSettings(
+                        Math.min(classic.sessionTimeoutMsMin(), classic.sessionTimeoutMsMax()),
+                        Math.max(classic.sessionTimeoutMsMin(), classic.sessionTimeoutMsMax()),
+                        classic.membersMax()));
+    }
+
     /** Adds a problem for each inconsistent combination of group settings. */
     static void check(ServerProperties properties, List<String> problems) {
-        Groups groups = of(properties);
-        Sessions sessions = groups.sessions();
-        ClassicSettings classic = groups.classic();
-        if (properties.isValid(ServerKey.GROUP_MIN_SESSION_TIMEOUT_MS, ServerKey.GROUP_MAX_SESSION_TIMEOUT_MS)
-                && classic.sessionTimeoutMsMin() > classic.sessionTimeoutMsMax()) {
-            problems.add("group.min.session.timeout.ms=" + classic.sessionTimeoutMsMin()
-                    + " must be at most group.max.session.timeout.ms=" + classic.sessionTimeoutMsMax());
-        }
-        int shareTimeoutMs = properties.number(ServerKey.GROUP_SHARE_SESSION_TIMEOUT_MS);
-        int shareIntervalMs = properties.number(ServerKey.GROUP_SHARE_HEARTBEAT_INTERVAL_MS);
-        if (properties.isValid(ServerKey.GROUP_SHARE_SESSION_TIMEOUT_MS, ServerKey.GROUP_SHARE_HEARTBEAT_INTERVAL_MS)
-                && shareIntervalMs >= shareTimeoutMs) {
-            problems.add("group.share.heartbeat.interval.ms=" + shareIntervalMs
-                    + " must be less than group.share.session.timeout.ms=" + shareTimeoutMs);
-        }
-        if (!properties.isValid(ServerKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS)) {
-            return;
-        }
-        if (properties.isValid(
-                        ServerKey.GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS,
-                        ServerKey.GROUP_CONSUMER_MAX_SESSION_TIMEOUT_MS)
-                && (sessions.timeoutMs() < sessions.timeoutMsMin() || sessions.timeoutMs() > sessions.timeoutMsMax())) {
-            problems.add("group.consumer.session.timeout.ms=" + sessions.timeoutMs()
-                    + " must be between group.consumer.min.session.timeout.ms=" + sessions.timeoutMsMin()
-                    + " and group.consumer.max.session.timeout.ms=" + sessions.timeoutMsMax());
-        }
-        if (properties.isValid(ServerKey.GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS)
-                && sessions.heartbeatMs() * 2L > sessions.timeoutMs()) {
-            problems.add("group.consumer.heartbeat.interval.ms=" + sessions.heartbeatMs()
-                    + " must be at most half of group.consumer.session.timeout.ms=" + sessions.timeoutMs()
-                    + ", or a healthy member could be removed");
-        }
+        problems.addAll(GroupTimeouts.conflicts(key -> ServerKey.named(key.key())
+                .filter(properties::isValid)
+                .map(properties::text)
+                .orElse("")));
     }
 }

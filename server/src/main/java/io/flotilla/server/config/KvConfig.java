@@ -16,4 +16,13 @@ public record KvConfig(KvSettings store, int replicationFactor) {
                         Runtime.getRuntime().maxMemory()),
                 properties.number(ServerKey.KV_REPLICATION_FACTOR));
     }
+
+    /**
+     * Lowers the cluster's kv.max.bytes to a quarter of this broker's heap, since the store can take twice its size.
+     * The broker's own file may allow more.
+     */
+    KvConfig fitting(KvConfig ofFile) {
+        long bytesMax = Math.min(store.bytesMax(), Math.max(ofFile.store.bytesMax(), store.heapBytes() / 4));
+        return new KvConfig(new KvSettings(bytesMax, store.historyBytesMax(), store.heapBytes()), replicationFactor);
+    }
 }

@@ -119,6 +119,11 @@ class ArchitectureTest {
     }
 
     @Test
+    void coordinatorsTakeNoSettingsFromTheFile() {
+        ImportRules.CLUSTER_KEYS_NOT_FROM_THE_FILE.check(classes);
+    }
+
+    @Test
     void everyClassLivesUnderAKnownRoot() {
         ImportRules.KNOWN_ROOTS.check(classes);
     }

@@ -33,6 +33,17 @@ final class ImportRules {
             .beFreeOfCycles()
             .because("packages in a cycle cannot be understood or changed separately");
 
+    static final ArchRule CLUSTER_KEYS_NOT_FROM_THE_FILE = noClasses()
+            .that()
+            .resideOutsideOfPackage("io.flotilla.server.config..")
+            .should()
+            .accessTargetWhere(describe(
+                    "it is a coordinator's settings in NodeConfig",
+                    (JavaAccess<?> access) ->
+                            access.getTargetOwner().getName().equals("io.flotilla.server.config.NodeConfig")
+                                    && Set.of("groups", "transactions", "kv").contains(access.getName())))
+            .because("only EffectiveConfig has the cluster's values");
+
     static final ArchRule KNOWN_ROOTS = classes()
             .should()
             .resideInAnyPackage(

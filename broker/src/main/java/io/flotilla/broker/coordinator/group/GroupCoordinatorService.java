@@ -47,6 +47,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,7 +71,7 @@ public final class GroupCoordinatorService implements Coordinator {
     /** @param assignors one or more with different names; the first is the default */
     public GroupCoordinatorService(
             CoordinatorRuntime.Ports ports,
-            GroupSettings settings,
+            Supplier<GroupSettings> settings,
             List<Assignor> assignors,
             GroupQuota quota,
             TransactionClient transactions) {
@@ -79,7 +80,8 @@ public final class GroupCoordinatorService implements Coordinator {
         this.runtime = new CoordinatorRuntime<>(
                 ports,
                 () -> new GroupStateMachine(
-                        (accounts, isShareGroup) -> new GroupCore(settings, assignors, accounts, isShareGroup),
+                        (accounts, isShareGroup) -> new GroupCore(settings.get(), assignors, accounts, isShareGroup),
+                        settings,
                         quota,
                         ports.clock(),
                         this::topicsOf,

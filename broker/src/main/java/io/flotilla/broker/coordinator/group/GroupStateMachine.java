@@ -5,6 +5,7 @@ import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.group.core.GroupAccounts;
 import io.flotilla.broker.coordinator.group.core.GroupCore;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
+import io.flotilla.broker.coordinator.group.core.GroupSettings;
 import io.flotilla.broker.coordinator.group.core.GroupTopics;
 import io.flotilla.broker.coordinator.group.core.request.ListedGroup;
 import io.flotilla.broker.coordinator.group.core.request.MemberStreamId;
@@ -26,6 +27,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +47,7 @@ final class GroupStateMachine implements CoordinatorStateMachine {
 
     private final GroupAccounts accounts;
     private final GroupCore core;
+    private final Supplier<GroupSettings> settings;
     private final ShareGroups shares;
     private final Clock clock;
     private final Function<MetadataImage, GroupTopics> topics;
@@ -69,10 +72,12 @@ final class GroupStateMachine implements CoordinatorStateMachine {
      */
     GroupStateMachine(
             BiFunction<GroupAccounts, Predicate<String>, GroupCore> cores,
+            Supplier<GroupSettings> settings,
             GroupQuota quota,
             Clock clock,
             Function<MetadataImage, GroupTopics> topics,
             BiConsumer<String, TransactionRef> resolver) {
+        this.settings = settings;
         this.resolver = resolver;
         this.nextScanNanos = clock.nanos();
         this.accounts = new GroupAccounts(quota);
@@ -89,7 +94,7 @@ final class GroupStateMachine implements CoordinatorStateMachine {
     }
 
     <R> CoordinatorResult<R> run(BiFunction<GroupCore, EventTime, Decision<R>> operation) {
-        return withOwners(toResult(operation.apply(core, now()), DELETED_ON_REQUEST));
+        return withOwners(toResult(operation.apply(configured(), now()), DELETED_ON_REQUEST));
     }
 
     <R> CoordinatorResult<R> runShare(BiFunction<ShareGroups, EventTime, ShareDecision<R>> operation) {
@@ -133,14 +138,14 @@ final class GroupStateMachine implements CoordinatorStateMachine {
 
     @Override
     public CoordinatorResult<?> onLoaded(MetadataImage image) {
-        return withOwners(
-                plus(toResult(core.loaded(topics.apply(image), now()), DELETED_ON_REQUEST), shares.loaded(image)));
+        return withOwners(plus(
+                toResult(configured().loaded(topics.apply(image), now()), DELETED_ON_REQUEST), shares.loaded(image)));
     }
 
     @Override
     public CoordinatorResult<?> onMetadata(MetadataImage image) {
         return withOwners(plus(
-                toResult(core.topicsChanged(topics.apply(image), now()), DELETED_ON_REQUEST),
+                toResult(configured().topicsChanged(topics.apply(image), now()), DELETED_ON_REQUEST),
                 shares.topicsChanged(image)));
     }
 
@@ -173,7 +178,7 @@ final class GroupStateMachine implements CoordinatorStateMachine {
             nextScanNanos = nanos() + RESOLVE_INTERVAL_NANOS;
         }
         shares.tick(now());
-        return withOwners(toResult(core.tick(now()), "expired"));
+        return withOwners(toResult(configured().tick(now()), "expired"));
     }
 
     @Override
@@ -211,6 +216,11 @@ final class GroupStateMachine implements CoordinatorStateMachine {
         } else {
             LOG.info("Deleted {} committed offsets of group '{}': {}", deletion.offsets(), deletion.group(), cause);
         }
+    }
+
+    private GroupCore configured() {
+        core.configure(settings.get());
+        return core;
     }
 
     private long nanos() {

@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator.kv;
 import io.flotilla.broker.coordinator.kv.core.KeyRange;
 import io.flotilla.broker.coordinator.kv.core.Keys;
 import io.flotilla.broker.coordinator.kv.core.KvCaller;
+import io.flotilla.broker.coordinator.kv.core.KvCore;
 import io.flotilla.broker.coordinator.kv.core.KvSettings;
 import io.flotilla.broker.coordinator.runtime.Coordinator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,20 +40,22 @@ public final class KvCoordinatorService implements Coordinator {
     private final CoordinatorRuntime.Ports ports;
     private final CoordinatorRuntime<KvStateMachine> runtime;
     private final KvAuthorizer authorizer;
-    private final long waitingMax;
+    private final Supplier<KvSettings> settings;
     private final LongAdder expiredLeases = new LongAdder();
 
     /** @param waiting the watches and lock requests that wait for a change */
     public record Usage(DescribeStoreResponse store, int waiting) {}
 
-    public KvCoordinatorService(CoordinatorRuntime.Ports ports, KvSettings settings, KvAuthorizer authorizer) {
+    /** @param settings only its {@code bytesMax} may change */
+    public KvCoordinatorService(
+            CoordinatorRuntime.Ports ports, Supplier<KvSettings> settings, KvAuthorizer authorizer) {
         this.ports = ports;
         this.authorizer = authorizer;
-        this.waitingMax = settings.waitingMax();
+        this.settings = settings;
         this.runtime = new CoordinatorRuntime<>(
                 ports,
                 log -> new KvStateMachine(
-                        settings,
+                        settings.get(),
                         log,
                         ports.clock(),
                         expiredLeases,
@@ -59,6 +63,11 @@ public final class KvCoordinatorService implements Coordinator {
                         () -> ports.locator().featureLevel() >= FeatureRange.QUEUES),
                 change -> change.before().mirrors().size()
                         < change.after().mirrors().size());
+    }
+
+    private KvCore configured(KvStateMachine state) {
+        state.core.setBytesMax(settings.get().bytesMax());
+        return state.core;
     }
 
     private void onDeadlineChanged() {
@@ -72,7 +81,7 @@ public final class KvCoordinatorService implements Coordinator {
 
     /** Empty unless this broker has loaded the store. */
     public CompletableFuture<List<Usage>> usage() {
-        return runtime.inspect(state -> List.of(new Usage(state.core.describe(), state.waiting.size())));
+        return runtime.inspect(state -> List.of(new Usage(configured(state).describe(), state.waiting.size())));
     }
 
     public long expiredLeases() {
@@ -137,9 +146,10 @@ public final class KvCoordinatorService implements Coordinator {
                 if (mayWait && request.getWaitMs() > 0 && !state.waiting.hasRoomFor(caller.principal())) {
                     return CoordinatorResult.rejected(FlotillaError.notApplied(
                             ErrorCode.OVERLOADED,
-                            waitingMax + " watches and lock requests are waiting, which is the limit; retry later"));
+                            settings.get().waitingMax()
+                                    + " watches and lock requests are waiting, which is the limit; retry later"));
                 }
-                result = state.core.handle(request, caller, nowNanos);
+                result = configured(state).handle(request, caller, nowNanos);
             } catch (FlotillaException e) {
                 return CoordinatorResult.rejected(e.error());
             }

@@ -67,7 +67,7 @@ public final class TransactionCoordinatorService implements Coordinator, Checkpo
     public TransactionCoordinatorService(
             CoordinatorRuntime.Ports ports,
             Dependencies dependencies,
-            TransactionSettings settings,
+            Supplier<TransactionSettings> settings,
             TransactionQuota quota) {
         this.locator = ports.locator();
         this.dependencies = dependencies;
@@ -76,7 +76,8 @@ public final class TransactionCoordinatorService implements Coordinator, Checkpo
         this.runtime = new CoordinatorRuntime<>(
                 ports,
                 () -> new TransactionStateMachine(
-                        new TransactionCore(settings, quota),
+                        new TransactionCore(settings.get(), quota),
+                        settings,
                         ports.clock(),
                         this::sendMarkers,
                         outcomes,

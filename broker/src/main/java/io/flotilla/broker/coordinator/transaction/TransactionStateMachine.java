@@ -8,6 +8,7 @@ import io.flotilla.broker.coordinator.transaction.core.EndedTransaction;
 import io.flotilla.broker.coordinator.transaction.core.TransactionCore;
 import io.flotilla.broker.coordinator.transaction.core.TransactionDecision;
 import io.flotilla.broker.coordinator.transaction.core.TransactionErrors;
+import io.flotilla.broker.coordinator.transaction.core.TransactionSettings;
 import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
@@ -22,6 +23,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +39,7 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
     private static final int PARKED_PER_ID_MAX = 1_000;
 
     final TransactionCore core;
+    private final Supplier<TransactionSettings> settings;
     private final Clock clock;
     private final Markers markers;
     private final TransactionOutcomes outcomes;
@@ -57,11 +60,13 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
 
     TransactionStateMachine(
             TransactionCore core,
+            Supplier<TransactionSettings> settings,
             Clock clock,
             Markers markers,
             TransactionOutcomes outcomes,
             BooleanSupplier commitsParked) {
         this.core = core;
+        this.settings = settings;
         this.clock = clock;
         this.markers = markers;
         this.outcomes = outcomes;
@@ -79,6 +84,7 @@ final class TransactionStateMachine implements CoordinatorStateMachine {
     private <R> CoordinatorResult<R> run(
             BiFunction<TransactionCore, EventTime, TransactionDecision<R>> operation,
             BiConsumer<EndedTransaction, Boolean> onEnded) {
+        core.configure(settings.get());
         TransactionDecision<R> decision =
                 operation.apply(core, new EventTime(clock.nanos(), clock.wallMs(), clock.expiryMs()));
         return new CoordinatorResult<>(decision.records(), callback -> {

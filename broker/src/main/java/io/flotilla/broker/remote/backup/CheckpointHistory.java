@@ -1,11 +1,11 @@
 package io.flotilla.broker.remote.backup;
 
-import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.ObjectStoreException;
 import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;

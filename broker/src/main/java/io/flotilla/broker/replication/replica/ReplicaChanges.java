@@ -1,6 +1,5 @@
 package io.flotilla.broker.replication.replica;
 
-import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.broker.replication.partition.context.TieringConfig;
 import io.flotilla.broker.replication.replica.ReplicaChange.Abandon;
 import io.flotilla.broker.replication.replica.ReplicaChange.AwaitLeader;
@@ -20,6 +19,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.BrokersImage;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.ExpiryHold;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Replica;

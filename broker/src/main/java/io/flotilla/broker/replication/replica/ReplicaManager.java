@@ -1,7 +1,5 @@
 package io.flotilla.broker.replication.replica;
 
-import io.flotilla.model.image.TopicConfigKey;
-import io.flotilla.model.image.LogSettings;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.loop.Loop;
 import io.flotilla.broker.replication.partition.Partition;
@@ -25,7 +23,9 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.LeaderEpochs;
+import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicConfigKey;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -181,7 +181,8 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         List<PartitionId> unassigned = unassigned(context.logManager().logs());
         // No topic configures these logs, so the cleaner would follow this broker's file.
         LogSettings uncompacted = LogSettings.of(Map.of(TopicConfigKey.CLEANUP_POLICY.key(), "delete"));
-        unassigned.forEach(id -> context.logManager().log(id).ifPresent(open -> open.log().configure(uncompacted)));
+        unassigned.forEach(
+                id -> context.logManager().log(id).ifPresent(open -> open.log().configure(uncompacted)));
         StrayLogs strays = StrayLogs.of(unassigned, image, previousBrokerEpoch);
         strays.logSummary(DELETED_TOPIC_RETENTION);
         strays.reassigned().forEach(id -> updateTargetRole(new Remove(id)));

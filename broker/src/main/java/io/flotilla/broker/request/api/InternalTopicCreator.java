@@ -39,7 +39,7 @@ public final class InternalTopicCreator {
     private final RevisionWaiter revisions;
     private final Supplier<MetadataImage> image;
     private final Environment environment;
-    private final Settings settings;
+    private final Supplier<Settings> size;
     private final AtomicReference<@Nullable CompletableFuture<MetadataImage>> inFlight = new AtomicReference<>();
 
     /**
@@ -60,13 +60,13 @@ public final class InternalTopicCreator {
             RevisionWaiter revisions,
             Supplier<MetadataImage> image,
             Environment environment,
-            Settings settings) {
+            Supplier<Settings> size) {
         this.topic = topic;
         this.controller = controller;
         this.revisions = revisions;
         this.image = image;
         this.environment = environment;
-        this.settings = settings;
+        this.size = size;
     }
 
     /** Completes with an image that has the topic; fails with COORDINATOR_NOT_AVAILABLE if it cannot be created. */
@@ -92,6 +92,7 @@ public final class InternalTopicCreator {
     }
 
     private CompletionStage<MetadataImage> create() {
+        Settings settings = size.get();
         CallContext caller =
                 CallContext.internal(topic.clientId()).until(environment.clock().nanos() + TIMEOUT_NANOS);
         CreateTopicsRequest request = CreateTopicsRequest.newBuilder()
@@ -104,10 +105,10 @@ public final class InternalTopicCreator {
                 .build();
         return controller
                 .createTopics(request, caller)
-                .thenCompose(response -> revisions.await(revision(response), caller));
+                .thenCompose(response -> revisions.await(revision(response, settings), caller));
     }
 
-    private long revision(CreateTopicsResponse response) {
+    private long revision(CreateTopicsResponse response, Settings settings) {
         CreateTopicResult result = response.getResults(0);
         if (result.hasError()) {
             FlotillaError error = Errors.ofMessage(result.getError());

@@ -14,13 +14,14 @@ import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.internal.v1.GrowOffsetsTopicOperation;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Asks the controller to add replicas to an internal topic that was created before all brokers had registered. Brokers
- * ask because the controller does not know the configured replication factor. Owned by the metadata loop.
+ * ask because below feature level 17, only they know the configured replication factor. Owned by the metadata loop.
  */
 public final class InternalTopicGrower implements MetadataListener {
     private static final Logger LOG = LoggerFactory.getLogger(InternalTopicGrower.class);
@@ -30,17 +31,17 @@ public final class InternalTopicGrower implements MetadataListener {
     private final InternalTopic topic;
     private final ControllerForwarder controller;
     private final ControlLoop loop;
-    private final boolean enabled;
+    private final IntSupplier replicationFactor;
     private MetadataImage image = MetadataImage.EMPTY;
     private boolean pending;
 
     /** @param replicationFactor as configured for the topic; any value but 0 disables growth */
     public InternalTopicGrower(
-            InternalTopic topic, ControllerForwarder controller, ControlLoop loop, int replicationFactor) {
+            InternalTopic topic, ControllerForwarder controller, ControlLoop loop, IntSupplier replicationFactor) {
         this.topic = topic;
         this.controller = controller;
         this.loop = loop;
-        this.enabled = replicationFactor == 0;
+        this.replicationFactor = replicationFactor;
     }
 
     @Override
@@ -50,7 +51,10 @@ public final class InternalTopicGrower implements MetadataListener {
     }
 
     private void maybeGrow() {
-        if (!enabled || pending || image.featureLevel() < FeatureRange.KAFKA_PARITY || !canGrow()) {
+        if (replicationFactor.getAsInt() != 0
+                || pending
+                || image.featureLevel() < FeatureRange.KAFKA_PARITY
+                || !canGrow()) {
             return;
         }
         pending = true;

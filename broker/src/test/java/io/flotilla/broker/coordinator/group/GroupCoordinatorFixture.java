@@ -35,7 +35,7 @@ final class GroupCoordinatorFixture {
     final GroupQuota quota = GroupQuota.unlimited();
     private final GroupCoordinatorService coordinator = new GroupCoordinatorService(
             broker.ports(),
-            GroupSettings.defaults(),
+            GroupSettings::defaults,
             List.of(new UniformAssignor()),
             quota,
             new RecordingTransactionClient());

@@ -101,7 +101,7 @@ class GroupOwnersTest {
 
     private void start(GroupQuota quota, int level) {
         coordinator = new GroupCoordinatorService(
-                broker.ports(), GroupSettings.defaults(), List.of(new UniformAssignor()), quota, null);
+                broker.ports(), GroupSettings::defaults, List.of(new UniformAssignor()), quota, null);
         broker.listen(coordinator).atFeatureLevel(level).elect(1);
     }
 

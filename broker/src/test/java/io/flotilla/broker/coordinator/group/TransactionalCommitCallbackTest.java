@@ -34,7 +34,7 @@ class TransactionalCommitCallbackTest {
     private final List<PartitionLoop> loops = new ArrayList<>(ports.loops());
     private final GroupCoordinatorService coordinator = new GroupCoordinatorService(
             new CoordinatorRuntime.Ports(1, loops, ports.clock(), ports.logs(), ports.locator()),
-            GroupSettings.defaults(),
+            GroupSettings::defaults,
             List.of(new UniformAssignor()),
             GroupQuota.unlimited(),
             transactions);

@@ -34,7 +34,7 @@ class KvCoordinatorServiceTest {
     private final Set<String> superUsers = new HashSet<>(Set.of("User:alice"));
     private final KvCoordinatorService store = new KvCoordinatorService(
             broker.ports(),
-            new KvSettings(1 << 20, 1 << 20, 1 << 20),
+            () -> new KvSettings(1 << 20, 1 << 20, 1 << 20),
             new Authorizer(
                     new Authorizer.Settings(true, superUsers, false),
                     () -> Optional.of(MetadataImage.EMPTY),

@@ -39,7 +39,7 @@ class ShardLoopsTest {
     private final GroupQuota quota =
             GroupQuota.of(1, 1, 1, CoordinatorRuntime::newCounter, CoordinatorRuntime::newUsage);
     private final GroupCoordinatorService groups =
-            new GroupCoordinatorService(ports, GroupSettings.defaults(), List.of(new UniformAssignor()), quota, null);
+            new GroupCoordinatorService(ports, GroupSettings::defaults, List.of(new UniformAssignor()), quota, null);
 
     @BeforeEach
     void load() {

@@ -193,7 +193,7 @@ class ParkedCommitsTest {
                 broker.ports(),
                 new TransactionCoordinatorService.Dependencies(
                         new MarkerSender(markers, timers), () -> CompletableFuture.completedFuture(1L), timers),
-                new TransactionSettings(900_000, 900_000),
+                () -> new TransactionSettings(900_000, 900_000),
                 new TransactionQuota(CoordinatorRuntime.newUsage(1 << 20)));
     }
 }

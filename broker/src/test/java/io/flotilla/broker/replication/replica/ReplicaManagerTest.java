@@ -33,6 +33,7 @@ import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendRequest;
 import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.broker.replication.partition.request.RecordingTransactionClient;
+import io.flotilla.broker.storage.CompactionRules;
 import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.directory.DirectorySettings;
@@ -54,6 +55,7 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
@@ -89,6 +91,7 @@ class ReplicaManagerTest {
     private final List<Integer> fetchedLeaders = new ArrayList<>();
     private final List<Long> fetchSessions = new ArrayList<>();
     private final FailingDisk failing = new FailingDisk(disk);
+    private LogConfig ofFile = LogConfig.DEFAULT;
     private Node node = new Node(1);
 
     /** One incarnation of broker 1. */
@@ -122,7 +125,7 @@ class ReplicaManagerTest {
         private LogDirectory open(Disk on, int id) {
             return LogDirectory.open(
                     on,
-                    new DirectorySettings("c1", SELF, new DirectoryId(new UUID(3, id)), LogConfig.DEFAULT),
+                    new DirectorySettings("c1", SELF, new DirectoryId(new UUID(3, id)), ofFile),
                     this::sync,
                     failure -> {});
         }
@@ -583,6 +586,21 @@ class ReplicaManagerTest {
         loop.pass(Duration.ofHours(2).toMillis());
         node.settle();
         assertThat(node.local.logs()).isEmpty();
+    }
+
+    @Test
+    void aLogWithoutATopicIsNotCompactedByTheBrokersFile() {
+        show(change(threeBrokers(), orders(led(2, 0, 0))).after());
+        node.replicas.recordBrokerEpoch(1);
+        var compact =
+                new CompactionRules(CleanupPolicy.ofConfigValue("compact").orElseThrow(), 0, 0, Long.MAX_VALUE, 0);
+        ofFile = new LogConfig(1 << 20, 4096, ofFile.producers(), ofFile.segmentMs(), ofFile.retention(), compact);
+        restart(40);
+
+        show(change(threeBrokers(), new BrokerSet(broker(1, 40))).after());
+
+        assertThat(node.local.log(ORDERS_0).orElseThrow().log().compaction().isEnabled())
+                .isFalse();
     }
 
     @Test

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
@@ -63,7 +64,7 @@ public record KafkaContext(
             int brokerId,
             boolean recompress,
             int fetchBytesMax,
-            boolean autoCreateTopics,
+            BooleanSupplier autoCreateTopics,
             Map<String, ConfigType> configTypes) {}
 
     /**

@@ -135,7 +135,8 @@ public record MetadataHandler(KafkaContext context) {
     /** Creates missing topics if the client and the broker allow it. Returns the error for each that stays missing. */
     private CompletionStage<Map<String, Errors>> autoCreate(
             List<MetadataRequestTopic> topics, MetadataImage image, MetadataRequestData body, CallContext caller) {
-        if (!body.allowAutoTopicCreation() || !context.settings().autoCreateTopics()) {
+        if (!body.allowAutoTopicCreation()
+                || !context.settings().autoCreateTopics().getAsBoolean()) {
             return CompletableFuture.completedFuture(Map.of());
         }
         List<String> missing = topics.stream()

@@ -157,12 +157,13 @@ public final class NodeWiring {
         BrokerContext context = new BrokerContext(config, ports, security);
         budget = context.budget();
         brokerClock = context.clock();
+        GroupSettings groups = groupSettings();
         Broker made = new Broker(
                 context,
                 logs,
                 node.drives().stream().map(drive -> probe(drive, config)).toList(),
                 new TaskThread(process),
-                groupSettings(),
+                configured -> groups,
                 reason -> node.exit(this, reason),
                 reason -> node.exit(this, reason));
         broker = made;

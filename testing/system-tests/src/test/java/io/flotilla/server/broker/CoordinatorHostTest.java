@@ -78,7 +78,7 @@ class CoordinatorHostTest {
             // The registration.
             counters = base.coordinators.register(
                     CounterCoordinator.TOPIC,
-                    new InternalTopicCreator.Settings(KEYS.size(), 0),
+                    () -> new InternalTopicCreator.Settings(KEYS.size(), 0),
                     CounterCoordinator::create);
             router = counters.serve(
                     CounterCoordinator.INCREMENT, ShareRequest::getClusterId, CounterCoordinator::increment);

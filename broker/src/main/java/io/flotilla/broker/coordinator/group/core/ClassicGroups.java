@@ -30,7 +30,7 @@ final class ClassicGroups {
     private static final int PROTOCOL_TYPE_BYTES_MAX = 1_024;
 
     private final Groups groups;
-    private final GroupSettings settings;
+    private GroupSettings settings;
 
     /** At most one timer per group. It may fire before the group's next deadline, but never after it. */
     private final NavigableSet<Timer> timers =
@@ -43,6 +43,10 @@ final class ClassicGroups {
     ClassicGroups(Groups groups, GroupSettings settings) {
         this.groups = groups;
         this.settings = settings;
+    }
+
+    void configure(GroupSettings updated) {
+        settings = updated;
     }
 
     /** Resumes the stored generation of a loaded group, if it has one. */
@@ -67,6 +71,7 @@ final class ClassicGroups {
         var effects = new Effects(name, requestId, new DecisionBuilder(groups), now);
         ClassicGroup classic = find(name);
         if (classic != null) {
+            classic.configure(settings.classic(), settings.initialRebalanceDelayMs());
             classic.join(join, requestId, effects);
         } else {
             var first = new Generation(join.protocolType(), 0, "", "", List.of(), now.wallMs());

@@ -19,6 +19,10 @@ record GroupContext(
         GroupTopics topics,
         TopicPatterns patterns,
         List<Assignor> assignors) {
+    GroupContext with(GroupSettings now) {
+        return new GroupContext(now, groups, sessions, topics, patterns, assignors);
+    }
+
     GroupContext with(GroupTopics now) {
         return new GroupContext(
                 settings, groups, sessions, now, now.sameAs(topics) ? patterns : new TopicPatterns(now), assignors);

@@ -100,6 +100,14 @@ public final class GroupCore {
         this.classic = new ClassicGroups(context.groups(), settings);
     }
 
+    /** Applies to the decisions from now on. A member keeps the session timeout with which it joined. */
+    public void configure(GroupSettings settings) {
+        if (!settings.equals(context.settings())) {
+            context = context.with(settings);
+            classic.configure(settings);
+        }
+    }
+
     /**
      * Applies the next record of the log; only before {@link #loaded}. Skips record types that this version does not
      * know.

@@ -14,14 +14,12 @@ final class OffsetExpiry {
     /** How often one offset is rewritten per retention period at most, however often clients renew it. */
     private static final int RENEWALS_PER_RETENTION_MAX = 10;
 
-    private long retentionMs;
     private long nextNanos = Session.NEVER;
     /** The last group checked by the scan in progress; null between scans. */
     private @Nullable String lastScanned;
 
     /** Schedules the next scan, one check interval from now. */
     void start(GroupSettings settings, long nowNanos) {
-        retentionMs = settings.offsetsRetentionMs();
         nextNanos = nowNanos + TimeUnit.MILLISECONDS.toNanos(settings.offsetsRetentionCheckIntervalMs());
     }
 
@@ -39,7 +37,7 @@ final class OffsetExpiry {
             }
             renew(group, CopiedOffsets.mirrored(group, context), context.settings(), builder, now);
             if (!group.isActive() && group.pending().isEmpty()) {
-                expire(group, now.expiryMs() - context.settings().offsetsRetentionMs(), builder);
+                expire(group, context.settings().offsetsRetentionMs(), now, builder);
             }
             lastScanned = group.name();
         }
@@ -62,10 +60,11 @@ final class OffsetExpiry {
     }
 
     /**
-     * Deletes the offsets committed at or before {@code untilMs}, if the group has been empty since then. As in Kafka,
-     * a group without offsets does not wait for that. An offset with a longer retention of its own stays longer.
+     * Deletes the offsets that are {@code retentionMs} old, if the group has been empty for as long. As in Kafka, a
+     * group without offsets does not wait for that. An offset with a longer retention of its own stays longer.
      */
-    private void expire(Group group, long untilMs, DecisionBuilder builder) {
+    private static void expire(Group group, long retentionMs, EventTime now, DecisionBuilder builder) {
+        long untilMs = now.expiryMs() - retentionMs;
         if (!group.offsets().isEmpty() && group.emptySinceMs() > untilMs) {
             return;
         }

@@ -156,7 +156,8 @@ final class ChangeBuilder {
     }
 
     /** Checks that the change does not grow the store or a lease beyond its limit. */
-    KvChange build(long bytesMax) {
+    KvChange build() {
+        long bytesMax = state.keys.usage.limit();
         long reserveBytes = mayUseReserve ? bytesMax / LOCK_RESERVE_DIVISOR : 0;
         // Other keys can be above a limit that was lowered. They do not count against the reserve.
         long excessBytes = Math.min(state.keys.heapBytes() - bytesMax, state.keys.lockHeapBytes());
@@ -168,7 +169,7 @@ final class ChangeBuilder {
                     "the store has " + state.keys.heapBytes() + " bytes, and " + addedBytes
                             + " more would exceed kv.max.bytes=" + bytesMax
                             + (mayUseReserve ? " and the reserve of " + reserveBytes + " for locks" : "")
-                            + "; delete keys, or raise the limit on every broker");
+                            + "; delete keys, or raise the limit");
         }
         addedByLease.forEach((lease, added) -> {
             int count = state.keys.ofLease(lease).size() + added;

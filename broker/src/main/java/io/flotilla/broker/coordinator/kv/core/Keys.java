@@ -29,7 +29,7 @@ public final class Keys {
     /** The last writer of each key, unless it has no owner. */
     private final Map<String, Long> owners = new TreeMap<>();
 
-    final QuotaUsage<Long> usage;
+    QuotaUsage<Long> usage;
     private long lockBytes;
 
     private record LockQueue(NavigableMap<Long, Long> tokenByLease, NavigableSet<Long> tokens) {}

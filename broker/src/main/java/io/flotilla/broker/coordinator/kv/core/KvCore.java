@@ -73,6 +73,13 @@ public final class KvCore {
         this.snapshots = new KvSnapshots(state, settings.historyBytesMax());
     }
 
+    /** Replaces {@link KvSettings#bytesMax}. A lower limit removes no key. */
+    public void setBytesMax(long bytesMax) {
+        if (bytesMax != state.keys.usage.limit()) {
+            state.keys.usage = state.keys.usage.withLimit(bytesMax);
+        }
+    }
+
     /** @throws IllegalArgumentException if the record is not one of the store */
     public void replay(long offset, CoordinatorRecord stored) {
         KvRecord record;
@@ -314,7 +321,7 @@ public final class KvCore {
     }
 
     private void append(ChangeBuilder builder) {
-        KvChange change = builder.build(settings.bytesMax());
+        KvChange change = builder.build();
         state.apply(change);
         append(KvRecord.newBuilder().setChange(change).build());
         for (KeyEvent event : change.getEventsList()) {
@@ -361,7 +368,7 @@ public final class KvCore {
                 .setKeys(state.keys.byName.size())
                 .setLeases(state.leases.byId.size())
                 .setUsedBytes(state.keys.heapBytes())
-                .setLimitBytes(settings.bytesMax())
+                .setLimitBytes(state.keys.usage.limit())
                 .build();
     }
 }

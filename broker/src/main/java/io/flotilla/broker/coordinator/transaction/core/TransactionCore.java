@@ -46,7 +46,7 @@ public final class TransactionCore {
     /** How many superseded ids a new one deletes at most. More than one, so that a job can shrink. */
     private static final int REPLACED_IDS_MAX = 16;
 
-    private final TransactionSettings settings;
+    private TransactionSettings settings;
     private final TransactionQuota quota;
     private final TransactionalIds ids;
     /** When each ongoing transaction times out. */
@@ -65,6 +65,11 @@ public final class TransactionCore {
         this.settings = settings;
         this.quota = quota;
         this.ids = new TransactionalIds(quota);
+    }
+
+    /** Applies to the decisions from now on. A producer keeps the timeout with which it started. */
+    public void configure(TransactionSettings updated) {
+        settings = updated;
     }
 
     /** @throws IllegalArgumentException if the record is not a transactional id's */

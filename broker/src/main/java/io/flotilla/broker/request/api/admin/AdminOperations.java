@@ -11,6 +11,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.ExpiryHold;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
@@ -86,9 +87,8 @@ final class AdminOperations {
     private final ControllerForwarder controller;
     private final RevisionWaiter revisions;
     private final Supplier<MetadataImage> image;
-    private final DescribeConfigsHandler configs;
+    private final StaticBrokerConfig configs;
     private final LoggerConfigs loggers;
-    private final boolean deletesTopics;
     private final ReplicaVerifier verifier;
     private final DeleteRecordsHandler deletion;
     private final DescribeLogDirsHandler logDirs;
@@ -109,10 +109,7 @@ final class AdminOperations {
         this.revisions = revisions;
         this.image = image;
         this.loggers = new LoggerConfigs(configs.brokerId(), logLevels);
-        this.configs = new DescribeConfigsHandler(configs, loggers);
-        this.deletesTopics = configs.settings().stream()
-                .noneMatch(setting -> setting.key().equals("delete.topic.enable")
-                        && setting.value().equals("false"));
+        this.configs = configs;
         this.verifier = new ReplicaVerifier(peers, image, shareCoordinator);
         this.deletion = new DeleteRecordsHandler(peers, calls, loop);
         this.logDirs = new DescribeLogDirsHandler(peers, image);
@@ -144,9 +141,10 @@ final class AdminOperations {
     }
 
     CompletionStage<DeleteTopicsResponse> deleteTopics(DeleteTopicsRequest request, CallContext caller) {
-        if (!deletesTopics) {
+        if (configs.value(BrokerConfigKey.DELETE_TOPIC_ENABLE, image.get()).equals("false")) {
             return CompletableFuture.failedFuture(FlotillaError.notApplied(
-                            ErrorCode.TOPIC_DELETION_DISABLED, "this broker has delete.topic.enable=false")
+                            ErrorCode.TOPIC_DELETION_DISABLED,
+                            "topic deletion is disabled by delete.topic.enable=false")
                     .exception());
         }
         var forwarded = request.toBuilder()
@@ -253,11 +251,21 @@ final class AdminOperations {
     }
 
     CompletableFuture<DescribeConfigsResponse> describeConfigs(DescribeConfigsRequest request, CallContext caller) {
-        return revisions.read(request.getMinRevision(), caller, image -> configs.describe(request, image, caller));
+        return revisions.read(
+                request.getMinRevision(),
+                caller,
+                image -> new DescribeConfigsHandler(configs, loggers, image).describe(request, caller));
     }
 
     List<ConfigEntry> describeNewTopic(Map<String, String> overrides, MetadataImage image) {
-        return configs.topic(overrides, image).getEntriesList();
+        return new DescribeConfigsHandler(configs, loggers, image)
+                .topic(overrides)
+                .getEntriesList();
+    }
+
+    /** What topics inherit where no dynamic value is set. */
+    List<StaticBrokerConfig.Setting> staticTopicDefaults(MetadataImage image) {
+        return configs.at(image).topicDefaults();
     }
 
     CompletableFuture<ListPartitionReassignmentsResponse> listPartitionReassignments(

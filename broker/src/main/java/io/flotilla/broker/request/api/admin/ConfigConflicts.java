@@ -7,8 +7,10 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.CompactionSettings;
 import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.model.image.GroupTimeouts;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
@@ -18,6 +20,7 @@ import io.flotilla.proto.v1.ConfigChange;
 import io.flotilla.proto.v1.ConfigResourceType;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -26,8 +29,8 @@ import java.util.Set;
  * Rejects a min.compaction.lag.ms above max.compaction.lag.ms. Checked on the broker, because a new controller check
  * would change how old commands replay. If concurrent requests still cause a conflict, the minimum wins.
  *
- * <p>Also rejects a group's session timeout that does not exceed its heartbeat interval. Only brokers know the defaults
- * of those. The same holds for a limit of 0 connections per address without overrides.
+ * <p>Also rejects a group's session timeout that does not exceed its heartbeat interval, defaults that contradict
+ * {@link GroupTimeouts}, and a limit of 0 connections per address without overrides.
  */
 final class ConfigConflicts {
     private static final Set<String> KEYS =
@@ -53,8 +56,8 @@ final class ConfigConflicts {
                 alteration.getChangesList().stream().anyMatch(change -> KEYS.contains(change.getKey()));
             case CONFIG_RESOURCE_TYPE_BROKER ->
                 alteration.getChangesList().stream()
-                        .anyMatch(change ->
-                                change.getKey().matches("max\\.connections\\.per\\.ip.*|.*\\.compaction\\.lag\\.ms"));
+                        .anyMatch(change -> change.getKey()
+                                .matches("max\\.connections\\.per\\.ip.*|group\\..*|.*\\.compaction\\.lag\\.ms"));
             case CONFIG_RESOURCE_TYPE_GROUP -> true;
             default -> false;
         };
@@ -72,6 +75,7 @@ final class ConfigConflicts {
         String name = alteration.getResource().getName();
         if (alteration.getResource().getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER) {
             return brokerConflict(alteration, image.brokerConfigs())
+                    .or(() -> groupConflict(alteration, image))
                     .map(conflict -> FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, conflict));
         }
         if (alteration.getResource().getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP) {
@@ -94,7 +98,8 @@ final class ConfigConflicts {
 
     private static Optional<String> brokerConflict(ConfigAlteration alteration, BrokerConfigsImage image) {
         Integer broker = Ints.tryParse(alteration.getResource().getName());
-        Map<String, String> configs = new HashMap<>(image.of(BrokerConfigsImage.STATIC_LOCAL));
+        Map<String, String> configs = new HashMap<>(image.of(BrokerConfigsImage.STATIC_CONTROLLER));
+        configs.putAll(image.of(BrokerConfigsImage.STATIC_LOCAL));
         if (broker != null) {
             configs.putAll(image.of(BrokerConfigsImage.ALL));
         }
@@ -105,6 +110,21 @@ final class ConfigConflicts {
             return Optional.of(BrokerConfigKey.NO_ADDRESS_ALLOWED);
         }
         return CompactionSettings.conflict(Maps.toMap(KEYS, key -> configs.getOrDefault("log.cleaner." + key, "")));
+    }
+
+    /** A contradiction that the cluster already has must not block the change of another key. */
+    private static Optional<String> groupConflict(ConfigAlteration alteration, MetadataImage image) {
+        if (!ClusterSettings.isInForce(image)
+                || !alteration.getResource().getName().isEmpty()) {
+            return Optional.empty(); // the controller rejects these keys
+        }
+        Map<String, String> dynamic = altered(image.brokerConfigs().of(BrokerConfigsImage.ALL), alteration);
+        List<String> existing = GroupTimeouts.conflicts(key -> ClusterSettings.value(image, key));
+        return GroupTimeouts.conflicts(key -> dynamic.getOrDefault(
+                        key.key(), ClusterSettings.stored(image, key).orElse(key.defaultValue())))
+                .stream()
+                .filter(conflict -> !existing.contains(conflict))
+                .findFirst();
     }
 
     static Map<String, String> altered(Map<String, String> before, ConfigAlteration alteration) {

@@ -32,14 +32,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Handles DescribeConfigs: effective values and their sources, from the metadata and the static config. */
+/** Handles DescribeConfigs: effective values and their sources, from one metadata image and the static config. */
 final class DescribeConfigsHandler {
     private static final List<String> REPLICATION_FACTORS =
             List.of(BrokerConfigKey.DEFAULT_REPLICATION_FACTOR.key(), "offsets.topic.replication.factor");
-
-    private static final List<List<String>> UNITS = List.of(
-            List.of("log.retention.ms", "log.retention.minutes", "log.retention.hours"),
-            List.of("log.roll.ms", "log.roll.hours"));
 
     /** By the topic key that falls back to each. */
     private static final Map<String, String> BROKER_KEYS = Stream.of(BrokerConfigKey.values())
@@ -48,20 +44,21 @@ final class DescribeConfigsHandler {
 
     private final StaticBrokerConfig own;
     private final LoggerConfigs loggers;
+    private final MetadataImage image;
 
-    DescribeConfigsHandler(StaticBrokerConfig own, LoggerConfigs loggers) {
+    DescribeConfigsHandler(StaticBrokerConfig file, LoggerConfigs loggers, MetadataImage image) {
         this.loggers = loggers;
-        this.own = own;
+        this.own = file.at(image);
+        this.image = image;
     }
 
-    DescribeConfigsResponse describe(DescribeConfigsRequest request, MetadataImage image, CallContext caller) {
+    DescribeConfigsResponse describe(DescribeConfigsRequest request, CallContext caller) {
         DescribeConfigsResponse.Builder response = DescribeConfigsResponse.newBuilder();
         Map<String, List<ConfigEntry>> synonyms = new TreeMap<>();
         Function<String, List<ConfigEntry>> ofBrokerKey =
                 key -> synonyms.computeIfAbsent(key, same -> brokerSynonyms(key, image.brokerConfigs()));
         for (ConfigResource resource : request.getResourcesList()) {
-            DescribeConfigsResult.Builder result =
-                    describe(resource, image, caller).setResource(resource);
+            DescribeConfigsResult.Builder result = describe(resource, caller).setResource(resource);
             if (request.getIncludeSynonyms()
                     && resource.getType() != ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER_LOGGER) {
                 result.getEntriesBuilderList().forEach(entry -> addSynonyms(resource, entry, ofBrokerKey));
@@ -71,24 +68,22 @@ final class DescribeConfigsHandler {
         return response.build();
     }
 
-    private DescribeConfigsResult.Builder describe(ConfigResource resource, MetadataImage image, CallContext caller) {
+    private DescribeConfigsResult.Builder describe(ConfigResource resource, CallContext caller) {
         return switch (resource.getType()) {
             case CONFIG_RESOURCE_TYPE_TOPIC ->
                 image.topics()
                         .named(resource.getName())
-                        .map(topic -> topic(topic.configs(), image))
+                        .map(topic -> topic(topic.configs()))
                         .orElseGet(() -> refused(
                                 ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
                                 "there is no topic named '" + resource.getName() + "'"));
             case CONFIG_RESOURCE_TYPE_BROKER ->
-                resource.getName().isEmpty()
-                        ? everyBroker(image.brokerConfigs())
-                        : broker(resource.getName(), image, caller);
+                resource.getName().isEmpty() ? everyBroker(image.brokerConfigs()) : broker(resource.getName(), caller);
             case CONFIG_RESOURCE_TYPE_BROKER_LOGGER -> loggers.describe(resource);
             case CONFIG_RESOURCE_TYPE_GROUP ->
                 GroupConfigKey.validateGroup(resource.getName())
                         .map(invalid -> refused(ErrorCode.INVALID_REQUEST, invalid))
-                        .orElseGet(() -> group(resource.getName(), image));
+                        .orElseGet(() -> group(resource.getName()));
             default ->
                 refused(
                         ErrorCode.INVALID_REQUEST,
@@ -118,8 +113,10 @@ final class DescribeConfigsHandler {
     /** The values of a broker key and of its variants in other units, highest precedence first. */
     private List<ConfigEntry> brokerSynonyms(String key, BrokerConfigsImage configs) {
         List<ConfigEntry> found = new ArrayList<>();
-        for (String name :
-                UNITS.stream().filter(names -> names.contains(key)).findFirst().orElse(List.of(key))) {
+        for (String name : StaticBrokerConfig.UNITS.stream()
+                .filter(names -> names.contains(key))
+                .findFirst()
+                .orElse(List.of(key))) {
             Map<ConfigSource, @Nullable String> values = new EnumMap<>(ConfigSource.class);
             values.put(
                     ConfigSource.CONFIG_SOURCE_DYNAMIC_BROKER,
@@ -152,7 +149,7 @@ final class DescribeConfigsHandler {
         return found.stream().anyMatch(synonym -> synonym.getKey().equals(key)) ? found : List.of();
     }
 
-    DescribeConfigsResult.Builder topic(Map<String, String> overrides, MetadataImage image) {
+    DescribeConfigsResult.Builder topic(Map<String, String> overrides) {
         BrokerConfigsImage configs = image.brokerConfigs();
         DescribeConfigsResult.Builder result = DescribeConfigsResult.newBuilder();
         Map<String, ConfigEntry> entries = new TreeMap<>();
@@ -185,20 +182,26 @@ final class DescribeConfigsHandler {
         return result.addAllEntries(entries.values());
     }
 
-    private static DescribeConfigsResult.Builder group(String group, MetadataImage image) {
+    private DescribeConfigsResult.Builder group(String group) {
         Map<String, ConfigEntry.Builder> entries = new TreeMap<>();
         for (GroupConfigKey key : GroupConfigKey.values()) {
             entries.put(key.key(), entry(key.key(), key.defaultValue(), ConfigSource.CONFIG_SOURCE_DEFAULT));
         }
         image.brokerConfigs()
                 .groupDefaults()
-                .forEach((key, value) -> entries.put(key, entry(key, value, ConfigSource.CONFIG_SOURCE_STATIC_BROKER)));
+                .forEach((key, value) -> entries.put(key, entry(key, value, sourceOfGroupDefault(key))));
         image.groupOverrides(group)
                 .forEach((key, value) -> entries.put(key, entry(key, value, ConfigSource.CONFIG_SOURCE_DYNAMIC_GROUP)));
         entries.remove(DeadLetterPrincipal.KEY);
         DescribeConfigsResult.Builder result = DescribeConfigsResult.newBuilder();
         entries.values().forEach(result::addEntries);
         return result;
+    }
+
+    private ConfigSource sourceOfGroupDefault(String key) {
+        return image.brokerConfigs().of(BrokerConfigsImage.ALL).containsKey("group." + key)
+                ? ConfigSource.CONFIG_SOURCE_DYNAMIC_DEFAULT_BROKER
+                : ConfigSource.CONFIG_SOURCE_STATIC_BROKER;
     }
 
     private ConfigEntry clusterDefault(String name, BrokerConfigKey key, BrokerConfigsImage configs) {
@@ -226,9 +229,9 @@ final class DescribeConfigsHandler {
         return result;
     }
 
-    private DescribeConfigsResult.Builder broker(String name, MetadataImage image, CallContext caller) {
+    private DescribeConfigsResult.Builder broker(String name, CallContext caller) {
         if (!name.equals(Integer.toString(own.brokerId()))) {
-            return elsewhere(name, image, caller);
+            return elsewhere(name, caller);
         }
         Map<String, ConfigEntry> entries = new TreeMap<>();
         for (BrokerConfigKey key : BrokerConfigKey.values()) {
@@ -261,20 +264,20 @@ final class DescribeConfigsHandler {
                         entry(key, value, ConfigSource.CONFIG_SOURCE_DYNAMIC_BROKER)
                                 .build()));
         for (String key : REPLICATION_FACTORS) {
-            entries.computeIfPresent(key, (same, entry) -> resolveReplicationFactor(entry, image));
+            entries.computeIfPresent(key, (same, entry) -> resolveReplicationFactor(entry));
         }
         return DescribeConfigsResult.newBuilder().addAllEntries(entries.values());
     }
 
     /** Replaces 0 (automatic) with the effective replication factor, because tools pass the value to CreateTopics. */
-    private static ConfigEntry resolveReplicationFactor(ConfigEntry entry, MetadataImage image) {
+    private ConfigEntry resolveReplicationFactor(ConfigEntry entry) {
         int automatic = Math.max(1, image.defaultReplicationFactor());
         return entry.getValue().equals("0")
                 ? entry.toBuilder().setValue(Integer.toString(automatic)).build()
                 : entry;
     }
 
-    private DescribeConfigsResult.Builder elsewhere(String name, MetadataImage image, CallContext caller) {
+    private DescribeConfigsResult.Builder elsewhere(String name, CallContext caller) {
         Optional<BrokerRegistration> known = image.brokers().all().stream()
                 .filter(broker -> name.equals(Integer.toString(broker.brokerId())))
                 .findFirst();

@@ -62,11 +62,11 @@ record TieringChecks(AdminOperations operations, Supplier<MetadataImage> image) 
         dynamic.putAll(
                 ConfigConflicts.altered(stored.of(broker == null ? BrokerConfigsImage.ALL : broker), alteration));
         Map<String, String> defaults = new TreeMap<>();
-        for (var ofFile : operations.describeNewTopic(Map.of(), MetadataImage.EMPTY)) {
-            String key = "log." + ofFile.getKey();
-            String value = dynamic.getOrDefault(key, ofFile.getValue()).strip();
+        for (var ofFile : operations.staticTopicDefaults(image.get())) {
+            String key = "log." + ofFile.key();
+            String value = dynamic.getOrDefault(key, ofFile.value()).strip();
             if (key.matches(RETENTION_KEYS) && Longs.tryParse(value) != null) {
-                defaults.put(ofFile.getKey(), value);
+                defaults.put(ofFile.key(), value);
             }
         }
         return TieringRules.conflict(defaults)

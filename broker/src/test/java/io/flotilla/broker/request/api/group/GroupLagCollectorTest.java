@@ -65,7 +65,7 @@ class GroupLagCollectorTest {
             InternalTopic.OFFSETS, this::image, (broker, listener) -> "client" + broker + ":9092");
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
             new CoordinatorRuntime.Ports(1, List.of(shardLoop), loop, (partition, epoch) -> log, places),
-            GroupSettings.defaults(),
+            GroupSettings::defaults,
             List.of(new UniformAssignor()),
             GroupQuota.unlimited(),
             new RecordingTransactionClient());

@@ -38,7 +38,7 @@ class KafkaGroupApiTest {
                     loop,
                     (partition, epoch) -> new ScriptedLog(),
                     new CoordinatorLocator(InternalTopic.OFFSETS, () -> MetadataImage.EMPTY, (broker, listener) -> "")),
-            GroupSettings.defaults(),
+            GroupSettings::defaults,
             List.of(new UniformAssignor()),
             GroupQuota.unlimited(),
             new RecordingTransactionClient());

@@ -94,7 +94,7 @@ class GroupsServiceTest {
             InternalTopic.OFFSETS, this::image, (broker, listener) -> "client" + broker + ":9092");
     private final GroupCoordinatorService shards = new GroupCoordinatorService(
             new CoordinatorRuntime.Ports(1, List.of(shardLoop), loop, (partition, epoch) -> log, places),
-            GroupSettings.defaults(),
+            GroupSettings::defaults,
             List.of(new UniformAssignor()),
             GroupQuota.unlimited(),
             new RecordingTransactionClient());
@@ -113,7 +113,7 @@ class GroupsServiceTest {
             new RevisionWaiter(stage.applied(), loop, loop),
             this::image,
             new InternalTopicCreator.Environment(loop, () -> new UUID(8, 8)),
-            new InternalTopicCreator.Settings(1, 0));
+            () -> new InternalTopicCreator.Settings(1, 0));
     private final InProcessBroker broker = new InProcessBroker(GroupsService.definition(
             new GroupApi(
                     shards,

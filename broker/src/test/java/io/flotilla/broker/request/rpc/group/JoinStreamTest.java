@@ -50,7 +50,7 @@ class JoinStreamTest {
                                             InternalTopic.OFFSETS,
                                             () -> MetadataImage.EMPTY,
                                             (broker, listener) -> "")),
-                            GroupSettings.defaults(),
+                            GroupSettings::defaults,
                             List.of(new UniformAssignor()),
                             GroupQuota.unlimited(),
                             new RecordingTransactionClient()),

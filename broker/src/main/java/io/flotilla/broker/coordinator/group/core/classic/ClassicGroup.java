@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class ClassicGroup {
     private static final long NEVER = Long.MAX_VALUE;
 
-    private final ClassicSettings settings;
-    private final long initialDelayNanos;
+    private ClassicSettings settings;
+    private long initialDelayNanos;
     private final ClassicMembers members = new ClassicMembers();
     /** The generation that a new coordinator would load. */
     private Generation stored;
@@ -54,6 +54,11 @@ public final class ClassicGroup {
         this.leader = stored.leader();
         this.emptySinceMs = stored.emptySinceMs();
         stored.members().forEach(member -> members.add(member, nowNanos));
+    }
+
+    public void configure(ClassicSettings updated, int initialDelayMs) {
+        settings = updated;
+        initialDelayNanos = TimeUnit.MILLISECONDS.toNanos(initialDelayMs);
     }
 
     public ClassicState state() {
