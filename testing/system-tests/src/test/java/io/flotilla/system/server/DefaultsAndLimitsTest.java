@@ -81,7 +81,7 @@ class DefaultsAndLimitsTest {
                 TIMEOUT,
                 () -> CLUSTER.node(BROKER)
                         .output()
-                        .contains("min.insync.replicas=3 is not in effect: the cluster default is 1"));
+                        .contains("has min.insync.replicas=3, but the cluster uses 1"));
     }
 
     @Test
