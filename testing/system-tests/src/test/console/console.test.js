@@ -161,7 +161,7 @@ test("under load the charts move, and a group shows its members and lag", async 
 });
 
 test("the overview shows the progress of a reassignment until it ends", async () => {
-  await cluster.flotilla("topics", "--create", "--topic=moved", "--replica-assignment=1");
+  await cluster.flotilla("topics", "--create", "--topic=moved", "--replica-assignment=1", "--config=min.insync.replicas=1");
   await cluster.flotilla("producer-perf-test", "--topic=moved", "--num-records=20000", "--record-size=1000", "--throughput=-1");
   writeFileSync(`${cluster.dir}/plan.json`, JSON.stringify({ version: 1, partitions: [{ topic: "moved", partition: 0, replicas: [2] }] }));
   const reassign = (...args) => cluster.flotilla("reassign-partitions", `--reassignment-json-file=${cluster.dir}/plan.json`, ...args);
@@ -177,7 +177,7 @@ test("a killed node shows on every page, and a partition says why it is unhealth
   await open("", 3);
   await see("Degraded: 1 topic with too few replicas");
   await see("single has 1 of 3 replicas");
-  await cluster.flotilla("configs", "--alter", "--topic=single", "--add-config=min.insync.replicas=1");
+  await cluster.flotilla("configs", "--alter", "--entity-type=topics", "--entity-name=single", "--add-config=min.insync.replicas=1");
   await see("Healthy");
   await cluster.kill("--node", "3");
   await see(`${cluster.http(3)} is not responding`);
