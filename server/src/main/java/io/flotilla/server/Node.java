@@ -112,7 +112,8 @@ final class Node implements AutoCloseable {
         NodeThreads threads = opened(new NodeThreads(faultHandler));
         NodeSecurity security = openSecurity(threads, clock);
         HttpApi httpApi = openHttp(threads, clock, security);
-        var reporter = new NodeReporter(config, clock, threads, security, pages::roles, pages::renderMetrics);
+        var reporter = new NodeReporter(
+                config, BuildInfo.describe(), clock, threads, security, pages::roles, pages::renderMetrics);
         List<ServerServiceDefinition> internal = new ArrayList<>(List.of(reporter.definition()));
         QuorumStartup quorum =
                 config.controller() ? QuorumStartup.begin(config, clock, threads, faultHandler, security) : null;

@@ -1,6 +1,5 @@
 package io.flotilla.server.diagnostics;
 
-import io.flotilla.server.BuildInfo;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.input.ErrorMessages;
 import java.lang.management.ManagementFactory;
@@ -20,16 +19,16 @@ final class NodeFiles {
 
     private NodeFiles() {}
 
-    static Map<String, String> of(NodeConfig config, String metrics) {
+    static Map<String, String> of(NodeConfig config, String version, String metrics) {
         return Map.of(
-                "version.txt", version(),
+                "version.txt", platform(version),
                 "config.txt", cut(settings(config.settings())),
                 "metrics.txt", cut(metrics).lines().map(Redaction::of).collect(Collectors.joining("\n", "", "\n")),
                 "threads.txt", cut(threads()));
     }
 
-    private static String version() {
-        return "Flotilla " + BuildInfo.describe() + "\nJava " + Runtime.version() + " ("
+    private static String platform(String version) {
+        return "Flotilla " + version + "\nJava " + Runtime.version() + " ("
                 + System.getProperty("java.vendor") + ")\n" + System.getProperty("os.name") + " "
                 + System.getProperty("os.version") + " " + System.getProperty("os.arch") + ", "
                 + Runtime.getRuntime().availableProcessors() + " processors\n";

@@ -10,7 +10,6 @@ import io.flotilla.proto.internal.v1.NodeReportServiceGrpc;
 import io.flotilla.proto.internal.v1.ReportNodeRequest;
 import io.flotilla.proto.internal.v1.ReportNodeResponse;
 import io.flotilla.proto.internal.v1.StaticConfigReport;
-import io.flotilla.server.BuildInfo;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.StaticConfigs;
 import io.flotilla.server.http.Health;
@@ -39,6 +38,7 @@ public final class NodeReporter {
     static final long TIMEOUT_MS = 2_500;
 
     private final NodeConfig config;
+    private final String version;
     private final Clock clock;
     private final NodeSecurity security;
     private final Supplier<List<Health.Role>> roles;
@@ -52,12 +52,14 @@ public final class NodeReporter {
     /** @param metricsPage may block */
     public NodeReporter(
             NodeConfig config,
+            String version,
             Clock clock,
             NodeThreads threads,
             NodeSecurity security,
             Supplier<List<Health.Role>> roles,
             Supplier<String> metricsPage) {
         this.config = config;
+        this.version = version;
         this.clock = clock;
         this.security = security;
         this.roles = roles;
@@ -72,7 +74,7 @@ public final class NodeReporter {
                         .build()));
         this.files = new SharedTask<>(() -> within(metricsPage, scrapes)
                 .exceptionally(failure -> "could not read the metrics: " + describe(failure))
-                .thenCompose(metrics -> within(() -> NodeFiles.of(config, metrics), dumps)));
+                .thenCompose(metrics -> within(() -> NodeFiles.of(config, version, metrics), dumps)));
     }
 
     private static <T> CompletableFuture<T> within(Supplier<T> task, Executor thread) {
@@ -172,7 +174,7 @@ public final class NodeReporter {
         }
         return ReportNodeResponse.newBuilder()
                 .setNodeId(config.nodeId())
-                .setVersion(BuildInfo.describe())
+                .setVersion(version)
                 .setStaticConfig(staticConfig)
                 .addAllFindings(findings.toList());
     }

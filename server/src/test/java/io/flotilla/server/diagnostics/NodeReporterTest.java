@@ -117,6 +117,6 @@ class NodeReporterTest {
         NodeConfig config = NodeConfig.of("test", ServerProperties.of("test", properties, Map.of()));
         var clock = new SystemClock();
         return new NodeReporter(
-                config, clock, threads, NodeSecurity.withoutTls(config.security(), clock), List::of, metrics);
+                config, "1.1.0", clock, threads, NodeSecurity.withoutTls(config.security(), clock), List::of, metrics);
     }
 }
