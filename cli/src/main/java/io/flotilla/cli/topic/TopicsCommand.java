@@ -68,8 +68,7 @@ public final class TopicsCommand implements Callable<Integer> {
 
         @Option(
                 names = "--alter",
-                description =
-                        "increase the partition count to --partitions, or change the --replication-factor and wait for it")
+                description = "increase the partition count to --partitions, or change the --replication-factor")
         private boolean alter;
 
         @Option(names = "--delete", description = "permanently delete the topic and its records")
