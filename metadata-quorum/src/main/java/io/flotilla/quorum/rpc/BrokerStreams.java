@@ -3,13 +3,17 @@ package io.flotilla.quorum.rpc;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.ListenerSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.BeginShutdownCommand;
 import io.flotilla.proto.internal.v1.BrokerHealth;
+import io.flotilla.proto.internal.v1.BrokerToFence;
 import io.flotilla.proto.internal.v1.Command;
+import io.flotilla.proto.internal.v1.FenceBrokersCommand;
 import io.flotilla.proto.internal.v1.HeartbeatRequest;
 import io.flotilla.proto.internal.v1.HeartbeatResponse;
 import io.flotilla.proto.internal.v1.LostReplica;
@@ -34,6 +38,7 @@ import org.slf4j.LoggerFactory;
  */
 final class BrokerStreams {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerStreams.class);
+    private static final String WEAK_LISTENER = "a client listener is weaker than the cluster requires";
     /** Bounds the size of one command; the remaining replicas follow once it is committed. */
     private static final int LOST_REPLICAS_PER_COMMAND_MAX = 10_000;
 
@@ -41,6 +46,8 @@ final class BrokerStreams {
     private final BrokerSessions sessions;
     private final BiPredicate<String, Command.Builder> submit;
     private final Map<Integer, BrokerStream> streams = new TreeMap<>();
+    private BrokerConfigsImage checkedConfigs = BrokerConfigsImage.EMPTY;
+    private List<Integer> closedBrokers = List.of();
 
     /** @param submit submits a command; returns false if one with the same purpose is in flight */
     BrokerStreams(CommittedMetadata metadata, BrokerSessions sessions, BiPredicate<String, Command.Builder> submit) {
@@ -178,6 +185,10 @@ final class BrokerStreams {
             if (submit.test("the shutdown of broker " + id, shutdown(broker))) {
                 LOG.info("broker {} requested a controlled shutdown; moving its partition leaderships", id);
             }
+        } else if ((!broker.fenced() || readyToServe(state, broker)) && hasClosedListener(id)) {
+            if (!broker.fenced() && submit.test("the fencing of broker " + id, fencing(broker))) {
+                LOG.warn("fencing broker {}: {}", id, WEAK_LISTENER);
+            }
         } else if (readyToServe(state, broker)) {
             if (submit.test("the unfencing of broker " + id, unfencing(broker))) {
                 LOG.info("unfencing broker {} (epoch {}): it has caught up", id, broker.epoch());
@@ -198,6 +209,25 @@ final class BrokerStreams {
                 .setBeginShutdown(BeginShutdownCommand.newBuilder()
                         .setBrokerId(broker.brokerId())
                         .setBrokerEpoch(broker.epoch()));
+    }
+
+    @SuppressWarnings("ReferenceEquality") // images share their unchanged parts
+    private boolean hasClosedListener(int broker) {
+        MetadataImage image = metadata.image();
+        if (image.brokerConfigs() != checkedConfigs) {
+            checkedConfigs = image.brokerConfigs();
+            closedBrokers = ListenerSettings.keptFenced(image);
+        }
+        return closedBrokers.contains(broker);
+    }
+
+    private static Command.Builder fencing(BrokerRegistration broker) {
+        return Command.newBuilder()
+                .setFenceBrokers(FenceBrokersCommand.newBuilder()
+                        .addBrokers(BrokerToFence.newBuilder()
+                                .setBrokerId(broker.brokerId())
+                                .setBrokerEpoch(broker.epoch())
+                                .setReason(WEAK_LISTENER)));
     }
 
     private static Command.Builder unfencing(BrokerRegistration broker) {

@@ -41,6 +41,7 @@ public record ConfigDrift(
                 String effective = ClusterSettings.value(image, key);
                 String stored = ClusterSettings.stored(image, key).orElse(key.defaultValue());
                 file.value(key)
+                        .filter(value -> !SecurityDrift.isOverridden(file, key))
                         .filter(value -> !value.equals(stored) && !value.equals(effective))
                         .ifPresent(value -> drift.add(new ConfigDrift(
                                 key, file.nodeId(), value, effective, true, lacking(files, key, value))));

@@ -60,8 +60,11 @@ public final class StoreSettings {
                 store(draft, key, now);
             } else if (founding && hasMajority(files, key, now)) {
                 store(draft, key, now);
+            } else if (previous.isEmpty() && before.partitionCount() == 0 && mostBrokersSecure(files, key, now)) {
+                store(draft, key, now);
             }
         }
+        StoreListeners.register(draft, files, previous.orElse(file.withoutValues()), file, keptStorage);
         BrokerConfigs.adjustTopics(draft, before);
     }
 
@@ -110,11 +113,20 @@ public final class StoreSettings {
         return 2 * voters.stream().filter(file -> file.value(key).equals(value)).count() > voters.size();
     }
 
+    /** In a new cluster, a first broker whose file lacks a security key must not leave the others without it. */
+    private static boolean mostBrokersSecure(List<StaticConfig> files, BrokerConfigKey key, Optional<String> value) {
+        List<StaticConfig> brokers = files.stream().filter(StaticConfig::broker).toList();
+        long same =
+                brokers.stream().filter(file -> file.value(key).equals(value)).count();
+        return key.isSecurityKey() && value.isPresent() && 2 * same > brokers.size();
+    }
+
     /** Stores the values of files that have no {@link ConfigDifference}, in the upgrade to feature level 17. */
     static void seed(Draft draft, List<StaticConfig> files) {
         TopicsImage before = draft.image().topics();
         files.forEach(file -> replace(draft, file.nodeId(), file.entries()));
         ClusterSettings.KEYS.forEach(key -> store(draft, key, ConfigDifference.agreed(files, key)));
+        StoreListeners.seed(draft, files);
         BrokerConfigs.adjustTopics(draft, before);
     }
 
@@ -141,7 +153,9 @@ public final class StoreSettings {
     /** Keeps the last node's entry, without which the stored values would not be in force. */
     static void unregister(Draft draft, int nodeId) {
         if (StaticConfig.allIn(draft.image()).size() > 1) {
+            Optional<StaticConfig> gone = StaticConfig.of(draft.image(), nodeId);
             replace(draft, nodeId, Map.of());
+            gone.ifPresent(file -> StoreListeners.leave(draft, file));
         }
     }
 

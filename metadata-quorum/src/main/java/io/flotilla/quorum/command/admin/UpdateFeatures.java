@@ -25,7 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Raises the feature level to one that every registered broker supports. It is never lowered: the log holds commands,
@@ -109,13 +109,14 @@ final class UpdateFeatures {
             return refused(level + ", but brokers " + silent + " did not send theirs. Start or decommission them, and"
                     + " repeat the upgrade" + stay);
         }
-        List<ConfigDifference> differences = ConfigDifference.among(files);
+        List<String> differences = Stream.concat(
+                        ConfigDifference.among(files).stream().map(ConfigDifference::description),
+                        StoreListeners.differences(files).stream())
+                .toList();
         return differences.isEmpty()
                 ? Optional.empty()
                 : refused(level + ", but the nodes' server.properties differ: "
-                        + differences.stream()
-                                .map(ConfigDifference::description)
-                                .collect(Collectors.joining("; "))
+                        + String.join("; ", differences)
                         + ". Give each key one value in all files, restart the nodes whose files changed, and repeat"
                         + " the upgrade" + stay);
     }
