@@ -169,8 +169,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
      */
     private void awaitAdmission(int pollsLeft) {
         ConnectionQuotas.Excess excess = ConnectionQuotas.excess(channel);
-        muted = excess != null || !broker.security().caughtUp().getAsBoolean();
-        if (excess != null && !excess.waits()) {
+        boolean caughtUp = broker.security().caughtUp().getAsBoolean();
+        Optional<String> refusal = broker.security().closedBecause().get();
+        muted = excess != null || !caughtUp || refusal.isPresent();
+        if (refusal.isPresent() || (excess != null && !excess.waits())) {
+            refusal.ifPresent(this::warnClosing);
             execute(this::close);
         } else if (muted && pollsLeft == 0) {
             warnClosing(ClientSecurity.NOT_CAUGHT_UP.message());
@@ -387,7 +390,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
      */
     private CallContext admit(int requestBytes) {
         var caller = CallContext.ofClient(
-                session.principal(), clientId, host, broker.security().listener());
+                        session.principal(), clientId, host, broker.security().listener())
+                .withSource(session.source());
         broker.security().admit(channel, caller);
         if (lastWasProduce) {
             mute(broker.security().quotas().record(caller, QuotaKey.Type.PRODUCER_BYTE_RATE, requestBytes));

@@ -5,6 +5,7 @@ import io.flotilla.broker.request.security.Authenticator;
 import io.flotilla.broker.request.security.Identity;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.model.call.PrincipalSource;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.Acl;
@@ -13,6 +14,7 @@ import io.netty.channel.Channel;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import javax.security.sasl.SaslException;
@@ -95,6 +97,10 @@ final class SaslSession {
                     .exception();
         }
         return known.principal();
+    }
+
+    Optional<PrincipalSource> source() {
+        return Optional.ofNullable(identity).flatMap(Identity::source);
     }
 
     SaslHandshakeResponseData handshake(KafkaRequest request) {

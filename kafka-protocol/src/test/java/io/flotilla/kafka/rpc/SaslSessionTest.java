@@ -154,9 +154,10 @@ class SaslSessionTest {
     }
 
     private SaslSession session(long reauthMs) throws NoSuchAlgorithmException {
-        TokenVerifier tokens = token -> {
+        TokenVerifier tokens = (token, userClaim) -> {
             int dot = token.indexOf('.');
-            return new TokenVerifier.Claims(token.substring(0, dot), Long.parseLong(token.substring(dot + 1)));
+            return new TokenVerifier.Claims(
+                    token.substring(0, dot), Long.parseLong(token.substring(dot + 1)), Map.of());
         };
         var authenticator = new Authenticator(
                 new Authenticator.Settings(true, List.of(BEARER, Authenticator.PLAIN, SCRAM.saslName())),
@@ -173,7 +174,8 @@ class SaslSessionTest {
                 authenticator,
                 Authorizer.DISABLED,
                 new ClientQuotas(Optional::empty, clock),
-                () -> true);
+                () -> true,
+                Optional::empty);
         return new SaslSession(security, channel, clock, reauthMs);
     }
 

@@ -1,6 +1,7 @@
 package io.flotilla.model.call;
 
 import io.flotilla.model.id.ClientListener;
+import java.util.Optional;
 
 /**
  * The caller, listener and deadline of a request.
@@ -12,6 +13,7 @@ import io.flotilla.model.id.ClientListener;
  * @param deadlineNanos on the clock of {@link io.flotilla.model.time.Clock#nanos()}; Long.MAX_VALUE for none
  * @param traceId the caller's trace id; may be empty
  * @param clientListener selects the broker addresses in responses
+ * @param source what the principal was derived from; empty for a password, and on the internal listener
  */
 public record CallContext(
         String principal,
@@ -20,7 +22,8 @@ public record CallContext(
         String listener,
         long deadlineNanos,
         String traceId,
-        ClientListener clientListener) {
+        ClientListener clientListener,
+        Optional<PrincipalSource> source) {
     /** Principal of a caller that did not authenticate. */
     public static final String ANONYMOUS = "anonymous";
 
@@ -29,6 +32,18 @@ public record CallContext(
 
     /** The listener of the HTTP API. */
     public static final String HTTP_LISTENER = "HTTP";
+
+    /** A caller whose principal depends on no setting. */
+    public CallContext(
+            String principal,
+            String clientId,
+            String host,
+            String listener,
+            long deadlineNanos,
+            String traceId,
+            ClientListener clientListener) {
+        this(principal, clientId, host, listener, deadlineNanos, traceId, clientListener, Optional.empty());
+    }
 
     /** A caller that gets the addresses of the brokers' default client listeners. */
     public CallContext(
@@ -55,6 +70,11 @@ public record CallContext(
     public CallContext until(long otherDeadlineNanos) {
         return deadlineNanos != Long.MAX_VALUE && deadlineNanos - otherDeadlineNanos < 0
                 ? this
-                : new CallContext(principal, clientId, host, listener, otherDeadlineNanos, traceId, clientListener);
+                : new CallContext(
+                        principal, clientId, host, listener, otherDeadlineNanos, traceId, clientListener, source);
+    }
+
+    public CallContext withSource(Optional<PrincipalSource> other) {
+        return new CallContext(principal, clientId, host, listener, deadlineNanos, traceId, clientListener, other);
     }
 }

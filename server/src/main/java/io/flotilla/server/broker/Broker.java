@@ -43,6 +43,7 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.wire.StaticConfigMessages;
 import io.flotilla.proto.internal.v1.KvRequest;
 import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import io.flotilla.proto.internal.v1.ProbeServiceGrpc;
@@ -144,7 +145,8 @@ public final class Broker {
                 FollowerSettings.of(base.voters),
                 base.applied,
                 new Feed(onFatal));
-        base.security.follow(this::currentImage);
+        base.security.follow(
+                this::currentImage, StaticConfigMessages.config(base.statics.report()), base.applied::image);
         this.services = new BrokerServices(
                 base, engine, groups, transactions, new KvStoreClient(kvRouter, base.clock), watch, rpc, remote);
         base.applied.addListeners(change -> services.gatewayChannels.abortCallsToFenced(
@@ -167,6 +169,7 @@ public final class Broker {
                 base.incarnation,
                 base.statics,
                 new SettingsWarnings(base.effective),
+                change -> base.security.onChange(change.before(), change.after()),
                 peerClocks);
     }
 

@@ -434,7 +434,8 @@ public final class BrokerRole implements AutoCloseable {
         Map<String, Long> details = new LinkedHashMap<>();
         details.put("epoch", epoch);
         details.put("metadataRevision", base.image.get().revision());
-        return new Health.Role("broker", stalled.orElse(notReadyReason), details);
+        return new Health.Role(
+                "broker", stalled.or(base.security::closedListener).orElse(notReadyReason), details);
     }
 
     public MetadataImage image() {

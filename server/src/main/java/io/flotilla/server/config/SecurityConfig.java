@@ -11,6 +11,10 @@ import io.flotilla.kafka.security.PrincipalRules;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.ListenerSettings;
+import io.flotilla.model.image.ListenerSettings.Protection;
+import io.flotilla.model.image.SecurityDrift;
+import io.flotilla.server.input.ErrorMessages;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,6 +38,8 @@ import javax.security.auth.x500.X500Principal;
  * @param nodeSubject the attributes that mark a node's certificate, in the form of RFC 2253
  * @param tlsHosts for all stores in use, the hosts that their listeners advertise
  * @param certificateLogin whether a client certificate can replace SASL on a SASL_SSL listener
+ * @param acls those of this node's file, which the cluster's replace from feature level 17
+ * @param overridesSuperUsers whether super.users comes from the command line
  */
 public record SecurityConfig(
         Protocols protocols,
@@ -44,7 +50,8 @@ public record SecurityConfig(
         Map<Stores, Set<String>> tlsHosts,
         boolean certificateLogin,
         Optional<Jwks> jwks,
-        Authorizer.Settings acls) {
+        Authorizer.Settings acls,
+        boolean overridesSuperUsers) {
     static final String AUTHORIZER = BrokerConfigKey.AUTHORIZER;
 
     private static final String LOOPBACK = "localhost|127\\..*|::1|\\[::1]";
@@ -190,10 +197,52 @@ public record SecurityConfig(
                 tlsHosts,
                 properties.flag(ServerKey.SASL_CERTIFICATE_LOGIN_ENABLE),
                 jwks(properties),
-                new Authorizer.Settings(
-                        !properties.text(ServerKey.AUTHORIZER_CLASS_NAME).isEmpty(),
-                        Set.copyOf(split(properties.text(ServerKey.SUPER_USERS), ';')),
-                        properties.flag(ServerKey.ALLOW_EVERYONE_IF_NO_ACL_FOUND)));
+                acls(key -> properties.text(ServerKey.named(key.key()).orElseThrow())),
+                properties.isOverridden(ServerKey.SUPER_USERS));
+    }
+
+    /** @param values gives the value of a security key */
+    public static Authorizer.Settings acls(Function<BrokerConfigKey, String> values) {
+        return new Authorizer.Settings(
+                !values.apply(BrokerConfigKey.AUTHORIZER_CLASS_NAME).isEmpty(),
+                Set.copyOf(split(values.apply(BrokerConfigKey.SUPER_USERS), ';')),
+                Boolean.parseBoolean(values.apply(BrokerConfigKey.ALLOW_EVERYONE_IF_NO_ACL_FOUND)));
+    }
+
+    /** What is wrong with a value of a key that holds principal rules. */
+    public static Optional<String> rulesDefect(BrokerConfigKey key, String value) {
+        Optional<String> defect = switch (key) {
+            case SSL_PRINCIPAL_MAPPING_RULES -> subjectRulesDefect(value);
+            case SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES -> kerberosRulesDefect(value);
+            default -> Optional.empty();
+        };
+        return defect.map(problem -> key.key() + " " + ErrorMessages.excerpt(problem));
+    }
+
+    /** What a broker registers about its listeners besides their rules; see {@link ListenerSettings}. */
+    Map<String, String> report(boolean servesHttp) {
+        Map<String, ListenerSecurity> byName = new TreeMap<>();
+        clients.forEach((listener, security) -> byName.put(listener.name(), security));
+        if (servesHttp) {
+            byName.put(ListenerSettings.HTTP, http);
+        }
+        Map<String, String> report = new TreeMap<>();
+        byName.forEach((name, listener) -> {
+            // During a migration, a TLS listener also accepts anonymous clients in plaintext.
+            boolean encrypts = listener.protocol().isTls() && !protocols.acceptsPlaintext();
+            boolean logins =
+                    listener.protocol().isSasl() || listener.clientAuth().equals("required");
+            boolean authenticates = listener.protocol() == Protocol.SASL_PLAINTEXT || (encrypts && logins);
+            report.put(Protection.ENCRYPTION.entry(name), Boolean.toString(encrypts));
+            report.put(Protection.AUTHENTICATION.entry(name), Boolean.toString(authenticates));
+        });
+        if (protocols.acceptsPlaintext()) {
+            report.put(ListenerSettings.MIGRATION_PHASE, protocols.migrationPhase());
+        }
+        if (overridesSuperUsers) {
+            report.put(SecurityDrift.OVERRIDE, "true");
+        }
+        return report;
     }
 
     private static Optional<Jwks> jwks(ServerProperties properties) {
@@ -270,7 +319,7 @@ public record SecurityConfig(
 
     /** What the key needs in order to have an effect; empty if it has one. */
     private String missingFor(ServerKey key, boolean broker) {
-        if (key.key().matches("ssl\\..*|security\\..*") && !usesTls()) {
+        if (key.key().startsWith("ssl.") && !usesTls()) {
             return "an SSL or SASL_SSL listener";
         }
         if (key.key().startsWith("sasl.") && !usesSasl() && broker) {
@@ -279,7 +328,10 @@ public record SecurityConfig(
         if (ListenerKey.KERBEROS_KEYS.contains(key) && kerberos().isEmpty() && broker) {
             return "GSSAPI in " + MECHANISMS.key();
         }
-        return key == ServerKey.SUPER_USERS && !acls.enabled() ? ServerKey.AUTHORIZER_CLASS_NAME.key() : "";
+        // An override is for an emergency, in which the authorizer may be the cluster's.
+        return key == ServerKey.SUPER_USERS && !acls.enabled() && !overridesSuperUsers
+                ? ServerKey.AUTHORIZER_CLASS_NAME.key()
+                : "";
     }
 
     /** A misspelled name must not leave a listener without the security that was meant for it. */

@@ -27,6 +27,7 @@ import java.util.function.UnaryOperator;
  */
 public final class ServerProperties {
     private static final String BROKER_ID = "broker.id";
+    private static final String COMMAND_LINE = "command line: ";
 
     /** An earlier version ignored these keys, so an invalid value must not stop an upgraded node. */
     private static final Set<ServerKey> FORMERLY_IGNORED = EnumSet.of(
@@ -83,7 +84,7 @@ public final class ServerProperties {
                     .filter(ServerKey::isSecret)
                     .forEach(key -> properties.problems.add("command line: every user can read " + key.key()
                             + " there; put it in the file, or in " + key.environmentVariable()));
-            renamed.keySet().forEach(name -> prefixes.put(name, "command line: "));
+            renamed.keySet().forEach(name -> prefixes.put(name, COMMAND_LINE));
             addEnvironment(environment, entries, prefixes);
             Map<String, String> resolved = properties.resolve(entries, prefixes, environment);
             StorageBootstrap.addTo(resolved);
@@ -274,6 +275,11 @@ public final class ServerProperties {
     /** Whether the file, the command line or the environment sets the key. */
     public boolean isGiven(ServerKey key) {
         return origins.containsKey(key);
+    }
+
+    /** Whether the value comes from --override. */
+    boolean isOverridden(ServerKey key) {
+        return COMMAND_LINE.equals(origins.get(key));
     }
 
     public String text(ServerKey key) {

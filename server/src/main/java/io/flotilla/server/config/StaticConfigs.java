@@ -8,7 +8,9 @@ import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.ConfigDrift;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.model.image.ListenerSettings;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.SecurityDrift;
 import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.wire.StaticConfigMessages;
@@ -84,6 +86,13 @@ public final class StaticConfigs implements MetadataListener {
                                         Long.toString(config.storage().logs().segmentMs());
                                     default -> key.validValues().type().normalize(value);
                                 })));
+        if (config.broker()) {
+            values.putAll(config.security().report(config.listeners().http().isPresent()));
+            config.settings().stream()
+                    .filter(setting -> ListenerSettings.RULES.stream()
+                            .anyMatch(key -> setting.key().endsWith("." + key.key())))
+                    .forEach(prefixed -> values.put(prefixed.key(), prefixed.value()));
+        }
         return values;
     }
 
@@ -145,7 +154,11 @@ public final class StaticConfigs implements MetadataListener {
             Stream<String> drift = ConfigDrift.in(image).stream()
                     .filter(one -> one.nodeId() == nodeId)
                     .map(one -> "Config drift: " + one.description() + "; " + one.remedy());
-            logOnce(Stream.concat(drift, overridden(image)).toList());
+            Stream<String> security = SecurityDrift.in(image).stream()
+                    .filter(one -> one.nodeId() == nodeId)
+                    .map(one -> "Config drift: " + one.description() + "; " + one.remedy());
+            logOnce(Stream.concat(Stream.concat(drift, security), overridden(image))
+                    .toList());
         }
     }
 

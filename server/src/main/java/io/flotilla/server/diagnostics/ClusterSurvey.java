@@ -8,6 +8,7 @@ import io.flotilla.model.image.ConfigDifference;
 import io.flotilla.model.image.ConfigDrift;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.SecurityDrift;
 import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
@@ -153,6 +154,9 @@ record ClusterSurvey(
     private void checkDrift(Findings findings) {
         if (ClusterSettings.isInForce(image)) {
             for (ConfigDrift drift : ConfigDrift.in(image)) {
+                findings.add(Problem.CONFIG_DRIFT, () -> drift.description() + "; " + drift.remedy());
+            }
+            for (SecurityDrift drift : SecurityDrift.in(image)) {
                 findings.add(Problem.CONFIG_DRIFT, () -> drift.description() + "; " + drift.remedy());
             }
         } else if (image.bootstrapped()) {

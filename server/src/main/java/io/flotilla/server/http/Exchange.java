@@ -114,19 +114,20 @@ public final class Exchange {
         Runnable resume = () -> run(() -> {
             Identity identity = pending.join();
             var caller = new CallContext(
-                    identity.principal(),
-                    clientId(),
-                    remoteAddress().getHostAddress(),
-                    CallContext.HTTP_LISTENER,
-                    Long.MAX_VALUE,
-                    "");
-            if (!identity.equals(Identity.ANONYMOUS)) {
-                every(Identity.CHECK_INTERVAL_MS, () -> {
-                    if (!identity.isValid()) {
-                        failStream(FlotillaError.notApplied(ErrorCode.NETWORK_EXCEPTION, Identity.EXPIRED));
-                    }
-                });
-            }
+                            identity.principal(),
+                            clientId(),
+                            remoteAddress().getHostAddress(),
+                            CallContext.HTTP_LISTENER,
+                            Long.MAX_VALUE,
+                            "")
+                    .withSource(identity.source());
+            every(
+                    Identity.CHECK_INTERVAL_MS,
+                    () -> connection
+                            .security
+                            .revocation(identity)
+                            .ifPresent(reason ->
+                                    failStream(FlotillaError.notApplied(ErrorCode.NETWORK_EXCEPTION, reason))));
             next.accept(caller);
         });
         if (pending.isDone()) {

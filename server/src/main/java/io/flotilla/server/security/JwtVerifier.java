@@ -21,8 +21,10 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.server.config.SecurityConfig;
 import java.text.ParseException;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /** Verifies signed JWTs against a JWKS. */
@@ -47,7 +49,7 @@ final class JwtVerifier implements TokenVerifier {
         var claims = new DefaultJWTClaimsVerifier<SecurityContext>(
                 new HashSet<>(settings.audiences()),
                 new JWTClaimsSet.Builder().issuer(settings.issuer()).build(),
-                new HashSet<>(List.of("exp", settings.userClaim())),
+                new HashSet<>(List.of("exp")),
                 null);
         claims.setMaxClockSkew(settings.clockSkewSeconds());
         processor.setJWTClaimsSetVerifier(claims);
@@ -55,20 +57,21 @@ final class JwtVerifier implements TokenVerifier {
 
     @Override
     @SuppressWarnings("JavaUtilDate") // the type of the library's API
-    public Claims verify(String token) {
+    public Claims verify(String token, String userClaim) {
         try {
             if (!(JWTParser.parse(token) instanceof SignedJWT signed)) {
                 throw Authenticator.failed("the token is not signed");
             }
             JWTClaimsSet claims = processor.process(signed, null);
-            String user = Strings.nullToEmpty(claims.getStringClaim(settings.userClaim()));
+            String user = Strings.nullToEmpty(claims.getStringClaim(userClaim));
             if (user.isEmpty() || user.length() > USER_CHARS_MAX) {
                 throw Authenticator.failed(
-                        "the token's " + settings.userClaim() + " must have 1 to " + USER_CHARS_MAX + " characters");
+                        "the token's " + userClaim + " must have 1 to " + USER_CHARS_MAX + " characters");
             }
             return new Claims(
                     user,
-                    claims.getExpirationTime().getTime() + TimeUnit.SECONDS.toMillis(settings.clockSkewSeconds()));
+                    claims.getExpirationTime().getTime() + TimeUnit.SECONDS.toMillis(settings.clockSkewSeconds()),
+                    names(claims));
         } catch (ParseException e) {
             throw Authenticator.failed("the token is not a valid JWT");
         } catch (KeySourceException e) {
@@ -78,5 +81,15 @@ final class JwtVerifier implements TokenVerifier {
         } catch (BadJOSEException | JOSEException e) {
             throw Authenticator.failed("the token was rejected: " + e.getMessage());
         }
+    }
+
+    private static Map<String, String> names(JWTClaimsSet claims) {
+        Map<String, String> names = new HashMap<>();
+        claims.getClaims().forEach((claim, value) -> {
+            if (value instanceof String text && !text.isEmpty() && text.length() <= USER_CHARS_MAX) {
+                names.put(claim, text);
+            }
+        });
+        return names;
     }
 }

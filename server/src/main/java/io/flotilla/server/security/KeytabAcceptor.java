@@ -31,7 +31,7 @@ public final class KeytabAcceptor implements KerberosAcceptor {
     private final String service;
     private final File file;
     private final KeyTab keytab;
-    private final PrincipalMapper rules;
+    private final ParsedRules mappers;
 
     private KeytabAcceptor(SecurityConfig.Kerberos config) {
         KerberosJaas jaas = KerberosJaas.load(config.listener(), config.jaas().value());
@@ -44,7 +44,8 @@ public final class KeytabAcceptor implements KerberosAcceptor {
         this.service = jaas.principal().split("/", 2)[0];
         this.file = new File(jaas.keyTab().replaceFirst("(?i)^FILE:", "")).getAbsoluteFile();
         this.keytab = KeyTab.getInstance(principal, file);
-        this.rules = PrincipalRules.forKerberos(config.rules(), realm.orElse(principal.getRealm()));
+        String defaultRealm = realm.orElse(principal.getRealm());
+        this.mappers = new ParsedRules(rules -> PrincipalRules.forKerberos(rules, defaultRealm), config.rules());
     }
 
     /** Throws IllegalArgumentException if the JAAS configuration or the keytab cannot be used. */
@@ -98,7 +99,7 @@ public final class KeytabAcceptor implements KerberosAcceptor {
     }
 
     @Override
-    public Optional<String> user(String name) {
-        return rules.user(name);
+    public PrincipalMapper mapper(String rules) {
+        return mappers.apply(rules);
     }
 }

@@ -14,7 +14,11 @@ import io.flotilla.client.internal.rpc.JvmNameResolverProvider;
 import io.flotilla.kafka.security.PrincipalRules;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.ClusterSettings;
+import io.flotilla.model.image.ListenerSettings;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.time.Clock;
 import io.flotilla.quorum.raft.network.RaftTls;
 import io.flotilla.server.config.SecurityConfig;
@@ -37,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
@@ -54,6 +59,7 @@ public final class NodeSecurity implements MetricGroup {
     private final Map<ClientListener, SslContext> clientTls = new HashMap<>();
     private final Optional<SslContext> httpTls;
     private final Optional<JwksCache> jwks;
+    private final EffectiveSecurity effective;
     private final Authorizer authorizer;
     private final Map<ClientListener, ClientSecurity> clients = new HashMap<>();
     private final ClientSecurity http;
@@ -70,10 +76,16 @@ public final class NodeSecurity implements MetricGroup {
         for (SecurityConfig.Stores stores : config.tlsHosts().keySet()) {
             tls.put(stores, new NodeTls(config, stores, clock));
         }
-        AuditLog audit = config.usesTls() || config.usesSasl() || config.acls().enabled()
-                ? AuditLog.toLogger(clock)
-                : Authorizer.DISABLED.audit();
-        this.authorizer = new Authorizer(config.acls(), this::metadata, audit);
+        this.effective = new EffectiveSecurity(config, this::metadata);
+        boolean secured = config.usesTls() || config.usesSasl();
+        AuditLog audit =
+                AuditLog.toLogger(clock, () -> secured || effective.current().enabled());
+        this.authorizer = new Authorizer(effective, this::metadata, audit);
+        if (config.overridesSuperUsers()) {
+            audit.overridden(
+                    BrokerConfigKey.SUPER_USERS,
+                    String.join(";", new TreeSet<>(config.acls().superUsers())));
+        }
         Supplier<List<X509Certificate>> authorities = () -> Optional.ofNullable(tls.get(config.stores()))
                 .map(NodeTls::authorities)
                 .orElse(List.of());
@@ -89,14 +101,16 @@ public final class NodeSecurity implements MetricGroup {
                     demands.mechanisms(),
                     config.certificateLogin(),
                     demands.protocol() == SecurityConfig.Protocol.SASL_PLAINTEXT,
-                    demands.protocol().isTls() ? PrincipalRules.forCertificates(demands.subjectRules()) : Optional::of,
+                    effective.rules(listener.name(), demands),
+                    new ParsedRules(PrincipalRules::forCertificates, demands.subjectRules()),
                     demands.kerberos().map(KeytabAcceptor::open));
             return new ClientSecurity(
                     listener,
                     new Authenticator(settings, this::metadata, authorizer, tokens, workers, clock),
                     authorizer,
                     quotas,
-                    this::isCaughtUp);
+                    this::isCaughtUp,
+                    () -> closedBecause(listener.name()));
         };
         for (var client : config.clients().entrySet()) {
             clients.put(client.getKey(), security.apply(client.getKey(), client.getValue()));
@@ -107,16 +121,28 @@ public final class NodeSecurity implements MetricGroup {
                                 .forGrpc(client.getValue().clientAuth()));
             }
         }
-        // With equal settings, HTTP shares the default listener's limit on failed logins.
-        this.http = config.clients().keySet().stream()
-                .filter(listener -> listener.isDefault()
-                        && config.http().equals(config.clients().get(listener)))
-                .map(this::clients)
-                .findFirst()
-                .orElseGet(() -> security.apply(ClientListener.DEFAULT, config.http()));
+        this.http = httpClients(security);
         this.httpTls = config.http().protocol().isTls()
                 ? Optional.of(tls(config.http().stores()).forHttp(config.http().clientAuth()))
                 : Optional.empty();
+    }
+
+    /** HTTP has the default listener's principal rules. With equal settings, it shares its limit on failed logins. */
+    private ClientSecurity httpClients(BiFunction<ClientListener, ListenerSecurity, ClientSecurity> security) {
+        ClientListener first = config.clients().keySet().stream().findFirst().orElse(ClientListener.DEFAULT);
+        boolean shared = config.http().equals(config.clients().get(first));
+        ClientSecurity base = shared ? clients(first) : security.apply(first, config.http());
+        return new ClientSecurity(
+                shared ? first : ClientListener.DEFAULT,
+                base.authenticator(),
+                base.authorizer(),
+                base.quotas(),
+                base.caughtUp(),
+                () -> closedBecause(ListenerSettings.HTTP));
+    }
+
+    private Optional<String> closedBecause(String listener) {
+        return Optional.ofNullable(effective.closedListeners().get(listener));
     }
 
     private NodeTls tls(SecurityConfig.Stores stores) {
@@ -135,6 +161,37 @@ public final class NodeSecurity implements MetricGroup {
     /** Sets the source of ACLs, users and quotas. It must be empty while its metadata may predate this process. */
     public void follow(Supplier<Optional<MetadataImage>> metadata) {
         source = metadata;
+    }
+
+    /**
+     * As {@link #follow(Supplier)}, on a broker.
+     *
+     * @param own what the broker registers with
+     * @param applied its latest metadata, however old
+     */
+    public void follow(Supplier<Optional<MetadataImage>> metadata, StaticConfig own, Supplier<MetadataImage> applied) {
+        effective.onBroker(own, applied);
+        follow(metadata);
+    }
+
+    /** Audits each change of the cluster's security keys. Call it on the metadata loop. */
+    public void onChange(MetadataImage before, MetadataImage after) {
+        if (isCaughtUp()
+                && ClusterSettings.isInForce(before)
+                && !before.brokerConfigs().equals(after.brokerConfigs())) {
+            for (BrokerConfigKey key : ClusterSettings.KEYS) {
+                String old = ClusterSettings.value(before, key);
+                String now = ClusterSettings.value(after, key);
+                if (key.isSecurityKey() && !old.equals(now)) {
+                    authorizer.audit().settingChanged(key, old, now);
+                }
+            }
+        }
+    }
+
+    /** Why a listener is closed, if one is weaker than the cluster requires. */
+    public Optional<String> closedListener() {
+        return effective.closedListeners().values().stream().findFirst();
     }
 
     /** Empty while the metadata may predate this process. */

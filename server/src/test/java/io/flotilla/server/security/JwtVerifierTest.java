@@ -27,6 +27,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
@@ -79,6 +80,16 @@ class JwtVerifierTest {
     @ValueSource(strings = {"JWT", "jwt", "application/jwt", "at+jwt", "application/at+jwt", "application/at+JWT"})
     void aTokenIsAcceptedWithEverySpellingOfTheJwtAndAccessTokenTypes(String type) throws Exception {
         assertThat(logIn(key, type)).isEqualTo("User:alice");
+    }
+
+    @Test
+    void theClusterChoosesTheClaimThatNamesTheUser() throws Exception {
+        String claim = "sasl.oauthbearer.sub.claim.name";
+        node.security.follow(() -> Optional.of(EffectiveSecurityTest.storing(Map.of(claim, "iss"))));
+        assertThat(logIn(key)).isEqualTo("User:issuer");
+
+        node.security.follow(() -> Optional.of(EffectiveSecurityTest.storing(Map.of(claim, "email"))));
+        assertThatThrownBy(() -> logIn(key)).hasMessageContaining("the token's email must have");
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.flotilla.broker.request.security.Identity;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.time.Clock;
@@ -19,6 +20,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -27,13 +29,15 @@ import org.jspecify.annotations.Nullable;
  * connection's event loop.
  *
  * @param caughtUp whether this node's metadata has caught up since its start
+ * @param closedBecause present while the listener is weaker than the cluster requires
  */
 public record ClientSecurity(
         ClientListener listener,
         Authenticator authenticator,
         Authorizer authorizer,
         ClientQuotas quotas,
-        BooleanSupplier caughtUp) {
+        BooleanSupplier caughtUp,
+        Supplier<Optional<String>> closedBecause) {
     /** Older metadata would report existing topics, groups, configs and users as missing. */
     public static final FlotillaError NOT_CAUGHT_UP = FlotillaError.notApplied(
                     ErrorCode.LEADER_NOT_AVAILABLE,
@@ -41,6 +45,7 @@ public record ClientSecurity(
                             + " retry, or use another broker")
             .withRetryAfterMs(100);
 
+    private static final long CLOSED_RETRY_AFTER_MS = 100;
     private static final AttributeKey<Login> LOGIN = AttributeKey.valueOf(ClientSecurity.class, "login");
     private static final AttributeKey<AtomicReference<Optional<QuotaKey>>> COUNTED =
             AttributeKey.valueOf(ClientSecurity.class, "counted");
@@ -57,7 +62,22 @@ public record ClientSecurity(
                         settings, Optional::empty, Authorizer.DISABLED, Optional.empty(), Runnable::run, clock),
                 Authorizer.DISABLED,
                 new ClientQuotas(Optional::empty, clock),
-                () -> true);
+                () -> true,
+                Optional::empty);
+    }
+
+    /** Why a stream of this identity must end now, if it must. */
+    public Optional<String> revocation(Identity identity) {
+        return identity.isValid() ? closedBecause.get() : Optional.of(Identity.EXPIRED);
+    }
+
+    /** Retriable, so that the client tries another broker. */
+    private Optional<FlotillaException> closed() {
+        return closedBecause
+                .get()
+                .map(reason -> FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, reason)
+                        .withRetryAfterMs(CLOSED_RETRY_AFTER_MS)
+                        .exception());
     }
 
     public static String host(Channel channel) {
@@ -85,6 +105,10 @@ public record ClientSecurity(
      * @param header the request's {@code Authorization} header, which wins over a client certificate
      */
     public CompletableFuture<Identity> authenticate(Channel channel, @Nullable String header) {
+        Optional<FlotillaException> closed = closed();
+        if (closed.isPresent()) {
+            return CompletableFuture.failedFuture(closed.get());
+        }
         String credentials = header == null || mechanisms(channel).isEmpty() ? "" : header;
         Login last = channel.attr(LOGIN).get();
         if (last != null && last.header().equals(credentials) && isUsable(last.identity())) {
@@ -104,12 +128,16 @@ public record ClientSecurity(
     }
 
     /**
-     * Counts the connection against the quota of its latest caller. Throws a FlotillaException at the limit, and until
-     * the metadata has caught up.
+     * Counts the connection against the quota of its latest caller. Throws a FlotillaException at the limit, until the
+     * metadata has caught up, and while the listener is closed.
      */
     public void admit(Channel channel, CallContext caller) {
         if (!caughtUp.getAsBoolean()) {
             throw NOT_CAUGHT_UP.exception();
+        }
+        Optional<FlotillaException> refusal = closed();
+        if (refusal.isPresent()) {
+            throw refusal.get();
         }
         Optional<ClientQuotas.Quota> quota = quotas.find(caller, QuotaKey.Type.MAX_CONNECTIONS);
         AtomicReference<Optional<QuotaKey>> counted = channel.attr(COUNTED).get();

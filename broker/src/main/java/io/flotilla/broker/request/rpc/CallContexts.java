@@ -52,7 +52,8 @@ public final class CallContexts {
                     client.listener(),
                     deadlineNanos(nowNanos),
                     orEmpty(headers.get(TRACE)),
-                    client.clientListener());
+                    client.clientListener(),
+                    client.source());
         }
         byte[] forwarded =
                 listener.equals(BrokerRegistration.INTERNAL_LISTENER) ? headers.get(FORWARDED_PRINCIPAL) : null;

@@ -142,7 +142,8 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
                                     forged.error().message());
                     throw forged;
                 }
-                caller = CallContexts.of(identity.principal(), call, headers, security.listener());
+                caller = CallContexts.of(identity.principal(), call, headers, security.listener())
+                        .withSource(identity.source());
                 security.admit(control.channel(), caller);
             } catch (CompletionException | FlotillaException e) {
                 close(call, e);
@@ -151,13 +152,9 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
             service = new ThrottledCall(
                             call, caller, security.quotas(), control.channel().eventLoop())
                     .start(next, headers);
-            if (!identity.equals(Identity.ANONYMOUS)
-                    && !call.getMethodDescriptor().getType().serverSendsOneMessage()) {
-                Runnable check = () -> {
-                    if (!identity.isValid()) {
-                        control.refuse(ErrorCode.NETWORK_EXCEPTION, Identity.EXPIRED);
-                    }
-                };
+            if (!call.getMethodDescriptor().getType().serverSendsOneMessage()) {
+                Runnable check = () -> security.revocation(identity)
+                        .ifPresent(reason -> control.refuse(ErrorCode.NETWORK_EXCEPTION, reason));
                 expiryCheck = control.channel()
                         .eventLoop()
                         .scheduleWithFixedDelay(

@@ -7,10 +7,13 @@ import com.google.protobuf.TextFormat;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.AclBinding;
+import io.flotilla.proto.v1.AlterConfigsRequest;
+import io.flotilla.proto.v1.ConfigResourceType;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -18,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.LoggerFactory;
@@ -33,6 +37,7 @@ public final class AuditLog {
 
     private final Consumer<String> sink;
     private final Clock clock;
+    private final BooleanSupplier enabled;
     private final LongAdder denials = new LongAdder();
     private final LongAdder failedLogins = new LongAdder();
     private long second;
@@ -40,12 +45,29 @@ public final class AuditLog {
     private long suppressed;
 
     public AuditLog(Consumer<String> sink, Clock clock) {
+        this(sink, clock, () -> true);
+    }
+
+    private AuditLog(Consumer<String> sink, Clock clock, BooleanSupplier enabled) {
+        this.enabled = enabled;
         this.sink = sink;
         this.clock = clock;
     }
 
-    public static AuditLog toLogger(Clock clock) {
-        return new AuditLog(LoggerFactory.getLogger(LOGGER)::info, clock);
+    /** @param enabled while it is false, only events about security settings are logged */
+    public static AuditLog toLogger(Clock clock, BooleanSupplier enabled) {
+        return new AuditLog(LoggerFactory.getLogger(LOGGER)::info, clock, enabled);
+    }
+
+    /** The cluster has a new value of a security key, whether from a request or from the nodes' files. */
+    public void settingChanged(BrokerConfigKey key, String old, String now) {
+        sink.accept("event=setting key=" + key.key() + " old=" + quote(old, Integer.MAX_VALUE) + " new="
+                + quote(now, Integer.MAX_VALUE));
+    }
+
+    /** This node was started with its own value of a security key. */
+    public void overridden(BrokerConfigKey key, String value) {
+        sink.accept("event=override key=" + key.key() + " value=" + quote(value, Integer.MAX_VALUE));
     }
 
     void denied(CallContext caller, AclOperation operation, Resource resource) {
@@ -65,6 +87,11 @@ public final class AuditLog {
      * @param request must hold no secret
      */
     public <R> CompletableFuture<R> change(CallContext caller, Message request, CompletionStage<R> result) {
+        // Security changes are never truncated: each grant must be logged, and only admins can send them.
+        boolean security = isAboutSecurity(request);
+        if (!security && !enabled.getAsBoolean()) {
+            return result.toCompletableFuture();
+        }
         return result.toCompletableFuture().whenComplete((response, failure) -> {
             Set<String> errors = new TreeSet<>();
             if (failure == null) {
@@ -79,15 +106,26 @@ public final class AuditLog {
                     .emittingSingleLine(true)
                     .printToString(request)
                     .strip();
-            // Security changes are never truncated: each grant must be logged, and only admins can send them.
-            boolean security = request.getDescriptorForType()
-                    .getFile()
-                    .equals(AclBinding.getDescriptor().getFile());
             int charsMax = security ? Integer.MAX_VALUE : VALUE_CHARS_MAX;
             sink.accept("event=change " + describe(caller) + " action="
                     + request.getDescriptorForType().getName().replace("Request", "") + " result="
                     + (errors.isEmpty() ? "OK" : String.join(",", errors)) + " request=" + quote(text, charsMax));
         });
+    }
+
+    private boolean isAboutSecurity(Message request) {
+        if (request instanceof AlterConfigsRequest configs) {
+            return configs.getAlterationsList().stream()
+                    .filter(alteration ->
+                            alteration.getResource().getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER)
+                    .flatMap(alteration -> alteration.getChangesList().stream())
+                    .flatMap(change -> BrokerConfigKey.named(change.getKey()).stream())
+                    .anyMatch(BrokerConfigKey::isSecurityKey);
+        }
+        return enabled.getAsBoolean()
+                && request.getDescriptorForType()
+                        .getFile()
+                        .equals(AclBinding.getDescriptor().getFile());
     }
 
     private static void collectErrors(Object value, Set<String> errors) {
@@ -101,6 +139,9 @@ public final class AuditLog {
     }
 
     private synchronized void limited(Supplier<String> line) {
+        if (!enabled.getAsBoolean()) {
+            return;
+        }
         long now = TimeUnit.NANOSECONDS.toSeconds(clock.nanos());
         if (now != second) {
             second = now;

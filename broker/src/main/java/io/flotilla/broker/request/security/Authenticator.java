@@ -6,6 +6,7 @@ import com.google.common.io.BaseEncoding;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.ScramCredential;
@@ -20,6 +21,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
@@ -56,7 +59,7 @@ public final class Authenticator {
      * @param mechanisms the enabled SASL mechanisms; unless empty, a TLS client must authenticate
      * @param certificateLogin whether a client certificate can take the place of those mechanisms
      * @param plaintextLogin whether clients log in without TLS, as on a SASL_PLAINTEXT listener
-     * @param subjects ssl.principal.mapping.rules
+     * @param subjects parses ssl.principal.mapping.rules
      * @param kerberos present if clients can log in with GSSAPI
      */
     public record Settings(
@@ -64,10 +67,11 @@ public final class Authenticator {
             List<String> mechanisms,
             boolean certificateLogin,
             boolean plaintextLogin,
-            PrincipalMapper subjects,
+            ListenerRules rules,
+            Function<String, PrincipalMapper> subjects,
             Optional<KerberosAcceptor> kerberos) {
         public Settings(boolean requiresTls, List<String> mechanisms) {
-            this(requiresTls, mechanisms, true, false, Optional::of, Optional.empty());
+            this(requiresTls, mechanisms, true, false, ListenerRules.DEFAULTS, rules -> Optional::of, Optional.empty());
         }
     }
 
@@ -167,9 +171,8 @@ public final class Authenticator {
         long expiresAtMs = certificate.getNotAfter().getTime();
         String subject = certificate.getSubjectX500Principal().getName();
         try {
-            return new Identity(
-                    principal(subject, settings.subjects(), "ssl.principal.mapping.rules"),
-                    () -> clock.wallMs() <= expiresAtMs);
+            MappedPrincipal name = map(subject, settings.subjects(), BrokerConfigKey.SSL_PRINCIPAL_MAPPING_RULES);
+            return identity(name, () -> clock.wallMs() <= expiresAtMs, Identity.NEVER);
         } catch (FlotillaException e) {
             throw audited(host, e.error());
         }
@@ -182,19 +185,30 @@ public final class Authenticator {
 
     /** As in Kafka, the session outlives the ticket. Call it within {@link #attempt}. */
     public Identity ofTicket(String client) {
-        return new Identity(principal(client, kerberos(), "sasl.kerberos.principal.to.local.rules"), () -> true);
+        MappedPrincipal name = map(client, kerberos()::mapper, BrokerConfigKey.SASL_KERBEROS_PRINCIPAL_TO_LOCAL_RULES);
+        return identity(name, () -> true, Identity.NEVER);
+    }
+
+    private static Identity identity(MappedPrincipal name, BooleanSupplier unexpired, long expiresAtMs) {
+        return new Identity(
+                name.principal(), () -> unexpired.getAsBoolean() && name.isCurrent(), expiresAtMs, Optional.of(name));
     }
 
     /**
      * A mapped name is never a node's: the internal principal has no {@code User:} prefix, and ANONYMOUS, which is a
      * super user where nodes connect in plaintext, is refused.
      */
-    private static String principal(String name, PrincipalMapper rules, String key) {
-        String user = rules.user(name).orElseThrow(() -> failed("no rule of " + key + " maps " + name + " to a user"));
+    private MappedPrincipal map(String name, Function<String, PrincipalMapper> parser, BrokerConfigKey key) {
+        Function<String, Optional<String>> userByRules =
+                rules -> parser.apply(rules).user(name);
+        String rules = settings.rules().current(key);
+        String user = userByRules
+                .apply(rules)
+                .orElseThrow(() -> failed("no rule of " + key.key() + " maps " + name + " to a user"));
         if (user.equals("ANONYMOUS") || (user.isEmpty() && !name.isEmpty())) {
-            throw failed(key + " maps " + name + " to the reserved name '" + user + "'");
+            throw failed(key.key() + " maps " + name + " to the reserved name '" + user + "'");
         }
-        return Acl.USER + user;
+        return new MappedPrincipal(settings.rules(), key, userByRules, rules, user);
     }
 
     /** Checks an HTTP {@code Authorization} header, Basic or Bearer. */
@@ -329,11 +343,18 @@ public final class Authenticator {
     }
 
     private Identity checkToken(String token) {
+        BrokerConfigKey key = BrokerConfigKey.SASL_OAUTHBEARER_SUB_CLAIM_NAME;
+        String userClaim = settings.rules().current(key);
         TokenVerifier.Claims claims = tokens.filter(any -> mechanisms().contains(OAUTHBEARER))
                 .orElseThrow(() -> failed("this listener accepts no tokens; see sasl.oauthbearer.jwks.endpoint.url"))
-                .verify(token);
-        return new Identity(
-                Acl.USER + claims.subject(), () -> clock.wallMs() < claims.expiresAtMs(), claims.expiresAtMs());
+                .verify(token, userClaim);
+        var name = new MappedPrincipal(
+                settings.rules(),
+                key,
+                claim -> Optional.ofNullable(claims.names().get(claim)),
+                userClaim,
+                claims.subject());
+        return identity(name, () -> clock.wallMs() < claims.expiresAtMs(), claims.expiresAtMs());
     }
 
     /** Omits the user name, because people sometimes type their password into that field. */

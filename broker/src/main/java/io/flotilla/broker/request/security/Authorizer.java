@@ -6,6 +6,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
@@ -41,18 +42,56 @@ public final class Authorizer implements KvAuthorizer {
     /** Appended to an ACL's prefix to form a name that no more specific ACL matches. */
     private static final String ANY_SUFFIX = "\0";
 
-    private final Settings settings;
+    private final Source source;
     private final Supplier<Optional<MetadataImage>> metadata;
     private final AuditLog audit;
 
     /** @param allowsWithoutAcls whether everyone may use a resource that no ACL covers */
     public record Settings(boolean enabled, Set<String> superUsers, boolean allowsWithoutAcls) {}
 
-    /** @param metadata empty until this node has caught up with the metadata as of its start */
+    /** Where the settings come from. Thread-safe; never blocks. */
+    public interface Source {
+        /** The settings in force; the same instance until they change. */
+        Settings current();
+
+        /** The settings that this node would use with other metadata. */
+        default Settings at(MetadataImage image) {
+            return current();
+        }
+
+        /** What is wrong with a value of a security key, beyond what the controller checks. */
+        default Optional<String> defect(BrokerConfigKey key, String value) {
+            return Optional.empty();
+        }
+    }
+
+    /** What decides a principal's requests. Cached results stay valid while {@link #isSameAs} holds. */
+    public record Version(Settings settings, AclsImage acls) {
+        @SuppressWarnings("ReferenceEquality") // images share what has not changed
+        public boolean isSameAs(Version other) {
+            return settings == other.settings && acls == other.acls;
+        }
+    }
+
+    /** With settings that never change. */
     public Authorizer(Settings settings, Supplier<Optional<MetadataImage>> metadata, AuditLog audit) {
-        this.settings = settings;
+        this(() -> settings, metadata, audit);
+    }
+
+    /** @param metadata empty until this node has caught up with the metadata as of its start */
+    public Authorizer(Source source, Supplier<Optional<MetadataImage>> metadata, AuditLog audit) {
+        this.source = source;
         this.metadata = metadata;
         this.audit = audit;
+    }
+
+    /** Decides as this node would with other metadata. */
+    public Authorizer at(MetadataImage image) {
+        return new Authorizer(source.at(image), () -> Optional.of(image), audit);
+    }
+
+    public Optional<String> defect(BrokerConfigKey key, String value) {
+        return source.defect(key, value);
     }
 
     /** The principal of a {@link CallContext} as ACLs name it. */
@@ -61,11 +100,11 @@ public final class Authorizer implements KvAuthorizer {
     }
 
     public boolean isEnabled() {
-        return settings.enabled();
+        return source.current().enabled();
     }
 
     public boolean allowsWithoutAcls() {
-        return settings.allowsWithoutAcls();
+        return source.current().allowsWithoutAcls();
     }
 
     public AuditLog audit() {
@@ -74,6 +113,7 @@ public final class Authorizer implements KvAuthorizer {
 
     @Override
     public boolean isUnrestricted(String principal) {
+        Settings settings = source.current();
         return !settings.enabled()
                 || principal.equals(CallContext.INTERNAL)
                 || settings.superUsers().contains(principal(principal));
@@ -86,11 +126,12 @@ public final class Authorizer implements KvAuthorizer {
         }
     }
 
-    /** The ACLs that decide this principal's requests. Cached results stay valid while it is the same instance. */
-    public AclsImage aclsFor(String principal) {
-        return isUnrestricted(principal)
-                ? AclsImage.EMPTY
-                : metadata.get().map(image -> image.security().acls()).orElse(AclsImage.EMPTY);
+    public Version versionFor(String principal) {
+        return new Version(
+                source.current(),
+                isUnrestricted(principal)
+                        ? AclsImage.EMPTY
+                        : metadata.get().map(image -> image.security().acls()).orElse(AclsImage.EMPTY));
     }
 
     @Override
@@ -117,7 +158,7 @@ public final class Authorizer implements KvAuthorizer {
 
     private boolean decide(AclsImage acls, CallContext caller, AclOperation operation, Resource resource) {
         var patterns = acls.covering(resource);
-        boolean allowed = patterns.isEmpty() && settings.allowsWithoutAcls();
+        boolean allowed = patterns.isEmpty() && allowsWithoutAcls();
         for (var byPrincipal : patterns) {
             for (String principal : List.of(principal(caller.principal()), Acl.ANY_USER)) {
                 for (Acl acl : AclsImage.of(byPrincipal, principal)) {
@@ -183,7 +224,7 @@ public final class Authorizer implements KvAuthorizer {
     public boolean allowsAny(CallContext caller, AclOperation operation, Resource.Type type) {
         List<String> principals = List.of(principal(caller.principal()), Acl.ANY_USER);
         return isUnrestricted(caller.principal())
-                || settings.allowsWithoutAcls()
+                || allowsWithoutAcls()
                 || metadata.get().stream()
                         .flatMap(image -> image.security().acls().stream())
                         .filter(acl -> acl.pattern().type() == type && principals.contains(acl.principal()))

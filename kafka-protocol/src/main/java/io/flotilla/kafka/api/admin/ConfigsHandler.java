@@ -224,7 +224,7 @@ public record ConfigsHandler(KafkaContext context, KafkaRequest request, CallCon
                                 ConfigType.STRING));
     }
 
-    /** The old AlterConfigs replaces all of a resource's overrides. */
+    /** The old AlterConfigs replaces all of a resource's overrides. Omitting a security key does not remove it. */
     private CompletionStage<AlterConfigsResponseData> replace(AlterConfigsRequestData body) {
         return context.currentImage(caller).thenCompose(image -> {
             List<Alteration> alterations = new ArrayList<>();
@@ -232,6 +232,9 @@ public record ConfigsHandler(KafkaContext context, KafkaRequest request, CallCon
                 Map<String, @Nullable String> changes = new TreeMap<>();
                 overrides(resource.resourceType(), resource.resourceName(), image).keySet().stream()
                         .filter(key -> !key.equals(TopicConfigKey.DURABILITY.key()))
+                        .filter(key -> BrokerConfigKey.named(key)
+                                .filter(BrokerConfigKey::isSecurityKey)
+                                .isEmpty())
                         .forEach(key -> changes.put(key, null));
                 resource.configs().forEach(config -> changes.put(config.name(), config.value()));
                 ApiError error = resource.resourceType() == BROKER_LOGGER ? LOGGER_OPERATIONS : ApiError.NONE;

@@ -2,9 +2,9 @@ package io.flotilla.kafka.api.fetch;
 
 import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.request.api.metadata.PartitionChanges;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.id.TopicName;
-import io.flotilla.model.security.AclsImage;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -52,7 +52,7 @@ final class FetchSession {
 
     // The metadata revision, ACLs and client address with which the idle partitions were last polled.
     private long revision = -1;
-    private @Nullable AclsImage acls;
+    private Authorizer.@Nullable Version acls;
     private String host = "";
 
     FetchSession(String principal, boolean usesTopicIds) {
@@ -124,10 +124,9 @@ final class FetchSession {
      *
      * @param hasRack whether the client may read from followers, whose choice depends on the brokers
      */
-    void revalidate(PartitionChanges changes, boolean hasRack, AclsImage currentAcls, String currentHost) {
+    void revalidate(PartitionChanges changes, boolean hasRack, Authorizer.Version currentAcls, String currentHost) {
         revision = changes.revision();
-        @SuppressWarnings("ReferenceEquality") // images share what has not changed
-        boolean same = acls == currentAcls;
+        boolean same = acls != null && acls.isSameAs(currentAcls);
         if (!same || changes.all() || (hasRack && changes.brokers()) || !host.equals(currentHost)) {
             acls = currentAcls;
             host = currentHost;

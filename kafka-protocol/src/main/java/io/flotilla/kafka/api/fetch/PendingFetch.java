@@ -162,7 +162,7 @@ public final class PendingFetch {
         session.revalidate(
                 context.apis().metadata().changesSince(session.revision(), session.size()),
                 !body.rackId().isEmpty(),
-                context.authorizer().aclsFor(caller.principal()),
+                context.authorizer().versionFor(caller.principal()),
                 caller.host());
         var limits = FetchReader.Limits.of(context, body.maxBytes(), caller, records.memory());
         var round = new Round(limits);

@@ -3,8 +3,8 @@ package io.flotilla.kafka.api.fetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.request.api.metadata.PartitionChanges;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.id.TopicId;
-import io.flotilla.model.security.AclsImage;
 import io.flotilla.testsupport.ManualClock;
 import java.util.List;
 import java.util.Set;
@@ -175,7 +175,7 @@ class FetchSessionCacheTest {
     void aRequestVisitsIdlePartitionsOnlyIfItNamesThemOrComesFromAnotherAddress() {
         int id = create(100);
         FetchSession session = open(id, 1);
-        session.revalidate(UNCHANGED, false, AclsImage.EMPTY, "192.0.2.1");
+        session.revalidate(UNCHANGED, false, Authorizer.DISABLED.versionFor(""), "192.0.2.1");
         for (SessionPartition partition : session.activePartitions()) {
             partition.idle = partition.key.partition() != 7;
             session.onResponse(partition, new PartitionData(), false, true);
@@ -183,18 +183,18 @@ class FetchSessionCacheTest {
         cache.release(session);
 
         cache.open(request(id, 2, "orders", 1), false, ALICE);
-        session.revalidate(UNCHANGED, false, AclsImage.EMPTY, "192.0.2.1");
+        session.revalidate(UNCHANGED, false, Authorizer.DISABLED.versionFor(""), "192.0.2.1");
         assertThat(session.activePartitions())
                 .extracting(partition -> partition.key.partition())
                 .containsExactly(0, 7);
-        session.revalidate(UNCHANGED, false, AclsImage.EMPTY, "192.0.2.2");
+        session.revalidate(UNCHANGED, false, Authorizer.DISABLED.versionFor(""), "192.0.2.2");
         assertThat(session.activePartitions()).hasSize(100).noneMatch(partition -> partition.idle);
     }
 
     @Test
     void newMetadataActivatesOnlyTheChangedPartitionsUnlessAReplicaMustBeChosenAgain() {
         FetchSession session = open(create(100), 1);
-        session.revalidate(UNCHANGED, false, AclsImage.EMPTY, "");
+        session.revalidate(UNCHANGED, false, Authorizer.DISABLED.versionFor(""), "");
         session.activePartitions().forEach(partition -> partition.active = false);
         session.endRequest();
         var changes = new PartitionChanges(
@@ -203,11 +203,11 @@ class FetchSessionCacheTest {
                 true,
                 List.of(new PartitionChanges.OfTopic("orders", new TopicId(new UUID(1, 1)), Set.of(7, 100))));
 
-        session.revalidate(changes, false, AclsImage.EMPTY, "");
+        session.revalidate(changes, false, Authorizer.DISABLED.versionFor(""), "");
         assertThat(session.activePartitions())
                 .extracting(partition -> partition.key.partition())
                 .containsExactly(7);
-        session.revalidate(changes, true, AclsImage.EMPTY, "");
+        session.revalidate(changes, true, Authorizer.DISABLED.versionFor(""), "");
         assertThat(session.activePartitions()).hasSize(100);
     }
 

@@ -102,6 +102,7 @@ public final class AdminApi {
     private final DeadLetterConfigs deadLetters;
     private final RetainingGroupChecks retainingGroups;
     private final TieringChecks tiering;
+    private final SecurityKeyChecks securityKeys;
     private final GenerationChecks generations;
 
     /**
@@ -128,6 +129,7 @@ public final class AdminApi {
                 controller, revisions, peers, calls, image, configs, logLevels, loop, shareCoordinator);
         this.tiering = new TieringChecks(operations, image);
         this.generations = new GenerationChecks(revisions, image, clock, store);
+        this.securityKeys = new SecurityKeyChecks(authorizer, image);
         this.authorizer = authorizer;
         this.security = new SecurityApi(operations, revisions, authorizer);
     }
@@ -252,6 +254,7 @@ public final class AdminApi {
                 entry -> authorizer
                         .check(caller, ALTER_CONFIGS, owner(entry.getResource()))
                         .or(() -> StaticOnlyKeys.check(entry))
+                        .or(() -> securityKeys.check(entry, caller))
                         .or(() -> retainingGroups.check(entry, caller))
                         .or(() -> tiering.check(entry))
                         .or(() -> deadLetters.check(entry, sources, caller)));

@@ -76,9 +76,7 @@ public final class FetchApi {
             FetchParams params = params(request, nowNanos);
             TopicReference topic = TopicReference.of(request.getTopic());
             ResultCallback<FetchResult> reply =
-                    params.deadlineNanos() == nowNanos || path.authorizer().isUnrestricted(caller.principal())
-                            ? callback
-                            : reauthorizing(caller, topic, callback);
+                    params.deadlineNanos() == nowNanos ? callback : reauthorizing(caller, topic, callback);
             Consumer<Partition> start = partition -> {
                 FetchParams selected = selectReplica(partition, params, request.getRack(), caller, nowNanos);
                 Runnable submit = () -> callback.onSubmitted(partition.fetch(selected, reply));

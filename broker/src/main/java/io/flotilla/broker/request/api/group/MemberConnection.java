@@ -35,9 +35,7 @@ public final class MemberConnection {
 
     /** Passes a join, heartbeat or leave to the coordinator. An invalid request ends the stream. */
     public void handle(JoinRequest request, CallContext caller, MemberStream target) {
-        MemberStream stream = authorizer.acls().isUnrestricted(caller.principal())
-                ? target
-                : new Filtered(target, authorizer, caller);
+        MemberStream stream = new Filtered(target, authorizer, caller);
         try {
             authorize(request, caller);
             switch (request.getKindCase()) {
