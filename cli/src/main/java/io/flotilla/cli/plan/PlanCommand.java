@@ -9,8 +9,8 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * {@code flotilla script-plan STEP NAME=VALUE...}, which only the scripts of the same version call, and whose arguments
- * and output may change in any release. It bypasses picocli, which would take most of its time.
+ * Plans a step of the cluster scripts. Only the scripts of the same version call it, as {@code flotilla script-plan
+ * STEP NAME=VALUE...}, so its arguments and output may change. It bypasses picocli, which would take most of its time.
  */
 public final class PlanCommand {
     public static final String NAME = "script-plan";
