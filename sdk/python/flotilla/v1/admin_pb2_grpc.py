@@ -131,7 +131,7 @@ class AdminServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def DeleteTopics(self, request, context):
-        """Permanently deletes topics and their records.
+        """Deletes topics and their records. Only the trash, if it is on, can bring those back.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -31,6 +31,7 @@ import io.flotilla.cli.topic.ExplainCommand;
 import io.flotilla.cli.topic.GetOffsetsCommand;
 import io.flotilla.cli.topic.LeaderElectionCommand;
 import io.flotilla.cli.topic.TopicsCommand;
+import io.flotilla.cli.topic.TrashCommand;
 import io.flotilla.cli.transaction.TransactionsCommand;
 import io.flotilla.cli.workload.ConsumerPerfTestCommand;
 import io.flotilla.cli.workload.ProducerPerfTestCommand;
@@ -76,6 +77,7 @@ import picocli.CommandLine.HelpCommand;
             LeaderElectionCommand.class,
             ReassignPartitionsCommand.class,
             DeleteRecordsCommand.class,
+            TrashCommand.class,
             BrokersCommand.class,
             ExplainCommand.class,
             FeaturesCommand.class,

@@ -162,9 +162,7 @@ public final class Admin implements AutoCloseable {
         return response.getResultsList().stream().map(AdminMessages::result).toList();
     }
 
-    /**
-     * Permanently deletes topics and their records. Each succeeds or fails independently; results are in request order.
-     */
+    /** Deletes topics and their records. Each succeeds or fails independently; results are in request order. */
     public List<TopicResult> deleteTopics(Collection<String> topics) {
         DeleteTopicsResponse response = calls.call(
                 AdminServiceGrpc.getDeleteTopicsMethod(),
@@ -180,7 +178,7 @@ public final class Admin implements AutoCloseable {
     }
 
     /**
-     * Permanently deletes the records below each offset; -1 means the high watermark. Each partition succeeds or fails
+     * Deletes the records below each offset; -1 means the high watermark. Each partition succeeds or fails
      * independently; results are in partition order.
      */
     public List<DeletedRecords> deleteRecords(Map<TopicPartition, Long> beforeOffsets) {
@@ -535,6 +533,11 @@ public final class Admin implements AutoCloseable {
     /** Returns the mirror operations. */
     public MirrorAdmin mirrors() {
         return new MirrorAdmin(calls);
+    }
+
+    /** Returns the operations on the records that brokers keep after a deletion. They need feature level 17. */
+    public TrashAdmin trash() {
+        return new TrashAdmin(calls, this::describeCluster);
     }
 
     /** Returns the operations that restore a topic from a checkpoint. */

@@ -88,7 +88,7 @@ public record LogConfig(
     }
 
     /** This configuration with the topic's overrides. */
-    LogConfig with(LogSettings topic) {
+    public LogConfig with(LogSettings topic) {
         var rules = compaction.with(topic.compaction());
         long spanMs = topic.segmentMs().orElse(segmentMs);
         long bytesMax = segmentBytesMax(topic.partitionBytesMax());

@@ -3,6 +3,7 @@ package io.flotilla.broker.storage;
 import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.broker.storage.file.LogFolder;
 import io.flotilla.broker.storage.segment.LogSegment;
+import io.flotilla.broker.storage.trash.LogTrash;
 import io.flotilla.model.disk.Disk;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -11,7 +12,17 @@ import org.jspecify.annotations.Nullable;
 
 /** A log's folder and checkpoint, and the resources it shares with the other logs of its directory. */
 public record LogStorage(
-        Disk disk, LogFolder logFolder, LogConfig config, DirectoryHealth health, Checkpoint checkpoint) {
+        Disk disk,
+        LogFolder logFolder,
+        LogConfig config,
+        DirectoryHealth health,
+        Checkpoint checkpoint,
+        LogTrash.@Nullable Target trash) {
+    /** For a log outside a log directory, which has no trash. */
+    public LogStorage(Disk disk, LogFolder logFolder, LogConfig config, DirectoryHealth health, Checkpoint checkpoint) {
+        this(disk, logFolder, config, health, checkpoint, null);
+    }
+
     /** A log's durable offsets. Updated after a flush, and before data is removed, or recovery would see corruption. */
     public interface Checkpoint {
         /**

@@ -8,6 +8,7 @@ import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.TruncationTracker;
+import io.flotilla.broker.storage.trash.LogTrash;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.Invariant;
@@ -15,6 +16,7 @@ import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
+import io.flotilla.proto.v1.TrashCause;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +40,7 @@ public final class PartitionLog {
     private final FlushState durable;
     private final SegmentsPendingDeletion pendingDeletion;
     private final CompactionState compaction;
+    private final LogTrash trash;
     private final ShareRetention shareRetention = new ShareRetention(this);
 
     private LeaderEpochCache epochs;
@@ -78,9 +81,10 @@ public final class PartitionLog {
         this.view = newView();
         uncommittedMarkers.load(segments.all(), highWatermark, producers.lastMarkerOffset());
         this.stableOffset = lastStableOffset(Math.min(highWatermark, logEnd));
-        this.pendingDeletion =
-                new SegmentsPendingDeletion(storage, logStart, this::offsets, () -> config.retention(), this::view);
         this.compaction = new CompactionState(this, storage, indexFiles, () -> config);
+        this.trash = new LogTrash(storage.trash(), storage.folder(), compaction);
+        this.pendingDeletion = new SegmentsPendingDeletion(
+                storage, logStart, this::offsets, () -> config.retention(), this::view, trash);
         producers.attach();
         if (corruption() == null && rollIfEmptiedBy(logStart)) { // a crash came before the new segment's file
             view = newView();
@@ -193,6 +197,15 @@ public final class PartitionLog {
         }
         return retentionStartIfFinished(
                 Math.min(highWatermark, shareRetention.finished().firstUnfinished()), nowMs);
+    }
+
+    /** Caps the offset at where the retention before a recent tightening would let the log start. */
+    public long ordinaryStartOffset(long offset, long nowMs) {
+        var now = view;
+        return trash.earlierLimits()
+                .map(earlier -> new RetentionPolicy(earlier.getRetentionMs(), earlier.getRetentionBytes(), 0)
+                        .startOf(now.extents(), now.sizeBytes(), offset, nowMs))
+                .orElse(offset);
     }
 
     /**
@@ -391,7 +404,8 @@ public final class PartitionLog {
     /** The offsets to checkpoint. Any thread. */
     public LogOffsets offsets() {
         var now = view;
-        return new LogOffsets(now.logStart(), durable.end(), Math.min(highWatermark, now.logEnd()));
+        return new LogOffsets(
+                trash.checkpointableStart(now.logStart()), durable.end(), Math.min(highWatermark, now.logEnd()));
     }
 
     /** The folder name within the log directory. */
@@ -603,6 +617,7 @@ public final class PartitionLog {
 
     private long resetTo(long offset) {
         view = newView();
+        trash.flush();
         prepareTruncation(recoveryPointForReset(offset), () -> {});
         return storage.health().runOrFail(() -> {
             pendingDeletion.beforeFullTruncation();
@@ -624,6 +639,7 @@ public final class PartitionLog {
     }
 
     private LogOffsets lowerOffsets(long offset) {
+        trash.flush(); // the result has the log start offset
         durable.lowerTo(offset);
         highWatermark = Math.min(highWatermark, offset);
         stableOffset = Math.min(stableOffset, logStart); // removing a marker reopens its transaction
@@ -659,6 +675,20 @@ public final class PartitionLog {
             removeSegmentsBelowStart();
             return offset;
         });
+    }
+
+    /** As {@link #advanceLogStart}, for a removal that is no ordinary expiry. The offset must be committed. */
+    public void trashBelow(long offset, TrashCause cause) {
+        checkWritable();
+        if (offset > logStart) {
+            trash.beforeAdvance(view, offset, Math.min(offset, producers.firstOpenOffset()), cause);
+            advanceLogStart(offset);
+        }
+    }
+
+    /** Any thread. */
+    public LogTrash trash() {
+        return trash;
     }
 
     /** Rolls if the active segment has only records below this start, so that it can be deleted too. No I/O. */

@@ -2,6 +2,7 @@ package io.flotilla.broker.storage;
 
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.broker.storage.segment.LogView;
+import io.flotilla.broker.storage.trash.LogTrash;
 import io.flotilla.model.disk.DiskException;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -20,6 +21,7 @@ public final class SegmentsPendingDeletion {
     private final Supplier<LogOffsets> offsets;
     private final Supplier<RetentionPolicy> retention;
     private final Supplier<LogView> view;
+    private final LogTrash trash;
 
     /** Oldest first. */
     private final ConcurrentLinkedQueue<LogSegment> toRename = new ConcurrentLinkedQueue<>();
@@ -44,7 +46,9 @@ public final class SegmentsPendingDeletion {
             long checkpointedStart,
             Supplier<LogOffsets> offsets,
             Supplier<RetentionPolicy> retention,
-            Supplier<LogView> view) {
+            Supplier<LogView> view,
+            LogTrash trash) {
+        this.trash = trash;
         this.storage = storage;
         this.checkpointedStart = checkpointedStart;
         this.offsets = offsets;
@@ -67,9 +71,16 @@ public final class SegmentsPendingDeletion {
     /** Optional before {@link #markDeleted}: the logs that have called this share one checkpoint write. Blocks. */
     public synchronized void stage() {
         runIfOnline(() -> {
+            flushTrash();
             createSuccessor();
             storage.checkpoint().stageReplace(offsets);
         });
+    }
+
+    private void flushTrash() {
+        if (!closed) {
+            trash.flush();
+        }
     }
 
     /** Recovery restores the epochs and producers of an emptied log only if it has a segment file. */
@@ -113,6 +124,7 @@ public final class SegmentsPendingDeletion {
 
     private synchronized void checkpointAndRename(long nowNanos) {
         var segments = List.copyOf(toRename); // copy first, so the start read next is above all of them
+        flushTrash();
         long start = offsets.get().logStart();
         if (closed || (segments.isEmpty() && start <= checkpointedStart)) {
             return;

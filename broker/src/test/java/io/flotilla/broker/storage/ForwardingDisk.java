@@ -65,6 +65,16 @@ public class ForwardingDisk implements Disk {
     }
 
     @Override
+    public void link(String existing, String link) {
+        disk.link(existing, link);
+    }
+
+    @Override
+    public long usedBytes() {
+        return disk.usedBytes();
+    }
+
+    @Override
     public long freeBytes() {
         return disk.freeBytes();
     }

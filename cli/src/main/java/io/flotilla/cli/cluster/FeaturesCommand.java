@@ -7,6 +7,8 @@ import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
 import io.flotilla.client.FeatureDescription;
 import io.flotilla.client.FeatureDescription.BrokerFeatures;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.TrashRules;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
@@ -23,6 +25,11 @@ import picocli.CommandLine.Spec;
         description = "Describe or upgrade the cluster's feature level.",
         mixinStandardHelpOptions = true)
 public final class FeaturesCommand implements Callable<Integer> {
+    private static final String TRASH_OFFER =
+            "to keep deleted records in a trash for a day, run: flotilla configs --alter"
+                    + " --entity-type brokers --entity-default --add-config log.trash.retention.ms="
+                    + TrashRules.NEW_CLUSTER_RETENTION_MS;
+
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec spec;
@@ -57,8 +64,12 @@ public final class FeaturesCommand implements Callable<Integer> {
                 FeatureDescription features = admin.describeFeatures();
                 output.print(spec.commandLine().getOut(), () -> table(features), () -> features);
             } else {
+                int before = admin.describeFeatures().level();
                 int now = admin.upgradeFeatures(level);
                 spec.commandLine().getOut().println("the cluster runs at feature level " + now);
+                if (before < FeatureRange.TRASH && now >= FeatureRange.TRASH) {
+                    spec.commandLine().getOut().println(TRASH_OFFER);
+                }
                 spec.commandLine().getOut().flush();
                 if (level == 0) {
                     checkNoBrokerIsBehind(admin.describeFeatures(), now);

@@ -21,7 +21,7 @@ import picocli.CommandLine.Spec;
 /** Deletes records below given offsets, regardless of retention. */
 @Command(
         name = "delete-records",
-        description = "Permanently delete the records of partitions below an offset.",
+        description = "Delete the records of partitions below an offset.",
         mixinStandardHelpOptions = true)
 public final class DeleteRecordsCommand implements Callable<Integer> {
     @Spec

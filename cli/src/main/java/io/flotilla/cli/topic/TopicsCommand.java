@@ -71,7 +71,7 @@ public final class TopicsCommand implements Callable<Integer> {
                 description = "increase the partition count to --partitions, or change the --replication-factor")
         private boolean alter;
 
-        @Option(names = "--delete", description = "permanently delete the topic and its records")
+        @Option(names = "--delete", description = "delete the topic and its records")
         private boolean delete;
 
         @Option(

@@ -4,8 +4,10 @@ import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.FeatureLevelSet;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TrashRules;
 import io.flotilla.model.wire.SecurityMessages;
 import io.flotilla.proto.internal.v1.BootstrapCommand;
 import io.flotilla.quorum.command.admin.StoreSettings;
@@ -13,6 +15,7 @@ import io.flotilla.quorum.command.decision.Decision;
 import io.flotilla.quorum.command.decision.Draft;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Sets the cluster id, history id, feature level, initial users and settings of a new cluster. */
 final class Bootstrap {
@@ -45,6 +48,10 @@ final class Bootstrap {
             } catch (IllegalArgumentException e) {
                 return Decision.reject(ErrorCode.INVALID_REQUEST, "an initial user is invalid: " + e.getMessage());
             }
+        }
+        if (command.getFeatureLevel() >= FeatureRange.TRASH) {
+            records.add(
+                    new MetadataRecord.BrokerConfigSet(BrokerConfigsImage.MARKS, TrashRules.MARK, Optional.of("true")));
         }
         Draft draft = new Draft(image);
         draft.add(records);

@@ -28,6 +28,8 @@ final class DeferrableCommands {
             BrokerConfigKey.LOG_LOCAL_RETENTION_MS.key(),
             BrokerConfigKey.LOG_LOCAL_RETENTION_BYTES.key(),
             BrokerConfigKey.LOG_SEGMENT_DELETE_DELAY_MS.key(),
+            BrokerConfigKey.LOG_TRASH_RETENTION_MS.key(),
+            TopicConfigKey.TRASH_RETENTION_MS.key(),
             BrokerConfigKey.LOG_CLEANUP_POLICY.key(),
             BrokerConfigKey.SAVED_THROTTLED_RATE.key(),
             BrokerConfigKey.CORDONED_LOG_DIRS.key(),

@@ -42,6 +42,9 @@ public interface Disk {
     /** Atomically renames a file, replacing {@code to}, or a directory to an unused name. */
     void rename(String from, String to);
 
+    /** Gives a file a second, unused name, which may be in another directory. */
+    void link(String existing, String link);
+
     /** Removes a file or an empty directory. An open file stays readable until it is closed. */
     void delete(String path);
 
@@ -65,6 +68,9 @@ public interface Disk {
 
     /** Bytes that may still be written. */
     long freeBytes();
+
+    /** Bytes in use on its file system, by any owner. */
+    long usedBytes();
 
     /** The limit on open file descriptors. Above it, some files are fsynced, closed, and reopened on their next use. */
     default int openFilesMax() {

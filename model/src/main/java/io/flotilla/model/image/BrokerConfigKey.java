@@ -62,6 +62,7 @@ public enum BrokerConfigKey {
     LOG_LOCAL_RETENTION_MS("log.local.retention.ms", TopicConfigKey.LOCAL_RETENTION_MS),
     LOG_LOCAL_RETENTION_BYTES("log.local.retention.bytes", TopicConfigKey.LOCAL_RETENTION_BYTES),
     LOG_SEGMENT_DELETE_DELAY_MS("log.segment.delete.delay.ms", TopicConfigKey.FILE_DELETE_DELAY_MS),
+    LOG_TRASH_RETENTION_MS("log.trash.retention.ms", TopicConfigKey.TRASH_RETENTION_MS),
     LOG_CLEANUP_POLICY("log.cleanup.policy", TopicConfigKey.CLEANUP_POLICY),
     LOG_CLEANER_MIN_CLEANABLE_RATIO("log.cleaner.min.cleanable.ratio", TopicConfigKey.MIN_CLEANABLE_DIRTY_RATIO),
     LOG_CLEANER_MIN_COMPACTION_LAG_MS("log.cleaner.min.compaction.lag.ms", TopicConfigKey.MIN_COMPACTION_LAG_MS),
@@ -248,6 +249,7 @@ public enum BrokerConfigKey {
                 FeatureRange.BROKER_REMOVAL;
             case BACKUP_RETENTION_MS -> FeatureRange.CHECKPOINT_PINS;
             case LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS -> FeatureRange.TIMESTAMP_DIFFERENCE;
+            case LOG_TRASH_RETENTION_MS -> FeatureRange.TRASH;
             case MAX_PARTITIONS -> FeatureRange.REGISTERED_HEAP;
             case SAVED_THROTTLED_RATE -> FeatureRange.SAVED_THROTTLE;
             case COMPRESSION_TYPE, COMPRESSION_GZIP_LEVEL, COMPRESSION_LZ4_LEVEL, COMPRESSION_ZSTD_LEVEL ->

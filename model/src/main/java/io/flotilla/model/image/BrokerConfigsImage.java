@@ -72,11 +72,17 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     }
 
     private String defaultValue(int broker, BrokerConfigKey key) {
-        if (key != BrokerConfigKey.MAX_BROKER_PARTITIONS) {
+        if (hasNewDefault(key)) {
+            return TrashRules.NEW_CLUSTER_RETENTION_MS;
+        } else if (key != BrokerConfigKey.MAX_BROKER_PARTITIONS) {
             return key.defaultValue();
         }
         long fitting = (heapBytes(broker) - FIXED_HEAP_BYTES) / HEAP_BYTES_PER_REPLICA;
         return Long.toString(Math.max(Long.parseLong(key.defaultValue()), Math.min(DEFAULT_REPLICAS_MAX, fitting)));
+    }
+
+    private boolean hasNewDefault(BrokerConfigKey key) {
+        return key == BrokerConfigKey.LOG_TRASH_RETENTION_MS && of(MARKS).containsKey(TrashRules.MARK);
     }
 
     /** The broker's heap; 0 unless it has registered at feature level 15 or later. */
@@ -117,6 +123,7 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
             // Clients get these with every topic's metadata, so most keys are left out unless they are set.
             if (topicKey.isPresent()
                     && (key.featureLevel() == FeatureRange.OPERATIONS
+                            || hasNewDefault(key)
                             || configured(ALL, key).isPresent())) {
                 defaults = defaults.plus(topicKey.get().key(), value(ALL, key));
             }

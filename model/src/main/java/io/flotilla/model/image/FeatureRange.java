@@ -170,6 +170,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: the metadata holds the values of the server keys that concern the whole cluster. */
     public static final int CLUSTER_SETTINGS = 17;
 
+    /** From this level on: log directories keep removed records in a trash, by default in a cluster created so. */
+    public static final int TRASH = 17;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

@@ -21,6 +21,7 @@ import java.util.OptionalLong;
  * @param timestampDifferenceMaxMs replaces each of those two that is unlimited
  * @param retainingGroups the share groups whose unfinished records are kept
  * @param partitionBytesMax a partition of this size rejects records; Long.MAX_VALUE for no limit
+ * @param trashRetentionMs how long removed records stay in the trash
  * @param followsSource a mirror copies the log, so its source applies the retention and the size limit
  */
 public record LogSettings(
@@ -36,6 +37,7 @@ public record LogSettings(
         OptionalLong timestampDifferenceMaxMs,
         List<String> retainingGroups,
         long partitionBytesMax,
+        long trashRetentionMs,
         boolean followsSource) {
     /** Largest segment: 1 GiB, well below the 2 GiB limit of protobuf parsers. */
     public static final int SEGMENT_BYTES_MAX = 1 << 30;
@@ -66,6 +68,7 @@ public record LogSettings(
                 number(configs, TopicConfigKey.MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS),
                 Queues.retainingGroups(configs),
                 bytesMax < 0 ? Long.MAX_VALUE : bytesMax,
+                number(configs, TopicConfigKey.TRASH_RETENTION_MS).orElse(0),
                 followsSource);
     }
 

@@ -134,7 +134,8 @@ public final class MirrorRules {
                     MIN_INSYNC_REPLICAS,
                     UNCLEAN_LEADER_ELECTION_ENABLE,
                     ADD_REPLICAS_ON_UNCORDON,
-                    BACKUP_ENABLE -> false;
+                    BACKUP_ENABLE,
+                    TRASH_RETENTION_MS -> false;
             default -> key.hasEffect() && !key.isTiering();
         };
     }

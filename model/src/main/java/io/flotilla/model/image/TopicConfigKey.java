@@ -43,6 +43,8 @@ public enum TopicConfigKey {
             "message.timestamp.difference.max.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.TIMESTAMP_DIFFERENCE),
     ADD_REPLICAS_ON_UNCORDON("add.replicas.on.uncordon", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
     BACKUP_ENABLE("backup.enable", "true", BOOLEAN, FeatureRange.INCREMENTAL_CHECKPOINTS),
+    TRASH_RETENTION_MS(
+            "trash.retention.ms", "0", ValidValues.between(ConfigType.LONG, 0, 1L << 42), FeatureRange.TRASH),
 
     ERRORS_DEADLETTERQUEUE_GROUP_ENABLE(
             "errors.deadletterqueue.group.enable", "false", BOOLEAN, FeatureRange.SHARE_GROUPS),

@@ -4,6 +4,7 @@ import com.google.common.io.Closer;
 import io.flotilla.broker.storage.directory.InvalidLogDirectoryException;
 import io.flotilla.broker.storage.directory.StoppedDirectory;
 import io.flotilla.broker.storage.disk.FileDisk;
+import io.flotilla.broker.storage.trash.Trash;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.quorum.raft.storage.DurableFiles;
@@ -125,8 +126,13 @@ public final class NodeBackup {
             Path folder = Files.createDirectory(root.resolve(source.getKey()));
             entries.add(new Manifest.Entry(Manifest.Entry.FOLDER, 0, source.getKey()));
             for (Path child : directories.contents(source.getValue())) {
-                FileTrees.copy(
-                        child, root, source.getKey().resolve(source.getValue().relativize(child)), entries);
+                if (!child.endsWith(Trash.FOLDER)) { // a purge could not reach the copy
+                    FileTrees.copy(
+                            child,
+                            root,
+                            source.getKey().resolve(source.getValue().relativize(child)),
+                            entries);
+                }
             }
             DurableFiles.syncDirectory(folder);
         }

@@ -5,6 +5,7 @@ import io.flotilla.broker.request.api.admin.AdminApi;
 import io.flotilla.broker.request.api.admin.LogLevels;
 import io.flotilla.broker.request.api.admin.RestoreApi;
 import io.flotilla.broker.request.api.admin.StaticBrokerConfig;
+import io.flotilla.broker.request.api.admin.TrashApi;
 import io.flotilla.broker.request.api.data.ControllerRevision;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.api.data.MetadataPartitionResolver;
@@ -29,6 +30,7 @@ import io.flotilla.broker.request.rpc.admin.AdminService;
 import io.flotilla.broker.request.rpc.admin.ControllerProxyService;
 import io.flotilla.broker.request.rpc.admin.MetadataService;
 import io.flotilla.broker.request.rpc.admin.RestoreService;
+import io.flotilla.broker.request.rpc.admin.TrashService;
 import io.flotilla.broker.request.rpc.data.LogService;
 import io.flotilla.broker.request.rpc.group.GroupsService;
 import io.flotilla.broker.request.rpc.replication.ProbeService;
@@ -147,6 +149,7 @@ final class BrokerServices {
                         .bindService(),
                 new ControllerProxyService(base.controller).bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
+                TrashService.forBrokers(engine.trash(), base.ports.readers().newQueue(), base.clock),
                 forwardedGroups);
     }
 
@@ -236,6 +239,13 @@ final class BrokerServices {
                 AdminService.quorumDefinition(admin, CLIENT, base.clock),
                 AdminService.securityDefinition(admin.security(), CLIENT, base.clock),
                 RestoreService.definition(restoreApi(base), CLIENT, base.clock),
+                TrashService.forClients(
+                        new TrashApi(
+                                base.peers,
+                                base.security.authorizer(),
+                                new ControllerRevision(base.forwarder, base.clock)),
+                        CLIENT,
+                        base.clock),
                 MetadataService.definition(metadata, CLIENT, base.clock),
                 GroupsService.definition(groups, CLIENT, base.clock),
                 KvServices.forClients(kv, consume, CLIENT, base.clock),

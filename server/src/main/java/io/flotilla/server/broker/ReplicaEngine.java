@@ -15,6 +15,7 @@ import io.flotilla.broker.replication.partition.context.RejectedProducers;
 import io.flotilla.broker.replication.partition.replication.FollowerPartition;
 import io.flotilla.broker.replication.partition.replication.ReplicaSessionIds;
 import io.flotilla.broker.replication.partition.request.TransactionClient;
+import io.flotilla.broker.replication.replica.BrokerTrash;
 import io.flotilla.broker.replication.replica.LogDirMover;
 import io.flotilla.broker.replication.replica.LogDirState;
 import io.flotilla.broker.replication.replica.LogManager;
@@ -145,6 +146,10 @@ final class ReplicaEngine {
     /** The number of tasks queued on the partition loops. */
     int queued() {
         return loops.stream().mapToInt(PartitionLoop::queued).sum();
+    }
+
+    BrokerTrash trash() {
+        return logs.trash();
     }
 
     LogDirMover moves() {

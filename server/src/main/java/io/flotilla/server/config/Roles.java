@@ -42,6 +42,7 @@ record Roles(boolean broker, boolean controller) {
             ServerKey.LOG_LOCAL_RETENTION_BYTES,
             ServerKey.LOG_RETENTION_CHECK_INTERVAL_MS,
             ServerKey.LOG_SEGMENT_DELETE_DELAY_MS,
+            ServerKey.LOG_TRASH_RETENTION_MS,
             ServerKey.LOG_FREE_BYTES_MIN,
             ServerKey.LOG_OPEN_FILES_MAX,
             ServerKey.LOG_SCRUB_BYTES_PER_SECOND,

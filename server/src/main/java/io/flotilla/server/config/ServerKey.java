@@ -350,6 +350,12 @@ public enum ServerKey {
             "60000",
             ValueCheck.between(0, Integer.MAX_VALUE),
             "how long a deleted segment stays on disk with the suffix .deleted"),
+    LOG_TRASH_RETENTION_MS(
+            "log.trash.retention.ms",
+            "",
+            ValueCheck.between(0, 1L << 42),
+            "how long the records that a deletion or a tightened setting removes stay in the trash; 0 turns it off."
+                    + " If empty, a day in a cluster that was created at feature level 17 or later, and otherwise 0"),
     LOG_FREE_BYTES_MIN(
             "log.free.bytes.min",
             "536870912",

@@ -3,8 +3,11 @@ package io.flotilla.server.metrics;
 import io.flotilla.broker.storage.directory.DirectoryUsage;
 import io.flotilla.broker.storage.directory.LogDirectory;
 import io.flotilla.broker.storage.file.ScrubReport;
+import io.flotilla.broker.storage.trash.DeletionCause;
+import io.flotilla.broker.storage.trash.Trash;
 import io.flotilla.model.disk.DiskException;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 
 /** Metrics for each log directory of a broker. Reading them queries the disks for free space. Thread-safe. */
@@ -20,6 +23,7 @@ public final class DirectoryMetrics implements MetricGroup {
         for (LogDirectory directory : directories) {
             Map<String, String> labels = Map.of("directory", directory.name());
             read(directory, labels, readings);
+            read(directory.trash(), directory.name(), readings);
             read(directory.health().scrub().total(), labels, readings);
         }
     }
@@ -38,6 +42,21 @@ public final class DirectoryMetrics implements MetricGroup {
                     labels,
                     directory.space().freeBytes());
         } catch (DiskException e) { // The gauge is omitted; log_directory_offline reports the failure.
+        }
+    }
+
+    private static void read(Trash trash, String directory, Readings readings) {
+        readings.gauge(
+                "log_trash_bytes",
+                "Size of the segments in the trash.",
+                Map.of("directory", directory),
+                trash.sizeBytes());
+        for (DeletionCause cause : DeletionCause.values()) {
+            readings.counter(
+                    "log_deleted_records_total",
+                    "Records that the directory's replicas have lost, by cause.",
+                    Map.of("directory", directory, "cause", cause.name().toLowerCase(Locale.ROOT)),
+                    trash.deletedRecords(cause));
         }
     }
 

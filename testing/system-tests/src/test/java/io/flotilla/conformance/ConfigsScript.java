@@ -60,6 +60,7 @@ final class ConfigsScript extends KafkaScript {
                                 "durability",
                                 "add.replicas.on.uncordon",
                                 "backup.enable",
+                                "trash.retention.ms",
                                 "message.timestamp.difference.max.ms",
                                 "retention.share.groups",
                                 "partition.max.bytes",

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.replication.partition.replication.ReplicaResponseHeader;
+import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.wire.Errors;
@@ -15,6 +16,7 @@ import io.flotilla.proto.internal.v1.ReplicaPosition;
 import io.flotilla.proto.internal.v1.ReplicaReport;
 import io.flotilla.proto.internal.v1.ReplicaStop;
 import io.flotilla.proto.internal.v1.ReplicaSuspicion;
+import io.flotilla.proto.v1.TrashCause;
 
 /** Converts replication requests and responses to and from messages, for both ends of a replica stream. */
 public final class ReplicaMessages {
@@ -105,7 +107,9 @@ public final class ReplicaMessages {
                 .setRound(header.round())
                 .setBatchesBytes(batchesBytes)
                 .setFetchContinues(header.fetchContinues())
-                .setMarkerCleanupOffset(header.markerCleanupOffset());
+                .setMarkerCleanupOffset(header.markerCleanupOffset())
+                .setTrashEndOffset(header.trashMark().end())
+                .setTrashCause(header.trashMark().cause());
         if (header.diverging() != null) {
             response.setDiverging(epochEnd(header.diverging()));
         }
@@ -142,7 +146,10 @@ public final class ReplicaMessages {
                         ? null
                         : response.getProducerSnapshot().asReadOnlyByteBuffer(),
                 response.getFetchContinues(),
-                response.getMarkerCleanupOffset());
+                response.getMarkerCleanupOffset(),
+                response.getTrashCause() == TrashCause.UNRECOGNIZED || response.getTrashEndOffset() == 0
+                        ? TrashMark.NONE
+                        : new TrashMark(response.getTrashEndOffset(), response.getTrashCause()));
     }
 
     private static io.flotilla.proto.internal.v1.EpochEnd epochEnd(EpochEnd end) {

@@ -376,6 +376,7 @@ public final class Partition implements FollowerPartition {
         execute(() -> {
             if (!isTerminated()) {
                 role.end();
+                log().updateHighWatermark(role.highWatermark()); // the trash keeps a deleted log up to it
                 deactivate(Role.STOPPED, context.errors().stopped());
             }
             stopCallbacks.add(stopped);

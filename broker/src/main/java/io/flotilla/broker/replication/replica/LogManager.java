@@ -47,6 +47,7 @@ public final class LogManager {
     private static final String GONE = "the log is gone";
 
     private final List<LogDirectory> directories;
+    private final BrokerTrash trash;
     private final Map<PartitionId, OpenLog> openLogs = new ConcurrentHashMap<>();
     private final StartupRecovery recovery = new StartupRecovery(openLogs);
     private final Map<PartitionId, LogMove> moves = new ConcurrentHashMap<>();
@@ -61,6 +62,11 @@ public final class LogManager {
 
     public LogManager(List<LogDirectory> directories) {
         this.directories = List.copyOf(directories);
+        this.trash = new BrokerTrash(this.directories);
+    }
+
+    public BrokerTrash trash() {
+        return trash;
     }
 
     /**
@@ -405,10 +411,12 @@ public final class LogManager {
                 continue; // do not block on an unrelated disk, which may hang
             }
             try {
+                List<String> names = held.stream().map(directory::describe).toList();
+                trash.keep(directory, held);
                 directory.delete(held);
-                held.forEach(id -> LOG.info(
+                names.forEach(name -> LOG.info(
                         "Deleted the log of partition {} in {}: its topic was deleted or its replica was reassigned",
-                        id,
+                        name,
                         directory.name()));
             } catch (DiskException e) {
                 LOG.error(
@@ -420,6 +428,7 @@ public final class LogManager {
                         e);
             }
         }
+        trash.onLogsDeleted(partitions);
         partitions.forEach(this::abortMove); // last, since no move can start once the log is gone
     }
 

@@ -20,15 +20,18 @@ import io.flotilla.model.delta.MetadataListener;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.image.TopicImage;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +66,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
     /** The target role of each assigned replica. */
     private final NavigableMap<PartitionId, Role> roles = new TreeMap<>();
     /** Replicas whose log is being created, deleted or replaced, with the operations queued next. Role changes wait. */
-    private final Map<PartitionId, Queue<Runnable>> pendingLogOps = new TreeMap<>();
+    private final NavigableMap<PartitionId, Queue<Runnable>> pendingLogOps = new TreeMap<>();
 
     private final LogBatches<NewLog> creations;
     private final LogBatches<PartitionId> deletions;
@@ -118,7 +121,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
                 context.metadataLoop(),
                 context.disk(),
                 new LogBatches.Operation<>("deleted", DELETION_BATCH_MAX, context.logManager()::delete),
-                this::onLogOpComplete);
+                this::onLogDeleted);
     }
 
     /**
@@ -136,6 +139,9 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
             active = true;
             applyChange(new MetadataChange(MetadataImage.EMPTY, change.after(), Optional.empty()));
             handleStrayLogs(change.after());
+        }
+        if (active) {
+            context.logManager().trash().onApplied(change.after().revision());
         }
     }
 
@@ -165,7 +171,9 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
                             change.after().revision(), change.after().nextProducerId()));
         }
         Set<PartitionId> changed = new LinkedHashSet<>();
-        for (ReplicaChange localChange : changes.of(change, roles)) {
+        List<ReplicaChange> localChanges = changes.of(change, roles);
+        updateTrash(change, localChanges);
+        for (ReplicaChange localChange : localChanges) {
             changed.add(localChange.id());
             updateTargetRole(localChange);
         }
@@ -173,9 +181,46 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         completeDrains();
     }
 
+    /** Runs before any log is deleted or gets new settings. */
+    private void updateTrash(MetadataChange change, List<ReplicaChange> localChanges) {
+        BrokerTrash trash = context.logManager().trash();
+        int brokerId = context.ports().brokerId();
+        trash.setPolicy(change.after(), brokerId, context.ports().clock());
+        Set<TopicId> configured = new HashSet<>();
+        for (ReplicaChange local : localChanges) {
+            TopicId id = local.id().topic();
+            TopicImage topic = change.after().topics().withId(id).orElse(null);
+            LocalPartition partition = local instanceof Role role
+                    ? role.partition()
+                    : local instanceof Update update ? update.partition() : null;
+            if (topic == null && local instanceof Remove) {
+                trash.onTopicDeleted(
+                        local.id(), change.before().topics().withId(id).orElseThrow(), brokerId);
+            } else if (topic != null && partition != null && configured.add(id)) {
+                trash.configure(
+                        topic,
+                        partition.settings().log(),
+                        context.ports().clock().wallMs());
+            }
+        }
+    }
+
+    private void onLogDeleted(PartitionId id) {
+        onLogOpComplete(id);
+        if (!isInUse(id.topic())) {
+            context.logManager().trash().forget(id.topic());
+        }
+    }
+
+    private boolean isInUse(TopicId topic) {
+        var first = new PartitionId(topic, 0);
+        return Stream.of(roles.ceilingKey(first), pendingLogOps.ceilingKey(first))
+                .anyMatch(next -> next != null && next.topic().equals(topic));
+    }
+
     /**
-     * Deletes the logs of replicas that were reassigned while the broker was down. Logs of deleted topics are retained
-     * for a while, so that an operator can recover from an accidental deletion.
+     * Deletes the logs of replicas that were reassigned while the broker was down. Logs of deleted topics go to the
+     * trash, or are retained for a while, so that an operator can recover from an accidental deletion.
      */
     private void handleStrayLogs(MetadataImage image) {
         List<PartitionId> unassigned = unassigned(context.logManager().logs());
@@ -183,9 +228,20 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         LogSettings uncompacted = LogSettings.of(Map.of(TopicConfigKey.CLEANUP_POLICY.key(), "delete"));
         unassigned.forEach(
                 id -> context.logManager().log(id).ifPresent(open -> open.log().configure(uncompacted)));
-        StrayLogs strays = StrayLogs.of(unassigned, image, previousBrokerEpoch);
+        BrokerTrash trash = context.logManager().trash();
+        StrayLogs found = StrayLogs.of(unassigned, image, previousBrokerEpoch);
+        List<PartitionId> retained = new ArrayList<>();
+        for (PartitionId id : found.deleted()) {
+            if (trash.onStrayLog(id, image, context.ports().brokerId())) {
+                updateTargetRole(new Remove(id));
+            } else {
+                retained.add(id);
+            }
+        }
+        var strays = new StrayLogs(found.reassigned(), retained, found.unexplained());
         strays.logSummary(DELETED_TOPIC_RETENTION);
         strays.reassigned().forEach(id -> updateTargetRole(new Remove(id)));
+        trash.retain(this::isInUse);
         if (!strays.deleted().isEmpty()) {
             context.metadataLoop().after(DELETED_TOPIC_RETENTION.toNanos(), () -> deleteStrayLogs(strays.deleted()));
         }

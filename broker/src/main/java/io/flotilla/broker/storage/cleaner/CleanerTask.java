@@ -17,6 +17,7 @@ import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.broker.storage.segment.LogTruncatedException;
 import io.flotilla.broker.storage.segment.SegmentScan;
+import io.flotilla.broker.storage.trash.DeletionCause;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
@@ -187,11 +188,15 @@ final class CleanerTask {
                         removesTombstonesEarly ? log.compaction().tombstoneCleanupOffset() : 0),
                 retainedProducerBatches(segments),
                 keepEncoding);
-        write(segments.stream().filter(segment -> segment.baseOffset() < end).toList(), filter);
+        var inputs =
+                segments.stream().filter(segment -> segment.baseOffset() < end).toList();
+        log.trash().beforeCompaction(claim.view(), inputs, claim.cleanedTo());
+        write(inputs, filter);
         if (abortReason != null) {
             return CleanerStats.aborted(abortReason);
         }
         log.compaction().checkpointCleaned(claim, end);
+        log.trash().count(DeletionCause.COMPACTION, filter.recordsRead() - filter.recordsKept());
         return new CleanerStats(
                 end == part.end() ? CleanerStats.Outcome.WHOLE : CleanerStats.Outcome.PART,
                 part.from(),

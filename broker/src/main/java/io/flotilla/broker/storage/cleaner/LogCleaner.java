@@ -158,7 +158,7 @@ public final class LogCleaner {
             waiting.remove(directory);
             LOG.info(
                     "Removed finished records of partition {} from offset {} to {}: {} MiB to {} MiB",
-                    id,
+                    directory.describe(id),
                     range.from(),
                     range.end(),
                     mib(report.bytesBefore()),
@@ -167,7 +167,7 @@ public final class LogCleaner {
             warnNoSpace(new LogToClean(directory, id, log, claim, range));
         } else if (report.end() != CleanerStats.Outcome.LOG_CHANGED) {
             removalFailedNanos.put(id, clock.nanos());
-            logResult(id, report, 0);
+            logResult(directory.describe(id), report, 0);
         }
         return report.isProgress();
     }
@@ -233,7 +233,10 @@ public final class LogCleaner {
         if (report.end() == CleanerStats.Outcome.NO_SPACE) {
             warnNoSpace(chosen);
         } else {
-            logResult(chosen.id(), report, TimeUnit.NANOSECONDS.toMillis(clock.nanos() - begunNanos));
+            logResult(
+                    chosen.directory().describe(chosen.id()),
+                    report,
+                    TimeUnit.NANOSECONDS.toMillis(clock.nanos() - begunNanos));
         }
         if (report.isProgress()) {
             waiting.remove(chosen.directory());
@@ -247,7 +250,7 @@ public final class LogCleaner {
             LOG.warn(
                     "Cannot compact partition {} and possibly others: {} No data is lost, and the log"
                             + " cleaner resumes automatically",
-                    chosen.id(),
+                    chosen.directory().describe(chosen.id()),
                     chosen.directory().space().noRoomToCleanMessage());
         }
     }
@@ -263,7 +266,7 @@ public final class LogCleaner {
                 cause.toString());
     }
 
-    private static void logResult(PartitionId id, CleanerStats report, long ms) {
+    private static void logResult(String id, CleanerStats report, long ms) {
         switch (report.end()) {
             case WHOLE, PART ->
                 LOG.info(

@@ -23,6 +23,7 @@ public final class DirectorySpace {
 
     private final Disk disk;
     private final long freeBytesMin;
+    private final Runnable makeRoom;
 
     /** Bytes appended in the directory since it was opened. */
     private final AtomicLong appended = new AtomicLong();
@@ -43,6 +44,12 @@ public final class DirectorySpace {
 
     /** @param freeBytesMin {@code log.free.bytes.min}; 0 disables the check and the polling */
     public DirectorySpace(Disk disk, long freeBytesMin) {
+        this(disk, freeBytesMin, () -> {});
+    }
+
+    /** @param makeRoom evicts from the trash, which must be empty before the free space reaches the reserve */
+    DirectorySpace(Disk disk, long freeBytesMin, Runnable makeRoom) {
+        this.makeRoom = makeRoom;
         if (freeBytesMin < 0) {
             throw new IllegalArgumentException("log.free.bytes.min is " + freeBytesMin + ", it must not be negative");
         }
@@ -52,6 +59,7 @@ public final class DirectorySpace {
 
     /** Queries the disk and logs state changes; a failed query keeps the last value. Blocks: not on a loop. */
     public void refresh() {
+        makeRoom.run();
         if (freeBytesMin > 0) {
             queryDisk();
         }
@@ -120,6 +128,14 @@ public final class DirectorySpace {
         long before = appended.get();
         try {
             long free = disk.freeBytes();
+            if (free / 2 < freeBytesMin) { // the next poll may be too late
+                makeRoom.run();
+                long after = disk.freeBytes();
+                if (after > free) {
+                    queryDisk();
+                    return;
+                }
+            }
             if (free < freeWithoutAppends - before) {
                 freeWithoutAppends = free + before;
             }

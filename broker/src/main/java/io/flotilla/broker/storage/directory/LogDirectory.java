@@ -6,9 +6,12 @@ import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.LogRecovery;
 import io.flotilla.broker.storage.LogStorage;
 import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.RetentionPolicy;
 import io.flotilla.broker.storage.SegmentsPendingDeletion;
 import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.broker.storage.file.LogFolder;
+import io.flotilla.broker.storage.trash.LogTrash;
+import io.flotilla.broker.storage.trash.Trash;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskLock;
@@ -17,6 +20,8 @@ import io.flotilla.model.error.Invariant.InvariantBroken;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.LogSettings;
+import io.flotilla.proto.internal.v1.StoredLimits;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -55,6 +60,7 @@ public final class LogDirectory {
     private final DirectoryHealth health;
     private final Flusher flusher;
     private final DirectorySpace space;
+    private final Trash trash;
 
     private final OpenLogs open;
     final FutureLogs futureLogs;
@@ -68,7 +74,8 @@ public final class LogDirectory {
         this.disk = disk;
         this.config = settings.log();
         this.journalSeed = settings.journalSeed();
-        this.space = new DirectorySpace(disk, settings.freeBytesMin());
+        this.trash = Trash.load(disk, flusher.health(), settings.freeBytesMin());
+        this.space = new DirectorySpace(disk, settings.freeBytesMin(), trash::makeRoom);
         space.refresh();
         this.lock = lock;
         this.content = content;
@@ -219,6 +226,28 @@ public final class LogDirectory {
         return space;
     }
 
+    public Trash trash() {
+        return trash;
+    }
+
+    /** The limits that a log of this directory has under the topic's settings. */
+    public StoredLimits limitsOf(LogSettings topic) {
+        LogConfig merged = config.with(topic);
+        var policy = merged.compaction().policy();
+        return StoredLimits.newBuilder()
+                .setRetentionMs(policy.deletes() ? merged.retention().ms() : RetentionPolicy.UNLIMITED)
+                .setRetentionBytes(policy.deletes() ? merged.retention().bytes() : RetentionPolicy.UNLIMITED)
+                .setCompacts(policy.compacts())
+                .addAllRetainingGroups(topic.retainingGroups())
+                .build();
+    }
+
+    /** The partition's id, with the name of its topic if that is known. For log messages. */
+    public String describe(PartitionId partition) {
+        var folder = content.folders().of(partition);
+        return folder == null ? partition.toString() : partition + " of topic " + LogFolder.topicOf(folder.name());
+    }
+
     /** Whether {@link #logs} includes the log. */
     public boolean holds(PartitionId partition) {
         return content.catalogue().lists(partition);
@@ -313,7 +342,13 @@ public final class LogDirectory {
                     "log " + partition + " was removed from " + name() + ", or never existed there");
         }
         Invariant.check(!open.all().containsKey(partition), "log %s is already open", partition);
-        return new LogStorage(disk, folder, config, health, content.offsets().checkpointOf(partition));
+        return new LogStorage(
+                disk,
+                folder,
+                config,
+                health,
+                content.offsets().checkpointOf(partition),
+                new LogTrash.Target(trash, partition));
     }
 
     /**
@@ -392,6 +427,7 @@ public final class LogDirectory {
             DirectoryHealth.runIfSpace(content.metadataPosition()::flush);
             DirectoryHealth.runIfSpace(content.storeVersion()::flush);
             maintainJournal();
+            trash.checkpoint();
         } catch (InvariantBroken e) {
             throw e;
         } catch (RuntimeException e) {
@@ -478,6 +514,7 @@ public final class LogDirectory {
             log.dropIdleIndexes(nowNanos);
             IndexRepair.repairKnown(log);
         }
+        trash.expire();
     }
 
     /** Like {@link #close(Executor)}, but flushes the logs one at a time. */
@@ -506,6 +543,7 @@ public final class LogDirectory {
     }
 
     private void closeCleanly(Executor flushing) {
+        open.all().values().forEach(log -> log.trash().flush());
         try {
             CompletableFuture.allOf(open.all().values().stream()
                             .map(log -> CompletableFuture.runAsync(log::flushForShutdown, flushing))

@@ -184,6 +184,15 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public void link(String existing, String link) {
+        try {
+            Files.createLink(resolve(link), resolve(existing));
+        } catch (IOException e) {
+            throw Failures.of("cannot link " + resolve(existing) + " to " + resolve(link), e);
+        }
+    }
+
+    @Override
     public void delete(String path) {
         try {
             context.handles().change(List.of(resolve(path)), () -> Files.delete(resolve(path)));
@@ -226,6 +235,15 @@ public final class FileDisk implements Disk {
             return store().getUsableSpace();
         } catch (IOException e) {
             throw Failures.of("cannot get the free space of " + root, e);
+        }
+    }
+
+    @Override
+    public long usedBytes() {
+        try {
+            return store().getTotalSpace() - store().getUnallocatedSpace();
+        } catch (IOException e) {
+            throw Failures.of("cannot get the used space of " + root, e);
         }
     }
 

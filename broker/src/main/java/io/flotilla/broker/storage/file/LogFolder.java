@@ -85,7 +85,8 @@ public final class LogFolder {
         return topic.equals(InternalTopics.CONSUMER_OFFSETS) || topic.equals(InternalTopics.TRANSACTION_STATE);
     }
 
-    private static String topicOf(String folder) {
+    /** The name of the topic, up to its first 200 characters. */
+    public static String topicOf(String folder) {
         return folder.substring(0, Math.max(0, folder.lastIndexOf('-')));
     }
 

@@ -11,6 +11,7 @@ import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.replication.partition.replication.ReplicaResponseHeader;
 import io.flotilla.broker.replication.partition.request.DigestParams;
 import io.flotilla.broker.replication.partition.request.DigestRange;
+import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.Durability;
@@ -56,7 +57,8 @@ class FollowerReplicaTest {
             int bytes = batch.remaining();
             sentBytes += bytes;
             heldBytes.addAndGet(bytes);
-            var header = new ReplicaResponseHeader(EPOCH, session, offset, 0, 0, 0, null, null, null, null, true, 0);
+            var header = new ReplicaResponseHeader(
+                    EPOCH, session, offset, 0, 0, 0, null, null, null, null, true, 0, TrashMark.NONE);
             partition.partition.onResponse(2, new ReceivedResponse(header, batch), () -> heldBytes.addAndGet(-bytes));
         }
         partition.settle();

@@ -42,6 +42,7 @@ import io.flotilla.broker.storage.RestartableLog;
 import io.flotilla.broker.storage.directory.DirectorySpace;
 import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.disk.DiskException;
@@ -370,7 +371,8 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 null,
                 null,
                 false,
-                highWatermark);
+                highWatermark,
+                TrashMark.NONE);
         partition.onResponse(leader, new ReceivedResponse(header, batches), () -> {});
         return settle();
     }

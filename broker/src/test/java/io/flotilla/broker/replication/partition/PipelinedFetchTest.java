@@ -10,6 +10,7 @@ import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.replication.partition.replication.ReplicaResponseHeader;
 import io.flotilla.broker.replication.partition.request.Acks;
 import io.flotilla.broker.replication.partition.request.OffsetSpec;
+import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -102,8 +103,8 @@ class PipelinedFetchTest {
     }
 
     private static void receive(PartitionFixture follower, ReplicaRequest fetch, long offset, ByteBuffer batches) {
-        var header =
-                new ReplicaResponseHeader(EPOCH, fetch.session(), offset, 0, 0, 0, null, null, null, null, true, 0);
+        var header = new ReplicaResponseHeader(
+                EPOCH, fetch.session(), offset, 0, 0, 0, null, null, null, null, true, 0, TrashMark.NONE);
         follower.partition.onResponse(2, new ReceivedResponse(header, batches), () -> {});
         follower.settle();
     }

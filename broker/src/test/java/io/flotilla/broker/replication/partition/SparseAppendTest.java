@@ -12,6 +12,7 @@ import io.flotilla.broker.replication.partition.request.AppendResult;
 import io.flotilla.broker.storage.RestartableLog;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.SequenceSearch;
+import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.Outcome;
@@ -224,7 +225,19 @@ class SparseAppendTest {
         ReplicaRequest fetch = follower.lastSent();
         ReplicaResponseHeader sent = leader.fetchedBy(2, 0, -1).get().header();
         var header = new ReplicaResponseHeader(
-                7, fetch.session(), 0, 4, sent.logStart(), 0, null, null, null, sent.producerSnapshot(), false, 0);
+                7,
+                fetch.session(),
+                0,
+                4,
+                sent.logStart(),
+                0,
+                null,
+                null,
+                null,
+                sent.producerSnapshot(),
+                false,
+                0,
+                TrashMark.NONE);
         follower.partition.onResponse(2, new ReceivedResponse(header, ByteBuffer.allocate(0)), () -> {});
         follower.settle().receivesWithLogStart(2, logStart, 4, TestBatches.stored(2, 7, 1, 2));
 

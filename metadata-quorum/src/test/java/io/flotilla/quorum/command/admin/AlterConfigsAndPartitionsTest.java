@@ -115,7 +115,7 @@ class AlterConfigsAndPartitionsTest {
         assertThat(rejection(Operations.brokerConfig(9, "cordoned.log.dirs", "*"))
                         .getReason())
                 .isEqualTo("BROKER_ID_NOT_REGISTERED");
-        assertThat(cluster.image().brokerConfigs()).isEqualTo(BrokerConfigsImage.EMPTY);
+        assertThat(cluster.image().brokerConfigs().byBroker()).containsOnlyKeys(BrokerConfigsImage.MARKS);
     }
 
     /** A larger response is not cached, so a retry would run again and fail on the first attempt's changes. */

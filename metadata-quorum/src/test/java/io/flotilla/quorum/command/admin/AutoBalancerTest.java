@@ -6,6 +6,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TrashRules;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.quorum.command.AppliedDelta;
@@ -140,7 +141,8 @@ class AutoBalancerTest {
         run(20);
 
         assertThat(replicas()).containsOnlyKeys(2, 3, 4);
-        assertThat(cluster.image().brokerConfigs().of(BrokerConfigsImage.MARKS)).isEmpty();
+        assertThat(cluster.image().brokerConfigs().of(BrokerConfigsImage.MARKS))
+                .containsOnlyKeys(TrashRules.MARK);
     }
 
     @Test

@@ -31,8 +31,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies a checkpoint's partitions to the leaders of a topic that is being restored. Each log's end offset is the only
- * record of progress, so a new leader and a repeated command both continue from there.
+ * Copies partitions from a checkpoint or the trash to the leaders of a topic that is being restored. Each log's end
+ * offset is the only record of progress, so a new leader and a repeated command both continue from there.
  */
 final class RecordCopy {
     private static final int PARALLEL_PARTITIONS = 4;
@@ -46,7 +46,7 @@ final class RecordCopy {
 
     private final RestoreAdmin cluster;
     private final ByteString topicId;
-    private final List<SavedPartition> partitions;
+    private final List<? extends PartitionSource> partitions;
     private final Clock clock;
     private final Consumer<String> notes;
 
@@ -60,7 +60,7 @@ final class RecordCopy {
     RecordCopy(
             RestoreAdmin cluster,
             ByteString topicId,
-            List<SavedPartition> partitions,
+            List<? extends PartitionSource> partitions,
             Clock clock,
             Consumer<String> notes) {
         this.cluster = cluster;
@@ -107,13 +107,13 @@ final class RecordCopy {
         if (clock.nanos() - reportedNanos >= REPORT_INTERVAL.toNanos()) {
             reportedNanos = clock.nanos();
             double bytes = 0;
-            for (SavedPartition partition : partitions) {
+            for (PartitionSource partition : partitions) {
                 bytes += (double) partition.sizeBytes()
                         * copied.get(partition.number())
                         / Math.max(1, partition.end() - partition.start());
             }
             long total =
-                    partitions.stream().mapToLong(SavedPartition::sizeBytes).sum();
+                    partitions.stream().mapToLong(PartitionSource::sizeBytes).sum();
             notes.accept("Copied about " + (long) bytes + " of " + total + " bytes"
                     + (cause.isEmpty() ? "." : "; retrying: " + cause));
         }
@@ -121,12 +121,12 @@ final class RecordCopy {
 
     /** Copies one partition. One thread. */
     private final class Writer {
-        private final SavedPartition partition;
+        private final PartitionSource partition;
         private RestoreAdmin.@Nullable Leader leader;
         private MirrorBatchWriter batches = new MirrorBatchWriter(0, 0);
         private long logEnd;
 
-        Writer(SavedPartition partition) {
+        Writer(PartitionSource partition) {
             this.partition = partition;
         }
 

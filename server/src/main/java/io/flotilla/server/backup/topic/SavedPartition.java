@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * Reads a partition of a checkpoint: its tiered objects, and then its saved log. It holds a few MiB of batches at a
  * time, and the offsets of aborted transactions. One thread at a time; methods block.
  */
-final class SavedPartition {
+final class SavedPartition implements PartitionSource {
     private static final int DOWNLOAD_BYTES = 4 << 20;
 
     private final SavedLogs source;
@@ -52,15 +52,6 @@ final class SavedPartition {
 
     /** Of the saved log. Finding them takes another pass over it, which only a transactional batch calls for. */
     private @Nullable Aborts aborts;
-
-    /** Receives batches in the order of their offsets. */
-    interface Visitor {
-        /**
-         * @param committed whether it has records, and those are visible with read_committed
-         * @return false to stop
-         */
-        boolean visit(BatchView batch, boolean committed);
-    }
 
     /** By producer id, the offsets of the transactions that did not commit. */
     private record Aborts(Map<Long, RangeSet<Long>> byProducer) {
@@ -90,7 +81,8 @@ final class SavedPartition {
         this.decided = decided;
     }
 
-    int number() {
+    @Override
+    public int number() {
         return id.partition();
     }
 
@@ -98,12 +90,13 @@ final class SavedPartition {
         return tiered.getObjects() > 0;
     }
 
-    /** May lie inside the first batch. */
-    long start() {
+    @Override
+    public long start() {
         return hasTieredObjects() ? tiered.getStartOffset() : Math.max(tiered.getStartOffset(), log.getStartOffset());
     }
 
-    long end() {
+    @Override
+    public long end() {
         return Math.max(start(), Math.max(tiered.getEndOffset(), log.getEndOffset()));
     }
 
@@ -115,7 +108,8 @@ final class SavedPartition {
     }
 
     /** A range that is partly tiered counts twice. */
-    long sizeBytes() {
+    @Override
+    public long sizeBytes() {
         return tiered.getSizeBytes()
                 + log.getBatchesList().stream()
                         .filter(range -> range.getNextOffset() > tiered.getEndOffset())
@@ -140,8 +134,8 @@ final class SavedPartition {
         return timeMs[0] < 0 ? OptionalLong.empty() : OptionalLong.of(timeMs[0]);
     }
 
-    /** Visits the batches that end after both the offset and the start. Returns false if the visitor has stopped it. */
-    boolean forEach(long offset, Visitor visitor) {
+    @Override
+    public boolean forEach(long offset, Visitor visitor) {
         return read(offset, true, visitor);
     }
 
@@ -286,8 +280,8 @@ final class SavedPartition {
                                 && topic.getPartitionsList().contains(id.partition()));
     }
 
-    /** Frees what only reading needs. */
-    void release() {
+    @Override
+    public void release() {
         aborts = null;
     }
 }

@@ -136,6 +136,9 @@ class AuthorizationRulesTest {
             cluster.ALTER topic.CREATE: RestoreService/BeginTopicRestore
             cluster.ALTER: RestoreService/RestoreBatches, RestoreService/RestoreGroup
             cluster.ALTER: RestoreService/CompleteTopicRestore
+            cluster.DESCRIBE: TrashService/ListTrash
+            cluster.ALTER topic.READ: TrashService/ReadTrash
+            cluster.ALTER: TrashService/PurgeTrash
             cluster.ALTER: SecurityService/CreateAcls, SecurityService/DeleteAcls, SecurityService/AlterUsers
             cluster.DESCRIBE_CONFIGS: SecurityService/DescribeClientQuotas, AdminService/DescribeConfigs broker
             cluster.ALTER_CONFIGS: SecurityService/AlterClientQuotas, AdminService/AlterConfigs broker

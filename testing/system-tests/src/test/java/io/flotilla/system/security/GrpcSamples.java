@@ -62,6 +62,9 @@ final class GrpcSamples {
             entry("AdoptRemoteStorage", ""),
             entry("DescribeRemoteStorage", ""),
             entry("ResumeExpiry", ""),
+            entry("ListTrash", "broker_id: 1"),
+            entry("ReadTrash", "broker_id: 1 topic: '$topic'"),
+            entry("PurgeTrash", "broker_id: 1 topic: '$topic'"),
             entry(
                     "BeginTopicRestore",
                     "topic { name: '$topic' } source { topic_id: '0123456789abcdef' } validate_only: true"),

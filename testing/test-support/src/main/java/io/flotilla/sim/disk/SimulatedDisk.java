@@ -5,8 +5,10 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskException.Kind;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.disk.DiskLock;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +22,10 @@ public final class SimulatedDisk implements Disk {
     private final SimulatedPower power = new SimulatedPower();
     private final SimulatedDirectory root = new SimulatedDirectory(power);
     private final TreeSet<String> locks = new TreeSet<>();
+
+    /** The files that have had more than one name. */
+    private final Set<SimulatedFile> linked = new HashSet<>();
+
     private long filesCreated;
 
     public SimulatedDisk(String name) {
@@ -188,8 +194,18 @@ public final class SimulatedDisk implements Disk {
         if (isDirectory(from)) {
             refuseExisting(to);
         }
-        releaseSpace(find(to));
+        var replaced = find(to);
         parent(from).rename(leafOf(from), leafOf(to));
+        releaseSpace(replaced);
+    }
+
+    @Override
+    public void link(String existing, String link) {
+        power.operation("linking " + describe(existing));
+        refuseExisting(link);
+        var file = file(existing);
+        parent(link).put(leafOf(link), file);
+        linked.add(file);
     }
 
     @Override
@@ -202,14 +218,34 @@ public final class SimulatedDisk implements Disk {
         if (node instanceof SimulatedDirectory directory && !directory.names().isEmpty()) {
             throw new DiskException(Kind.IO, describe(path) + " is not empty");
         }
-        releaseSpace(node);
         parent(path).remove(leafOf(path));
+        releaseSpace(node);
     }
 
     private void releaseSpace(@Nullable SimulatedNode removed) {
-        if (removed instanceof SimulatedFile file) {
+        if (removed instanceof SimulatedFile file && !(linked.contains(file) && files().contains(file))) {
             power.give(file.size());
         }
+    }
+
+    /** Every file that has a name, once. */
+    private Set<SimulatedFile> files() {
+        Set<SimulatedFile> found = new HashSet<>();
+        collect(root, found);
+        return found;
+    }
+
+    private static void collect(@Nullable SimulatedNode node, Set<SimulatedFile> found) {
+        if (node instanceof SimulatedDirectory directory) {
+            directory.names().forEach(entry -> collect(directory.get(entry), found));
+        } else if (node instanceof SimulatedFile file) {
+            found.add(file);
+        }
+    }
+
+    @Override
+    public long usedBytes() {
+        return files().stream().mapToLong(SimulatedFile::size).sum();
     }
 
     @Override

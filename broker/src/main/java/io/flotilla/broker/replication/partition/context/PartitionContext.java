@@ -9,11 +9,14 @@ import io.flotilla.broker.storage.Flusher;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.directory.DirectorySpace;
 import io.flotilla.broker.storage.directory.OpenLog;
+import io.flotilla.broker.storage.file.LogFolder;
+import io.flotilla.broker.storage.trash.DeletionCause;
 import io.flotilla.broker.storage.truncation.FollowerLog;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.proto.internal.v1.ManifestId;
+import io.flotilla.proto.v1.TrashCause;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -263,13 +266,40 @@ public final class PartitionContext {
     public void advanceLogStart(long offset, String cause) {
         long start = log.logStart();
         log.advanceLogStart(offset);
-        logDeletion(start, offset, cause);
+        onDeleted(start, offset, DeletionCause.RETENTION, cause);
+    }
+
+    /**
+     * As {@link #advanceLogStart}, and keeps the records in the trash. The start of a mirrored or restored log follows
+     * its source, which does not say why it has moved.
+     */
+    public void trashBelow(long offset, TrashCause kind, String cause) {
+        long start = log.logStart();
+        if (topicConfig.mirrored()) {
+            log.advanceLogStart(offset);
+        } else {
+            log.trashBelow(offset, kind);
+        }
+        onDeleted(start, offset, DeletionCause.of(kind), cause);
+    }
+
+    private void onDeleted(long start, long end, DeletionCause kind, String cause) {
+        if (start < end && !topicConfig.mirrored() && topicConfig.tiering() == null) {
+            log.trash().count(kind, end - start);
+        }
+        logDeletion(start, end, cause);
     }
 
     /** Logs that the offsets in {@code [start, end)} were deleted, unless the range is empty. */
     public void logDeletion(long start, long end, String cause) {
         if (start < end) {
-            LOG.info("Deleted offsets {} to {} of partition {}: {}", start, end - 1, id, cause);
+            LOG.info(
+                    "Deleted offsets {} to {} of partition {} of topic {}: {}",
+                    start,
+                    end - 1,
+                    id,
+                    LogFolder.topicOf(log.folder()),
+                    cause);
         }
     }
 

@@ -19,6 +19,7 @@ import io.flotilla.broker.storage.directory.SpaceUse;
 import io.flotilla.broker.storage.file.LogFolder;
 import io.flotilla.broker.storage.segment.CorruptLogException;
 import io.flotilla.broker.storage.segment.ReadClass;
+import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.broker.storage.truncation.FollowerState;
 import io.flotilla.broker.storage.truncation.FollowerStep;
@@ -352,7 +353,10 @@ public final class FollowerReplica implements ReplicaRole {
         state.adoptHighWatermark(header.highWatermark());
         context.log().compaction().advanceMarkerCleanup(Math.min(header.markerCleanupOffset(), state.highWatermark()));
         if (header.logStart() > context.log().logStart()) {
-            context.advanceLogStart(Math.min(header.logStart(), state.highWatermark()), "the leader deleted them");
+            long start = Math.min(header.logStart(), state.highWatermark());
+            TrashMark mark = header.trashMark();
+            context.trashBelow(Math.min(start, mark.end()), mark.cause(), "the leader deleted them");
+            context.advanceLogStart(start, "the leader deleted them");
         }
         context.markDirty();
     }

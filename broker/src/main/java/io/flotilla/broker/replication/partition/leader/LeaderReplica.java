@@ -47,6 +47,7 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.LeaderEpochs;
 import io.flotilla.model.record.TransactionMarker;
 import io.flotilla.model.record.payload.BatchValidator;
+import io.flotilla.proto.v1.TrashCause;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
@@ -267,15 +268,15 @@ public final class LeaderReplica implements ReplicaRole {
             tiered.deleteUploadedSegments();
             tiered.notifyTask(); // it enforces total retention
         } else if (log.corruption() == null) {
-            long start = log.retentionStartOffset(
-                    state.highWatermark(), context.services().clock().expiryMs());
+            long nowMs = context.services().clock().expiryMs();
+            long start = log.retentionStartOffset(state.highWatermark(), nowMs);
             RetentionPolicy policy = log.retention();
             List<String> groups = log.shareRetention().groups();
-            context.advanceLogStart(
-                    start,
-                    groups.isEmpty()
-                            ? "retention.ms=" + policy.ms() + ", retention.bytes=" + policy.bytes()
-                            : "finished by share groups " + groups);
+            String cause = groups.isEmpty()
+                    ? "retention.ms=" + policy.ms() + ", retention.bytes=" + policy.bytes()
+                    : "finished by share groups " + groups;
+            context.advanceLogStart(log.ordinaryStartOffset(start, nowMs), cause);
+            context.trashBelow(start, TrashCause.TRASH_CAUSE_RETENTION_CHANGE, cause + ", after a recent change");
             context.markDirty();
         }
     }
@@ -410,7 +411,8 @@ public final class LeaderReplica implements ReplicaRole {
                 null,
                 producers,
                 false,
-                0);
+                0,
+                context.log().trash().mark());
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.partition.request.DeleteRecordsParams;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.storage.segment.LogCorruption;
+import io.flotilla.proto.v1.TrashCause;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -58,7 +59,7 @@ final class PendingDeleteRecords {
             if (tiered != null) {
                 tiered.requestStart(offset);
             } else {
-                context.advanceLogStart(offset, "a DeleteRecords request");
+                context.trashBelow(offset, TrashCause.TRASH_CAUSE_DELETE_RECORDS, "a DeleteRecords request");
             }
             context.markDirty();
         }

@@ -316,7 +316,8 @@ final class PendingFollowerFetches {
                         ? context.producersBelow(context.log().logStart())
                         : null,
                 rest != null,
-                context.log().compaction().markerCleanupOffset());
+                context.log().compaction().markerCleanupOffset(),
+                context.log().trash().mark());
         Runnable onSent = rest != null && rest.renewing() ? () -> context.execute(() -> renew(rest)) : null;
         waiting.callback().onResult(new ReplicaResponse(header, records, onSent));
         return rest;

@@ -1,5 +1,6 @@
 package io.flotilla.broker.replication.partition.replication;
 
+import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.error.FlotillaError;
 import java.nio.ByteBuffer;
@@ -30,7 +31,8 @@ public record ReplicaResponseHeader(
         @Nullable FlotillaError error,
         @Nullable ByteBuffer producerSnapshot,
         boolean fetchContinues,
-        long markerCleanupOffset) {
+        long markerCleanupOffset,
+        TrashMark trashMark) {
     public ReplicaResponseHeader(
             int leaderEpoch,
             long session,
@@ -53,6 +55,7 @@ public record ReplicaResponseHeader(
                 error,
                 null,
                 false,
-                0);
+                0,
+                TrashMark.NONE);
     }
 }

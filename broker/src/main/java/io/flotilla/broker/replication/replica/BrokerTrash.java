@@ -1,0 +1,281 @@
+package io.flotilla.broker.replication.replica;
+
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.directory.LogDirectory;
+import io.flotilla.broker.storage.trash.DeletionCause;
+import io.flotilla.broker.storage.trash.Trash;
+import io.flotilla.broker.storage.trash.TrashTopics;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.LogSettings;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TrashRules;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.wire.Errors;
+import io.flotilla.proto.internal.v1.StoredTrashTopic;
+import io.flotilla.proto.v1.ListTrashRequest;
+import io.flotilla.proto.v1.ListTrashResponse;
+import io.flotilla.proto.v1.PurgeTrashRequest;
+import io.flotilla.proto.v1.PurgeTrashResponse;
+import io.flotilla.proto.v1.ReadTrashRequest;
+import io.flotilla.proto.v1.ReadTrashResponse;
+import io.flotilla.proto.v1.TrashCause;
+import io.flotilla.proto.v1.TrashEntry;
+import io.flotilla.proto.v1.TrashedLog;
+import io.flotilla.proto.v1.TrashedTopic;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+
+/**
+ * The trash of all of this broker's log directories. Every directory knows every topic, so that a log can move.
+ * {@link ReplicaManager} updates it on the metadata loop; the requests block, and any thread may make them.
+ */
+public final class BrokerTrash {
+    private static final int RESPONSE_BYTES = 1 << 20;
+
+    private final List<LogDirectory> directories;
+
+    /** The logs of deleted topics, until they are deleted. */
+    private final Map<PartitionId, Deleted> deleted = new ConcurrentHashMap<>();
+
+    /** Every deletion up to this metadata revision is in {@code deleted}, or done. */
+    private volatile long revision = -1;
+
+    /** @param kept whether the topic had the trash on */
+    private record Deleted(TrashedTopic topic, boolean kept, boolean inSync) {}
+
+    BrokerTrash(List<LogDirectory> directories) {
+        this.directories = directories;
+    }
+
+    void setPolicy(MetadataImage image, int brokerId, Clock clock) {
+        var policy = new Trash.Policy(
+                clock,
+                topic -> TrashRules.retentionMs(image, brokerId, TrashTopics.idOf(topic), topic.getConfigsMap()));
+        directories.forEach(directory -> directory.trash().setPolicy(policy));
+    }
+
+    void onApplied(long appliedRevision) {
+        revision = appliedRevision;
+    }
+
+    /** Call before the topic's logs get these settings. */
+    void configure(TopicImage topic, LogSettings settings, long nowMs) {
+        if (settings.trashRetentionMs() == 0 || !TrashRules.covers(topic)) {
+            forget(topic.id());
+            return;
+        }
+        TrashedTopic described = describe(topic);
+        for (LogDirectory directory : directories) {
+            directory
+                    .trash()
+                    .topics()
+                    .update(described, directory.limitsOf(settings), nowMs, settings.trashRetentionMs());
+        }
+    }
+
+    private static TrashedTopic describe(TopicImage topic) {
+        return TrashedTopic.newBuilder()
+                .setName(topic.name())
+                .setId(ByteString.copyFrom(topic.id().bytes()))
+                .setPartitions(topic.partitions().size())
+                .setReplicationFactor(topic.partitions().get(0).replicationFactor())
+                .putAllConfigs(topic.configs())
+                .setTiered(topic.tiering().isEnabled())
+                .build();
+    }
+
+    void forget(TopicId topic) {
+        directories.forEach(directory -> directory.trash().topics().forget(topic));
+    }
+
+    void retain(Predicate<TopicId> wanted) {
+        directories.forEach(directory -> directory.trash().topics().retain(wanted));
+    }
+
+    private Optional<TrashedTopic> known(TopicId topic) {
+        return directories.stream()
+                .flatMap(directory -> directory.trash().topics().of(topic).stream())
+                .map(StoredTrashTopic::getTopic)
+                .findFirst();
+    }
+
+    /** @param topic as it was before its deletion */
+    void onTopicDeleted(PartitionId id, TopicImage topic, int brokerId) {
+        boolean inSync = topic.partition(id.partition())
+                .filter(state -> state.isr().contains(brokerId))
+                .isPresent();
+        deleted.put(id, new Deleted(describe(topic), known(id.topic()).isPresent(), inSync));
+    }
+
+    /** For a topic that was deleted while this broker was down. Returns whether the trash will keep the log. */
+    boolean onStrayLog(PartitionId id, MetadataImage image, int brokerId) {
+        Optional<TrashedTopic> topic = known(id.topic())
+                .filter(last -> TrashRules.retentionMs(image, brokerId, id.topic(), last.getConfigsMap()) > 0);
+        topic.ifPresent(last -> deleted.put(id, new Deleted(last, true, false)));
+        return topic.isPresent();
+    }
+
+    /** Keeps those of the stopped logs whose topics were deleted. Blocks. */
+    void keep(LogDirectory directory, List<PartitionId> partitions) {
+        Map<TrashedTopic, List<Trash.Source>> byTopic = new LinkedHashMap<>();
+        for (PartitionId id : partitions) {
+            PartitionLog log = directory.openLogs().get(id);
+            Deleted deletion = deleted.get(id);
+            if (log != null) {
+                log.trash().flush();
+            }
+            if (log != null && deletion != null) {
+                TrashedLog range = range(id, log, deletion.inSync());
+                directory.trash().count(DeletionCause.TOPIC_DELETION, range.getEndOffset() - range.getStartOffset());
+                List<Trash.Source> sources = byTopic.computeIfAbsent(deletion.topic(), first -> new ArrayList<>());
+                if (deletion.kept()) {
+                    sources.add(log.trash().source(range));
+                }
+            }
+        }
+        byTopic.forEach((topic, sources) -> {
+            directories.forEach(each -> each.trash().onTopicDeleted(topic));
+            if (!sources.isEmpty()) {
+                directory.trash().keep(topic, TrashCause.TRASH_CAUSE_TOPIC_DELETION, sources);
+            }
+        });
+    }
+
+    private static TrashedLog range(PartitionId id, PartitionLog log, boolean inSync) {
+        long start = log.view().logStart();
+        long end = Math.max(start, log.view().logEnd());
+        return TrashedLog.newBuilder()
+                .setPartition(id.partition())
+                .setStartOffset(start)
+                .setEndOffset(Math.max(start, Math.min(log.highWatermark(), end)))
+                .setLogEndOffset(end)
+                .setLastEpoch(log.lastEpoch())
+                .setInSync(inSync && log.corruption() == null)
+                .build();
+    }
+
+    void onLogsDeleted(Collection<PartitionId> partitions) {
+        partitions.forEach(deleted::remove);
+    }
+
+    /** A request that follows a deletion must see its entries. */
+    private Optional<FlotillaError> checkCaughtUp(long minRevision) {
+        return revision >= Math.max(0, minRevision) && deleted.isEmpty()
+                ? Optional.empty()
+                : Optional.of(FlotillaError.notApplied(
+                        ErrorCode.OVERLOADED, "the broker is still applying the metadata or deleting logs"));
+    }
+
+    private Optional<FlotillaError> checkOnline() {
+        return directories.stream()
+                .filter(directory -> directory.health().isOffline())
+                .findFirst()
+                .map(directory -> storageError("log directory " + directory.name() + " is offline"));
+    }
+
+    private static FlotillaError storageError(String message) {
+        return FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, message);
+    }
+
+    private static boolean matches(TrashEntry entry, String topic) {
+        return topic.isEmpty() || entry.getTopic().getName().equals(topic);
+    }
+
+    private static String prefix(LogDirectory directory) {
+        return directory.id() + "/";
+    }
+
+    public ListTrashResponse list(ListTrashRequest request) {
+        var response = ListTrashResponse.newBuilder();
+        checkCaughtUp(request.getMinRevision())
+                .or(this::checkOnline)
+                .ifPresent(error -> response.setError(Errors.toMessage(error)));
+        NavigableMap<String, TrashEntry> found = new TreeMap<>();
+        for (LogDirectory directory : directories) {
+            directory.trash().entries().forEach((number, entry) -> {
+                String id = prefix(directory) + number;
+                if (matches(entry, request.getTopic()) && id.compareTo(request.getAfter()) > 0) {
+                    long expiresMs = directory.trash().expiresMs(entry);
+                    found.put(
+                            id,
+                            entry.toBuilder().setId(id).setExpiresMs(expiresMs).build());
+                }
+            });
+        }
+        int bytes = 0;
+        for (TrashEntry entry : found.values()) {
+            response.addEntries(entry);
+            bytes += entry.getSerializedSize();
+            if (bytes >= RESPONSE_BYTES) {
+                response.setNextAfter(entry.getId());
+                break;
+            }
+        }
+        return response.build();
+    }
+
+    public ReadTrashResponse read(ReadTrashRequest request) {
+        var response = ReadTrashResponse.newBuilder();
+        try {
+            directories.stream()
+                    .flatMap(directory -> read(directory, request).stream())
+                    .findFirst()
+                    .ifPresentOrElse(
+                            response::setData,
+                            () -> response.setError(Errors.toMessage(FlotillaError.notApplied(
+                                    ErrorCode.RESOURCE_NOT_FOUND, "the segment has left the trash"))));
+        } catch (DiskException e) {
+            response.setError(Errors.toMessage(storageError(String.valueOf(e.getMessage()))));
+        }
+        return response.build();
+    }
+
+    private static Optional<ByteString> read(LogDirectory directory, ReadTrashRequest request) {
+        String id = request.getEntryId();
+        Long number = id.startsWith(prefix(directory))
+                ? Longs.tryParse(id.substring(prefix(directory).length()))
+                : null;
+        TrashEntry entry = number == null ? null : directory.trash().entries().get(number);
+        if (number == null
+                || entry == null
+                || !entry.getTopic().getName().equals(request.getTopic()) // the name that was authorized
+                || Math.min(request.getBaseOffset(), request.getPosition()) < 0) {
+            return Optional.empty();
+        }
+        return directory
+                .trash()
+                .read(number, request.getPartition(), request.getBaseOffset(), request.getPosition(), RESPONSE_BYTES)
+                .map(UnsafeByteOperations::unsafeWrap);
+    }
+
+    public PurgeTrashResponse purge(PurgeTrashRequest request) {
+        Optional<FlotillaError> error = checkCaughtUp(request.getMinRevision());
+        int purged = 0;
+        for (LogDirectory directory : directories) {
+            try {
+                purged += directory.trash().purge(entry -> matches(entry, request.getTopic()));
+            } catch (DiskException e) {
+                error = Optional.of(error.orElse(storageError(String.valueOf(e.getMessage()))));
+            }
+        }
+        var response = PurgeTrashResponse.newBuilder().setEntries(purged);
+        error.map(Errors::toMessage).ifPresent(response::setError);
+        return response.build();
+    }
+}

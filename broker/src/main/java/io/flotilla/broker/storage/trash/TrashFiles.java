@@ -1,0 +1,100 @@
+package io.flotilla.broker.storage.trash;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.broker.storage.file.ChecksummedFile;
+import io.flotilla.broker.storage.file.LogFileNames;
+import io.flotilla.model.disk.Disk;
+import io.flotilla.proto.v1.TrashEntry;
+import io.flotilla.proto.v1.TrashedLog;
+import io.flotilla.proto.v1.TrashedSegment;
+import java.nio.ByteBuffer;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The folder of one entry: hard links to segments, and the file {@code entry}, which is written last. Methods block,
+ * and throw DiskException.
+ */
+record TrashFiles(Disk disk, long number) {
+    private static final String ENTRY = "entry";
+
+    private String folder() {
+        return Trash.FOLDER + "/" + number;
+    }
+
+    String segment(int partition, long baseOffset) {
+        return folder() + "/" + partition + "-" + LogFileNames.name(baseOffset, LogFileNames.SEGMENT);
+    }
+
+    /** Null if the entry is incomplete or corrupt. */
+    @Nullable
+    TrashEntry read() {
+        ByteBuffer bytes = ChecksummedFile.read(disk, folder() + "/" + ENTRY).bytes();
+        try {
+            return bytes == null ? null : TrashEntry.parseFrom(bytes);
+        } catch (InvalidProtocolBufferException e) {
+            return null;
+        }
+    }
+
+    /** Links the segments that hold the range, unless it has them, and makes their data durable. */
+    TrashedLog link(TrashedLog range, Trash.Source source) {
+        disk.createDirectory(folder());
+        NavigableSet<Long> linked = new TreeSet<>();
+        range.getSegmentsList().forEach(segment -> linked.add(segment.getBaseOffset()));
+        synchronized (source.swapLock()) {
+            for (long base : segmentsOf(source)) {
+                String link = segment(range.getPartition(), base);
+                if (linked.add(base)) {
+                    disk.deleteIfExists(link); // a crash may have interrupted an extension of this entry
+                    disk.link(source.folder() + "/" + LogFileNames.name(base, LogFileNames.SEGMENT), link);
+                }
+            }
+        }
+        var log = range.toBuilder().clearSegments();
+        for (long base : linked) {
+            try (var file = disk.open(segment(range.getPartition(), base))) {
+                file.sync(); // its tail may be only in the commit journal, which forgets a deleted log
+                log.addSegments(TrashedSegment.newBuilder().setBaseOffset(base).setSizeBytes(file.size()));
+            }
+        }
+        return log.build();
+    }
+
+    private NavigableSet<Long> segmentsOf(Trash.Source source) {
+        NavigableSet<Long> bases = new TreeSet<>();
+        if (source.range().getStartOffset() < source.range().getLogEndOffset() && disk.exists(source.folder())) {
+            disk.list(source.folder())
+                    .forEach(name ->
+                            LogFileNames.parseOffset(name, LogFileNames.SEGMENT).ifPresent(bases::add));
+            Long first = bases.floor(source.range().getStartOffset());
+            bases.removeIf(base ->
+                    (first != null && base < first) || base >= source.range().getLogEndOffset());
+        }
+        return bases;
+    }
+
+    /** Makes the entry and its links durable. */
+    void write(TrashEntry entry) {
+        disk.createDirectory(folder());
+        ChecksummedFile.replace(disk, folder() + "/" + ENTRY, ByteBuffer.wrap(entry.toByteArray()));
+        disk.syncDirectory(folder());
+        disk.syncDirectory(Trash.FOLDER);
+    }
+
+    void deleteSegments() {
+        if (disk.exists(folder())) {
+            disk.list(folder()).stream()
+                    .filter(name -> !name.equals(ENTRY))
+                    .forEach(name -> disk.deleteIfExists(folder() + "/" + name));
+        }
+    }
+
+    /** Durable once the trash's folder is fsynced. */
+    void delete() {
+        disk.deleteIfExists(folder() + "/" + ENTRY);
+        deleteSegments();
+        disk.deleteIfExists(folder());
+    }
+}

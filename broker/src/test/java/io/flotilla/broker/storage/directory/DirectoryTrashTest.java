@@ -1,0 +1,291 @@
+package io.flotilla.broker.storage.directory;
+
+import static io.flotilla.proto.v1.TrashCause.TRASH_CAUSE_DELETE_RECORDS;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.broker.storage.Batches;
+import io.flotilla.broker.storage.ForwardingDisk;
+import io.flotilla.broker.storage.LogOnDisk;
+import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.trash.Trash;
+import io.flotilla.model.disk.Disk;
+import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.id.DirectoryId;
+import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.BatchRegion;
+import io.flotilla.proto.internal.v1.StoredLimits;
+import io.flotilla.proto.v1.TrashEntry;
+import io.flotilla.proto.v1.TrashedTopic;
+import io.flotilla.sim.disk.PowerLostError;
+import io.flotilla.sim.disk.SimulatedDisk;
+import io.flotilla.testsupport.ManualClock;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.UUID;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+/** The trash of a log directory under time, lack of space, and power loss. */
+class DirectoryTrashTest {
+    private static final long HOUR_MS = 3_600_000;
+    private static final long DAY_MS = 24 * HOUR_MS;
+    private static final int RESERVE_BYTES = 10_000;
+    private static final PartitionId ID = new PartitionId(new TopicId(new UUID(1, 1)), 0);
+    private static final TrashedTopic TOPIC = TrashedTopic.newBuilder()
+            .setName("orders")
+            .setId(ByteString.copyFrom(ID.topic().bytes()))
+            .build();
+
+    private final ManualClock clock = new ManualClock();
+    private final List<DiskException> failures = new ArrayList<>();
+    private SimulatedDisk disk = new SimulatedDisk("/data");
+    private long retentionMs = DAY_MS;
+    private LogDirectory directory = open(disk);
+    private PartitionLog log = createLog();
+
+    private LogDirectory open(Disk on) {
+        var settings = new DirectorySettings("c", 1, new DirectoryId(new UUID(7, 7)), LogOnDisk.SMALL, RESERVE_BYTES);
+        var opened = LogDirectory.open(on, settings, Runnable::run, failures::add);
+        opened.trash().setPolicy(new Trash.Policy(clock, topic -> retentionMs));
+        return opened;
+    }
+
+    private PartitionLog createLog() {
+        directory.create(Map.of(ID, "orders"));
+        setRetention(7 * DAY_MS);
+        directory.checkpoint();
+        return directory.openLog(ID);
+    }
+
+    private void setRetention(long ms) {
+        var limits = StoredLimits.newBuilder().setRetentionMs(ms).setRetentionBytes(-1);
+        directory.trash().topics().update(TOPIC, limits.build(), clock.wallMs(), retentionMs);
+    }
+
+    private void crashAndReopen(long seed) {
+        disk.crash(new Random(seed));
+        disk.restorePower();
+        directory = open(disk);
+        log = directory.openLog(ID);
+    }
+
+    /** Appends batches of one record and 600 bytes, three to a segment, and fsyncs them. */
+    private void append(int count) {
+        for (int i = 0; i < count; i++) {
+            directory
+                    .space()
+                    .onAppended(log.appendAsLeader(Batches.ofBytes(500), 0, clock.wallMs())
+                            .bytes());
+        }
+        var flush = log.beginSync();
+        flush.run();
+        log.completeSync(flush);
+        log.updateHighWatermark(log.logEnd());
+    }
+
+    private void deleteBelow(long offset) {
+        log.trashBelow(offset, TRASH_CAUSE_DELETE_RECORDS);
+        directory.checkpoint(); // may come at any time
+        log.pendingDeletion().markDeleted(0);
+        log.pendingDeletion().deleteMarked(0, true);
+    }
+
+    /** The offsets that can be read from the trash. */
+    private List<Long> kept() {
+        List<Long> offsets = new ArrayList<>();
+        directory.trash().entries().forEach((number, entry) -> {
+            var range = entry.getLogs(0);
+            for (var segment : range.getSegmentsList()) {
+                var bytes = directory.trash().read(number, 0, segment.getBaseOffset(), 0, 1 << 20);
+                for (var batch : BatchRegion.of(bytes.orElseThrow().limit((int) segment.getSizeBytes()))) {
+                    if (batch.baseOffset() >= range.getStartOffset() && batch.baseOffset() < range.getEndOffset()) {
+                        offsets.add(batch.baseOffset());
+                    }
+                }
+            }
+        });
+        return offsets;
+    }
+
+    private static List<Long> offsets(long from, long to) {
+        return LongStream.range(from, to).boxed().toList();
+    }
+
+    @Test
+    void powerLossAtAnyStepLeavesEveryRecordInTheLogOrInTheTrash() {
+        boolean finished = false;
+        for (int operations = 0; !finished; operations++) {
+            for (int seed = 0; seed < 5; seed++) {
+                disk = new SimulatedDisk("/data");
+                directory = open(disk);
+                log = createLog();
+                append(12);
+                disk.failPowerAfter(operations, () -> {});
+                try {
+                    deleteBelow(4);
+                    deleteBelow(12);
+                    finished = true;
+                } catch (PowerLostError expected) {
+                    assertThat(finished).isFalse();
+                }
+                crashAndReopen(seed);
+
+                assertThat(log.corruption()).isNull();
+                assertThat(kept())
+                        .as("after %d operations, seed %d", operations, seed)
+                        .containsAll(offsets(0, log.logStart()));
+            }
+        }
+        assertThat(kept()).isEqualTo(offsets(0, 12));
+    }
+
+    @Test
+    void ordinaryExpiryBypassesIt() {
+        append(6);
+
+        log.advanceLogStart(6);
+        log.pendingDeletion().markDeleted(0);
+
+        assertThat(directory.trash().entries()).isEmpty();
+    }
+
+    @Test
+    void entryExpiresADayAfterItsRemovalWhateverFollowsAndAcrossRestarts() {
+        append(9);
+        deleteBelow(3);
+        clock.passMs(2 * HOUR_MS);
+        deleteBelow(6);
+        crashAndReopen(1);
+
+        clock.passMs(22 * HOUR_MS - 1);
+        directory.releaseUnusedResources(0);
+        assertThat(kept()).isEqualTo(offsets(0, 6));
+
+        clock.passMs(1);
+        directory.releaseUnusedResources(0);
+        assertThat(kept()).isEqualTo(offsets(3, 6));
+    }
+
+    @Test
+    void oldestEntryGoesFirstAtSeventyPercentAndLeavesANote() {
+        append(120);
+        deleteBelow(60);
+        clock.passMs(2 * HOUR_MS);
+        deleteBelow(120);
+
+        disk.limitFreeBytes(disk.usedBytes() * 31 / 69);
+        directory.space().refresh();
+        assertThat(kept()).isEqualTo(offsets(0, 120));
+
+        disk.limitFreeBytes(disk.usedBytes() * 29 / 71);
+        directory.space().refresh();
+        crashAndReopen(1);
+        assertThat(kept()).isEqualTo(offsets(60, 120));
+        assertThat(directory.trash().entries().values())
+                .extracting(TrashEntry::getEvicted)
+                .containsExactly(true, false);
+    }
+
+    @Test
+    void writesBetweenTwoPollsAreRefusedOnlyOnceTheTrashIsEmpty() {
+        disk.limitFreeBytes(200_000);
+        directory.space().refresh();
+        append(150);
+        deleteBelow(150);
+        assertThat(kept()).hasSize(150);
+
+        while (directory.space().acceptsLeaderAppends()) {
+            append(1);
+        }
+
+        assertThat(kept()).isEmpty();
+        assertThat(disk.list(Trash.FOLDER)).containsExactly("topics");
+        assertThat(log.view().sizeBytes()).isGreaterThan(150_000);
+    }
+
+    @Test
+    void deletionOnAFullDiskFreesItsSpaceAndAPurgeNeedsNone() {
+        append(60);
+        deleteBelow(30);
+        disk.limitFreeBytes(0);
+
+        assertThat(directory.trash().purge(entry -> true)).isOne();
+        disk.limitFreeBytes(0);
+        deleteBelow(60);
+
+        assertThat(disk.freeBytes()).isGreaterThan(RESERVE_BYTES);
+        assertThat(directory.trash().entries().values())
+                .extracting(TrashEntry::getEvicted)
+                .containsExactly(true);
+        assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void purgeSurvivesAPowerLoss() {
+        for (int seed = 0; seed < 5; seed++) {
+            append(6);
+            deleteBelow(log.logEnd());
+
+            directory.trash().purge(entry -> true);
+            crashAndReopen(seed);
+
+            assertThat(disk.list(Trash.FOLDER)).containsExactly("topics");
+        }
+    }
+
+    @Test
+    void fileSystemWithoutHardLinksStillDeletes() {
+        directory.close();
+        directory = open(new ForwardingDisk(disk) {
+            @Override
+            public void link(String existing, String link) {
+                throw new DiskException(DiskException.Kind.IO, "operation not permitted");
+            }
+        });
+        log = directory.openLog(ID);
+        append(6);
+
+        deleteBelow(6);
+
+        assertThat(log.pendingDeletion().checkpointedStart()).isEqualTo(6);
+        assertThat(directory.trash().entries().values())
+                .extracting(TrashEntry::getEvicted)
+                .containsExactly(true);
+        assertThat(failures).isEmpty();
+    }
+
+    @Test
+    void tighteningWhileTheBrokerWasDownCountsForADay() {
+        append(3);
+        crashAndReopen(1);
+        clock.passMs(HOUR_MS);
+
+        setRetention(1_000);
+        setRetention(7);
+        assertThat(log.trash().earlierLimits())
+                .map(StoredLimits::getRetentionMs)
+                .hasValue(7 * DAY_MS);
+        assertThat(log.ordinaryStartOffset(3, 1)).isZero();
+
+        clock.passMs(DAY_MS);
+        assertThat(log.ordinaryStartOffset(3, 1)).isEqualTo(3);
+    }
+
+    @Test
+    void directoryWithoutSuchATopicGetsNoFile() {
+        var other = new SimulatedDisk("/other");
+        directory = open(other);
+        directory.create(Map.of(ID, "orders"));
+        log = directory.openLog(ID);
+        append(6);
+
+        deleteBelow(6);
+        directory.close();
+
+        assertThat(other.exists(Trash.FOLDER)).isFalse();
+    }
+}

@@ -1,0 +1,110 @@
+package io.flotilla.client;
+
+import io.flotilla.client.internal.rpc.AdminCalls;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.wire.Errors;
+import io.flotilla.proto.v1.Error;
+import io.flotilla.proto.v1.ListTrashRequest;
+import io.flotilla.proto.v1.ListTrashResponse;
+import io.flotilla.proto.v1.PurgeTrashRequest;
+import io.flotilla.proto.v1.ReadTrashRequest;
+import io.flotilla.proto.v1.ReadTrashResponse;
+import io.flotilla.proto.v1.TrashEntry;
+import io.flotilla.proto.v1.TrashServiceGrpc;
+import io.grpc.MethodDescriptor;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Supplier;
+
+/**
+ * The calls of trash.proto, for {@code flotilla trash}. They block the calling thread, and throw
+ * {@link FlotillaException} on a failure other than that of single brokers. Owned and closed by an {@link Admin}.
+ * Thread-safe.
+ */
+public final class TrashAdmin {
+    private final AdminCalls calls;
+    private final Supplier<ClusterDescription> cluster;
+
+    /** An entry, and the broker that has it. */
+    public record Entry(int brokerId, TrashEntry entry) {}
+
+    /** @param failures by broker id, why some or all of a broker's entries are missing */
+    public record Listing(List<Entry> entries, SortedMap<Integer, String> failures) {}
+
+    /** @param failures by broker id, why a broker may still have entries */
+    public record Purged(int entries, SortedMap<Integer, String> failures) {}
+
+    TrashAdmin(AdminCalls calls, Supplier<ClusterDescription> cluster) {
+        this.calls = calls;
+        this.cluster = cluster;
+    }
+
+    /** @param topic empty for all */
+    public Listing list(String topic) {
+        List<Entry> entries = new ArrayList<>();
+        var failures = onEveryBroker(broker -> {
+            var request = ListTrashRequest.newBuilder().setBrokerId(broker).setTopic(topic);
+            ListTrashResponse page;
+            do {
+                page = call(TrashServiceGrpc.getListTrashMethod(), request.build(), ListTrashResponse::getError);
+                page.getEntriesList().forEach(entry -> entries.add(new Entry(broker, entry)));
+                request.setAfter(page.getNextAfter());
+            } while (!page.getNextAfter().isEmpty());
+            return page.getError();
+        });
+        return new Listing(entries, failures);
+    }
+
+    /** @param topic empty for all */
+    public Purged purge(String topic) {
+        int[] entries = {0};
+        var failures = onEveryBroker(broker -> {
+            var request = PurgeTrashRequest.newBuilder().setBrokerId(broker).setTopic(topic);
+            return call(TrashServiceGrpc.getPurgeTrashMethod(), request.build(), response -> {
+                        entries[0] += response.getEntries(); // also those of an attempt that is repeated
+                        return response.getError();
+                    })
+                    .getError();
+        });
+        return new Purged(entries[0], failures);
+    }
+
+    /** The response holds the error of the broker that has the entry. */
+    public ReadTrashResponse read(ReadTrashRequest request) {
+        return calls.call(TrashServiceGrpc.getReadTrashMethod(), request);
+    }
+
+    private SortedMap<Integer, String> onEveryBroker(Function<Integer, Error> action) {
+        SortedMap<Integer, String> failures = new TreeMap<>();
+        for (var broker : cluster.get().brokers()) {
+            try {
+                errorOf(action.apply(broker.id())).ifPresent(error -> failures.put(broker.id(), error.message()));
+            } catch (FlotillaException e) {
+                if (e.error().code() != ErrorCode.OVERLOADED) {
+                    throw e;
+                }
+                failures.put(broker.id(), e.error().message());
+            }
+        }
+        return failures;
+    }
+
+    /** Waits for a broker that is still applying a deletion. */
+    private <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Function<A, Error> errorIn) {
+        return calls.call(
+                method,
+                request,
+                Optional.empty(),
+                response -> errorOf(errorIn.apply(response)).filter(error -> error.code() == ErrorCode.OVERLOADED));
+    }
+
+    private static Optional<FlotillaError> errorOf(Error error) {
+        return error.equals(Error.getDefaultInstance()) ? Optional.empty() : Optional.of(Errors.ofMessage(error));
+    }
+}
