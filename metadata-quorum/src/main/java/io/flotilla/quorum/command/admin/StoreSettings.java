@@ -58,7 +58,7 @@ public final class StoreSettings {
                 store(draft, key, now);
             } else if (now.isEmpty() && old.isPresent() && keptStorage && wasLast(draft.image(), files, key, old)) {
                 store(draft, key, now);
-            } else if (founding && hasMajority(files, key, now)) {
+            } else if (founding && hasMajority(draft.image(), files, key, now)) {
                 store(draft, key, now);
             } else if (previous.isEmpty() && before.partitionCount() == 0 && mostBrokersSecure(files, key, now)) {
                 store(draft, key, now);
@@ -101,10 +101,13 @@ public final class StoreSettings {
     /**
      * Among the initial voters of a cluster without topics, so that the winner of the first election does not decide.
      */
-    private static boolean hasMajority(List<StaticConfig> files, BrokerConfigKey key, Optional<String> value) {
+    private static boolean hasMajority(
+            MetadataImage image, List<StaticConfig> files, BrokerConfigKey key, Optional<String> value) {
+        Optional<String> stored = ClusterSettings.stored(image, key);
         if (key.owner() != Owner.CONTROLLERS
+                && stored.isPresent()
                 && files.stream()
-                        .anyMatch(file -> !file.controller() && file.value(key).isPresent())) {
+                        .anyMatch(file -> !file.controller() && file.value(key).equals(stored))) {
             return false; // the brokers have decided
         }
         List<StaticConfig> voters = files.stream()

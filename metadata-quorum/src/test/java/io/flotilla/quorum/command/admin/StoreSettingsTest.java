@@ -157,6 +157,16 @@ class StoreSettingsTest {
     }
 
     @Test
+    void aBrokerThatRegistersEarlyDoesNotKeepTheFirstVotersMistake() {
+        register(report(1, true, true, AN_HOUR, true));
+        register(report(4, true, false, FOR_EVER, false));
+        register(report(2, true, true, FOR_EVER, true));
+        register(report(3, true, true, FOR_EVER, true));
+
+        assertThat(value(RETENTION)).isEqualTo("-1");
+    }
+
+    @Test
     void separateControllersAndBrokersEachSetTheirOwnKeys() {
         registerController(10, Map.of(MIN_ISR.key(), "3", BATCH.key(), "2000000"));
         register(report(1, true, false, Map.of(RETENTION.key(), "-1", MIN_ISR.key(), "1"), false));
