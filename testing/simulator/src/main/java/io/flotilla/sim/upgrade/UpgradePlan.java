@@ -25,9 +25,12 @@ public final class UpgradePlan {
         return block.nextInt(BLOCK_SEEDS) == Math.floorMod(seed - 1, BLOCK_SEEDS);
     }
 
+    /** The blocks take the levels in turn, and skip one after each round, so that every fifth block has all too. */
     public static int initialLevel(long seed) {
+        long block = Math.floorDiv(seed - 1, BLOCK_SEEDS);
+        int levels = RELEASED_LEVELS.size();
         return isUpgraded(seed)
-                ? RELEASED_LEVELS.get(random(seed, "initial level").nextInt(RELEASED_LEVELS.size()))
+                ? RELEASED_LEVELS.get(Math.floorMod(block + block / levels, levels))
                 : FeatureRange.CURRENT.max();
     }
 
