@@ -3,7 +3,7 @@
 # replication invariants are checked after every event; at the end all faults are healed and the cluster must converge.
 #
 # Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--upgrades]
-#                    [--transactions | --queues | --kv | --jobs | --mirror | --remote | --features N] [--mutant NAME]
+#                    [--transactions | --queues | --kv | --jobs | --mirror | --remote | --settings | --features N] [--mutant NAME]
 #        simulate.sh --seeds 1 --from S --trace [--mutant NAME]
 #
 #   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N are tried
@@ -18,7 +18,8 @@
 #   --jobs       the same for a queue with retention, purges and redrives, from 3000000
 #   --mirror     the same for a mirror of another cluster, from 4000000
 #   --remote     the same for tiered topics and checkpoints, from 5000000
-#   --features N  run plain seeds, whatever S is, and then N each of --queues, --kv, --jobs, --mirror and --remote
+#   --settings   the same for nodes whose server.properties differ, from 6000000
+#   --features N  run plain seeds, whatever S is, and then N each of --queues, --kv, --jobs, --mirror, --remote and --settings
 #   --trace      print every event of seed S
 #   --mutant N   apply a known bug (see mutants.sh); failing seeds are not saved
 #

@@ -50,6 +50,15 @@ enum DiskReplacement implements Fault {
         return false; // counted when the copy is restored
     }
 
+    /** Replaces every disk of the node with an empty one, if the loss budget allows it. */
+    static boolean emptyAll(FaultContext context, Node node) {
+        boolean replaced = replace(context, node, node.drives().get(0), Optional.empty());
+        if (replaced) {
+            node.drives().stream().skip(1).forEach(drive -> drive.replace(Optional.empty()));
+        }
+        return replaced;
+    }
+
     private static Drive drive(FaultContext context, Node node) {
         return node.drives().get(context.random().nextInt(node.drives().size()));
     }

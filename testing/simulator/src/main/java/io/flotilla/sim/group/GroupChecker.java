@@ -14,6 +14,7 @@ import io.flotilla.sim.check.StoredLog;
 import io.flotilla.sim.client.StableTopics;
 import io.flotilla.sim.world.Trace;
 import io.flotilla.sim.world.World;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -61,7 +62,7 @@ public final class GroupChecker implements RunObserver {
         this.consumeAcks = new ConsumeAcks(
                 partition -> stableTopics.contains(partition) && isIntact(partition),
                 partition -> cluster.histories().of(partition).logStart());
-        this.predicates = List.of(
+        this.predicates = new ArrayList<>(List.of(
                 new OneOwner(),
                 new CommitsByOwners(),
                 new CommitsGoForward(this::isIntact),
@@ -70,7 +71,12 @@ public final class GroupChecker implements RunObserver {
                 new AckedCommitsStand(),
                 new FetchedOffsetsCurrent(),
                 new NothingSkipped(),
-                consumeAcks);
+                consumeAcks));
+    }
+
+    /** For a run that is shorter than the retention of offsets. */
+    public void forbidExpiry() {
+        predicates.add(new NoEarlyExpiry(topic -> image().topics().withId(topic).isPresent()));
     }
 
     private MetadataImage image() {

@@ -33,6 +33,8 @@ public final class Drive {
     private final TreeSet<PartitionId> corrupted = new TreeSet<>();
     private final List<Runnable> stalledFlushes = new ArrayList<>();
     private boolean stalled;
+    private int emptied;
+    private int rolledBack;
 
     /** A snapshot of a disk, with the partitions that were corrupt on it. */
     public record Copy(SimulatedDisk disk, Set<PartitionId> corrupted) {}
@@ -70,10 +72,19 @@ public final class Drive {
     /** Replaces the disk with an empty one or an earlier copy; only while the node is down. */
     public void replace(Optional<Copy> earlier) {
         altered = true;
+        earlier.ifPresentOrElse(copy -> rolledBack++, () -> emptied++);
         corrupted.clear();
         earlier.ifPresent(copy -> corrupted.addAll(copy.corrupted()));
         disk = earlier.map(copy -> copy.disk().copy()).orElseGet(() -> new SimulatedDisk(name));
         logs = new DiskLogs(disk);
+    }
+
+    int timesEmptied() {
+        return emptied;
+    }
+
+    int timesRolledBack() {
+        return rolledBack;
     }
 
     /** A snapshot of its current contents. */

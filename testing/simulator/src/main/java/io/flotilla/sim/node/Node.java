@@ -14,7 +14,11 @@ import io.flotilla.sim.rpc.Wire;
 import io.flotilla.sim.world.Delays;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
@@ -37,6 +41,9 @@ public final class Node implements NodeView {
     private final Delays delays;
     private final List<Drive> drives = new ArrayList<>();
     private final TreeMap<PartitionId, Replica> replicas = new TreeMap<>();
+    private final Map<IncarnationId, Startup> startups = new HashMap<>();
+    private Map<String, String> file;
+    private boolean ownFile;
     private @Nullable NodeWiring run;
     private IncarnationId incarnation = NEVER_RAN;
     private long skewMs;
@@ -48,6 +55,7 @@ public final class Node implements NodeView {
     public Node(Environment env, int id) {
         this.env = env;
         this.id = id;
+        this.file = env.settings().clusterKeys();
         this.random = env.world().random("node" + id);
         this.delays = new Delays(env.world().random("delays" + id));
         for (int number = 0; number < env.settings().disks(); number++) {
@@ -72,6 +80,13 @@ public final class Node implements NodeView {
         if (run == null && !env.network().links().isPoweredOff(id)) {
             drives.forEach(drive -> drive.used(random));
             incarnation = new IncarnationId(new UUID(random.nextLong(), random.nextLong()));
+            startups.put(
+                    incarnation,
+                    new Startup(
+                            incarnation,
+                            file,
+                            drives.stream().map(Drive::timesEmptied).toList(),
+                            drives.stream().mapToInt(Drive::timesRolledBack).sum()));
             leaving = false;
             say("starts");
             NodeWiring started = new NodeWiring(this);
@@ -79,6 +94,13 @@ public final class Node implements NodeView {
             started.begin();
             env.watch().changeCollector().node(this);
         }
+    }
+
+    /** Replaces the cluster keys of its server.properties. The next process reads them. */
+    public void writeFile(Map<String, String> clusterKeys) {
+        file = Collections.unmodifiableMap(new TreeMap<>(clusterKeys));
+        ownFile = true;
+        say("has the file " + file);
     }
 
     /** Simulates kill -9: unsynced data stays in the page cache and reaches the disks. */
@@ -246,6 +268,20 @@ public final class Node implements NodeView {
 
     public List<Drive> drives() {
         return List.copyOf(drives);
+    }
+
+    /** The cluster keys of its server.properties. */
+    public Map<String, String> file() {
+        return file;
+    }
+
+    /** Whether its file may differ from those of the other nodes. */
+    boolean hasOwnFile() {
+        return ownFile;
+    }
+
+    public Startup startup(IncarnationId of) {
+        return Objects.requireNonNull(startups.get(of));
     }
 
     /** Whether disk errors are expected in the current process. */

@@ -94,13 +94,25 @@ public record NodeSettings(
                 false);
     }
 
+    /** The cluster keys of a node's file, unless it has one of its own. */
+    Map<String, String> clusterKeys() {
+        return Map.of(
+                "log.segment.bytes", String.valueOf(segmentBytes),
+                "log.retention.ms", String.valueOf(RETENTION_MS),
+                "offsets.topic.num.partitions", String.valueOf(Math.max(1, groupPartitions)),
+                "offsets.topic.replication.factor", "3",
+                "transaction.state.log.num.partitions", String.valueOf(Math.max(1, groupPartitions)),
+                "transaction.state.log.replication.factor", "3",
+                "kv.replication.factor", "3");
+    }
+
     /**
      * The server.properties of a node. Its disks, and the timeouts of its controller, are set up separately.
      *
      * @param parks whether share partitions have so little memory that they park a few dozen records
      * @param remote whether checkpoints must expire within the run, although a wrong clock has paused expiry
      */
-    NodeConfig config(int id, String rack, boolean parks, long seed, boolean remote) {
+    NodeConfig config(int id, Map<String, String> clusterKeys, String rack, boolean parks, long seed, boolean remote) {
         String unlimited = String.valueOf(1L << 50); // the default depends on the heap size
         String controllers = voters.stream()
                 .map(voter -> Node.internalEndpoint(voter).toString())
@@ -117,8 +129,6 @@ public record NodeSettings(
                         "listeners",
                         "CLIENT://" + Node.clientEndpoint(id) + ",INTERNAL://" + Node.internalEndpoint(id)),
                 Map.entry("controller.quorum.bootstrap.servers", controllers),
-                Map.entry("log.segment.bytes", String.valueOf(segmentBytes)),
-                Map.entry("log.retention.ms", String.valueOf(RETENTION_MS)),
                 Map.entry("log.dirs", "unused"),
                 Map.entry("broker.clock.skew.max.ms", "" + CLOCK_SKEW_MS_MAX),
                 Map.entry("broker.clock.settle.ms", remote ? "40000" : "1800000"), // longer than a clock is wrong
@@ -127,18 +137,14 @@ public record NodeSettings(
                 Map.entry("replica.fetch.max.bytes", String.valueOf(seed % 4 == 0 ? 2 << 10 : 1 << 20)),
                 Map.entry("replica.fetch.response.max.bytes", String.valueOf(seed % 4 == 0 ? 8 << 10 : 16 << 20)),
                 Map.entry("num.partition.loops", String.valueOf(loops)),
-                Map.entry("offsets.topic.num.partitions", String.valueOf(Math.max(1, groupPartitions))),
-                Map.entry("offsets.topic.replication.factor", "3"),
-                Map.entry("transaction.state.log.num.partitions", String.valueOf(Math.max(1, groupPartitions))),
-                Map.entry("transaction.state.log.replication.factor", "3"),
                 Map.entry("transaction.coordinator.max.bytes", unlimited),
                 Map.entry("group.coordinator.members.max.bytes", unlimited),
                 Map.entry("share.partitions.max.bytes", parks ? String.valueOf(96 << 10) : unlimited),
-                Map.entry("kv.replication.factor", "3"),
                 Map.entry("kv.history.max.bytes", "32768"),
                 Map.entry("group.coordinator.offsets.max.bytes", unlimited));
         Map<ServerKey, String> given = new EnumMap<>(ServerKey.class);
         entries.forEach((key, value) -> given.put(ServerKey.named(key).orElseThrow(), value));
+        clusterKeys.forEach((key, value) -> given.put(ServerKey.named(key).orElseThrow(), value));
         if (voters.contains(id)) {
             given.put(ServerKey.CONTROLLER_QUORUM_VOTERS, quorum);
         }

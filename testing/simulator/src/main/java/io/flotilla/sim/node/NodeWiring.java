@@ -39,6 +39,7 @@ import io.flotilla.proto.internal.v1.CommandResult;
 import io.flotilla.server.broker.Broker;
 import io.flotilla.server.broker.BrokerContext;
 import io.flotilla.server.broker.BrokerPorts;
+import io.flotilla.server.config.Groups;
 import io.flotilla.server.config.LogDefaults;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.security.NodeSecurity;
@@ -92,6 +93,7 @@ public final class NodeWiring {
     private final ProducerStateBudget producers;
     private @Nullable MemoryBudget budget;
     private @Nullable Broker broker;
+    private @Nullable NodeSecurity nodeSecurity;
     private @Nullable Clock brokerClock;
     private @Nullable ControllerWiring controller;
     private boolean stopping;
@@ -145,6 +147,7 @@ public final class NodeWiring {
         NodeConfig config = env.settings()
                 .config(
                         node.id(),
+                        node.startup(node.incarnation()).file(),
                         Racks.of(env.world(), node.id()),
                         parks,
                         env.world().seed(),
@@ -155,15 +158,16 @@ public final class NodeWiring {
         BrokerPorts ports = ports();
         NodeSecurity security = NodeSecurity.withoutTls(config.security(), ports.clock());
         BrokerContext context = new BrokerContext(config, ports, security);
+        nodeSecurity = security;
         budget = context.budget();
         brokerClock = context.clock();
-        GroupSettings groups = groupSettings();
+        int sessionMs = env.world().random("sessions of members").nextBoolean() ? 10_000 : 4_000;
         Broker made = new Broker(
                 context,
                 logs,
                 node.drives().stream().map(drive -> probe(drive, config)).toList(),
                 new TaskThread(process),
-                configured -> groups,
+                configured -> groupSettings(configured, sessionMs),
                 reason -> node.exit(this, reason),
                 reason -> node.exit(this, reason));
         broker = made;
@@ -211,7 +215,7 @@ public final class NodeWiring {
         List<ServerServiceDefinition> client = new ArrayList<>(streamMemory.intercept(made.clientServices()));
         client.add(env.network().wire().apiCalls().serve(made));
         client.add(KafkaProduceService.definition(made.clientPath()));
-        if (env.metadata().initialLevel() < FeatureRange.CURRENT.max()) {
+        if (env.metadata().initialLevel() < FeatureRange.CURRENT.max() || node.hasOwnFile()) {
             // As the real listener does. A restarted broker's first metadata may be from before the upgrade.
             var gate = new CatchUpInterceptor(security::isCaughtUp);
             client.replaceAll(service -> ServerInterceptors.intercept(service, gate));
@@ -309,9 +313,10 @@ public final class NodeWiring {
      * Offsets of empty groups expire after 8 s, which is below the configurable minimum. Half of the seeds use 4 s
      * sessions, so that members time out. The others use the default 10 s, so that an isolated coordinator expires no
      * member for a while, and so has no pending append that would block its stale responses.
+     *
+     * <p>If the files differ, offsets expire after a second for each minute of offsets.retention.minutes.
      */
-    private GroupSettings groupSettings() {
-        int sessionMs = env.world().random("sessions of members").nextBoolean() ? 10_000 : 4_000;
+    private GroupSettings groupSettings(Groups configured, int sessionMs) {
         return new GroupSettings(
                 sessionMs,
                 sessionMs,
@@ -321,7 +326,7 @@ public final class NodeWiring {
                 200,
                 100,
                 4_096,
-                8_000,
+                node.hasOwnFile() ? configured.offsets().retentionMinutes() * 1_000L : 8_000,
                 2_000,
                 new ClassicSettings(1_000, 60_000, 100));
     }
@@ -395,7 +400,10 @@ public final class NodeWiring {
     private void clean(Clock clock) {
         LogCleaner cleaner = new LogCleaner(directories, KEY_BYTES, bytes -> !stopping, clock);
         new TaskThread(process).every(CLEANING_NANOS, () -> {
-            if (!stopping) {
+            // As in the server, it waits for the cluster's policy if the node's file may have another.
+            if (!stopping
+                    && (!node.hasOwnFile()
+                            || security().filter(NodeSecurity::isCaughtUp).isPresent())) {
                 node.cleaned(cleaner.cleanDirtyLogs() + cleaner.removeFinished());
             }
         });
@@ -458,6 +466,11 @@ public final class NodeWiring {
 
     boolean hasOpened() {
         return broker != null;
+    }
+
+    /** Empty until the process has opened its logs. */
+    public Optional<NodeSecurity> security() {
+        return Optional.ofNullable(nodeSecurity);
     }
 
     public long usedBudgetBytes() {

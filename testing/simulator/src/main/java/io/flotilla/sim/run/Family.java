@@ -12,7 +12,9 @@ public enum Family {
     /** A queue that is administered through QueuesService. */
     JOBS(3_000_000),
     MIRROR(4_000_000),
-    REMOTE(5_000_000);
+    REMOTE(5_000_000),
+    /** The plain workloads, on nodes whose files differ. */
+    SETTINGS(6_000_000);
 
     private static final long SEEDS = 1_000_000;
 
@@ -36,7 +38,7 @@ public enum Family {
 
     /** Whether any of its seeds has transactional producers. */
     public boolean hasTransactions() {
-        return this == PLAIN || this == QUEUES || this == REMOTE;
+        return this == PLAIN || this == QUEUES || this == REMOTE || this == SETTINGS;
     }
 
     @Override

@@ -4,6 +4,8 @@ import io.flotilla.sim.check.Violation;
 import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.remote.RemoteChecker;
+import io.flotilla.sim.settings.SameOnEveryNode;
+import io.flotilla.sim.settings.StoredOnAgreement;
 import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.upgrade.UpgradePlan;
 import java.util.Map;
@@ -74,6 +76,7 @@ public record Outcome(
                     case MIRROR ->
                         Map.of(MirrorLoad.COPIED, COPIED_MIN, MirrorLoad.OFFSETS_COPIED, 1L, MirrorLoad.VERIFIED, 1L);
                     case REMOTE -> Map.of("remote: objects committed", 1L);
+                    case SETTINGS -> Map.of(StoredOnAgreement.CHANGES, 1L, SameOnEveryNode.AGAINST_FILE, 1L);
                 });
         Workload workload = Workload.of(seed);
         if (workload.transactional()) {

@@ -12,10 +12,12 @@ import io.flotilla.sim.client.Operator;
 import io.flotilla.sim.client.StableTopics;
 import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.fault.FaultContext;
+import io.flotilla.sim.fault.FileEditor;
 import io.flotilla.sim.fault.Swarm;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.GroupChecker;
 import io.flotilla.sim.group.Groups;
+import io.flotilla.sim.group.IdleGroup;
 import io.flotilla.sim.group.StaleCoordinator;
 import io.flotilla.sim.invariant.Predicate;
 import io.flotilla.sim.invariant.Predicates;
@@ -29,6 +31,8 @@ import io.flotilla.sim.queue.QueueChecker;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.remote.RemoteChecker;
 import io.flotilla.sim.remote.RemoteLoad;
+import io.flotilla.sim.settings.SameOnEveryNode;
+import io.flotilla.sim.settings.StoredOnAgreement;
 import io.flotilla.sim.transaction.TransactionChecker;
 import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.upgrade.LevelEnforced;
@@ -98,6 +102,9 @@ public final class Simulation {
     /** Empty in a run that starts at the current feature level. */
     private final Optional<Upgrade> upgrade;
 
+    /** Empty in a run whose nodes have equal files. */
+    private final Optional<FileEditor> fileEditor;
+
     private final Counts counts;
     /** The number of events that changed state that the invariants check. */
     private long changes;
@@ -163,6 +170,7 @@ public final class Simulation {
                 ? Optional.of(new Upgrade(context, cluster, swarm, counts::add))
                 : Optional.empty();
         checkLevels(initialLevel);
+        this.fileEditor = Family.of(seed) == Family.SETTINGS ? Optional.of(editFiles(context)) : Optional.empty();
     }
 
     private void addLoads() {
@@ -182,6 +190,9 @@ public final class Simulation {
 
     private NodeSettings drawSettings(Random random) {
         NodeSettings drawn = NodeSettings.drawn(random);
+        if (Family.of(seed) == Family.SETTINGS) {
+            drawn = drawn.withCleaning(); // or a file's log.cleanup.policy could do no harm
+        }
         NodeSettings scrubbed = world.random("scrub").nextBoolean() ? drawn : drawn.withoutScrub();
         return world.random("reserve").nextBoolean() ? scrubbed : scrubbed.withReserve(RESERVE_BYTES);
     }
@@ -203,6 +214,17 @@ public final class Simulation {
         var levelEnforced = new LevelEnforced(cluster, initialLevel, cluster.violations(), counts::add);
         predicates.add(levelEnforced);
         cluster.env().network().wire().observe(levelEnforced);
+    }
+
+    private FileEditor editFiles(ClientContext context) {
+        List<Integer> voters = cluster.env().settings().voters();
+        predicates.add(0, new StoredOnAgreement(cluster.machines(), voters, counts::add));
+        predicates.add(new SameOnEveryNode(context, cluster, cluster.machines(), counts::add));
+        groupChecker.ifPresent(GroupChecker::forbidExpiry);
+        if (workload.grouped()) {
+            new IdleGroup(context, () -> counts.add("settings: idle offsets committed")).commit();
+        }
+        return new FileEditor(faultContext, counts::add);
     }
 
     private Queues queues(ClientContext context) {
@@ -260,6 +282,7 @@ public final class Simulation {
             }
             Mark calm = mark();
             swarm.begin();
+            fileEditor.ifPresent(FileEditor::begin);
             long faultsNanos = (workload.isDense() ? FAULTS_NANOS / 2 : FAULTS_NANOS) - CALM_NANOS;
             upgrade.ifPresent(each -> each.beginWithin(faultsNanos / 2));
             passUntil(healMidway(world.nowNanos() + faultsNanos));
@@ -268,6 +291,17 @@ public final class Simulation {
         } catch (RuntimeException | Error e) {
             failure = Optional.of(Outcome.Failure.of(e, world.nowNanos()));
         }
+        recordTotals();
+        return new Outcome(
+                seed,
+                new Outcome.Extent(
+                        world.events(), world.nowNanos(), world.trace().hash()),
+                counts.all(),
+                faultContext.countInjected(),
+                failure);
+    }
+
+    private void recordTotals() {
         counts.set("isr changes", cluster.env().metadata().history().isrChanges());
         counts.set(
                 "fencings by the probe timeout",
@@ -298,13 +332,6 @@ public final class Simulation {
         clients.mirror().ifPresent(mirror -> mirror.count(counts::set));
         clients.remote().ifPresent(remote -> remote.checker().count(counts::set));
         counts.set("partitions given up", cluster.budget().suspensions());
-        return new Outcome(
-                seed,
-                new Outcome.Extent(
-                        world.events(), world.nowNanos(), world.trace().hash()),
-                counts.all(),
-                faultContext.countInjected(),
-                failure);
     }
 
     private record Mark(long changes, long guaranteed, long leaderChanges) {}

@@ -27,6 +27,9 @@
  * <p>Seeds from 5,000,000 ({@code --remote}) have an object store, and tier their topics. Two thirds have transactions,
  * and three quarters take checkpoints. {@code sim.remote} has their invariants.
  *
+ * <p>Seeds from 6,000,000 ({@code --settings}) have the ordinary loads, and a {@code FileEditor} gives each node its
+ * own cluster keys. {@code sim.settings} has their invariants.
+ *
  * <p>One seed in four of every kind ({@code --upgrades}) starts at a released feature level, and raises it during the
  * faults. {@code sim.upgrade} has their invariants. In every eighth seed, the brokers set {@code compression.type}.
  *

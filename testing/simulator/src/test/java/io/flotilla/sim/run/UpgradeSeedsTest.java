@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The seeds that scripts/test.sh runs include upgrades. */
 class UpgradeSeedsTest {
     @ParameterizedTest
-    @ValueSource(longs = {0, 1_000_000, 2_000_000, 3_000_000, 5_000_000})
+    @ValueSource(longs = {0, 1_000_000, 2_000_000, 3_000_000, 5_000_000, 6_000_000})
     void everyShareHasAnUpgradeAndEveryReleasedLevelOccurs(long family) {
         Set<Integer> levels = new TreeSet<>();
         for (long first = family + 1; first <= family + 240; first += 20) {
