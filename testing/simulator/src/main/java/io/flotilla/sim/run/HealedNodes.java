@@ -21,7 +21,8 @@ final class HealedNodes {
      * All nodes are healed if a topic is missing or being recreated, because creating it may need every node.
      *
      * @param topics the number of topics that should exist
-     * @param needsAll whether a topic is being recreated, or the final checks need every partition
+     * @param needsAll whether a topic is being recreated, an upgrade is pending, or the final checks need every
+     *     partition
      */
     HealedNodes(Cluster cluster, int topics, boolean needsAll) {
         this.cluster = cluster;

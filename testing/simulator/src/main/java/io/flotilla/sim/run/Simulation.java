@@ -385,8 +385,9 @@ public final class Simulation {
         clients.transactions().ifPresent(Transactions::heal);
         clients.queues().ifPresent(Queues::heal);
         clients.remote().ifPresent(RemoteLoad::heal);
-        List<Integer> core = new HealedNodes(cluster, topics, operator.isRecreating() || workload.remote())
-                .drawn(world.random("core"));
+        boolean upgrading = upgrade.flatMap(Upgrade::unfinished).isPresent(); // level 17 needs every broker's file
+        boolean needsAll = operator.isRecreating() || workload.remote() || upgrading;
+        List<Integer> core = new HealedNodes(cluster, topics, needsAll).drawn(world.random("core"));
         repair(core);
         return core;
     }
