@@ -141,7 +141,7 @@ public final class TestCluster extends LocalCluster<NodeProcess>
     }
 
     /** A test that has looked up a leader must not lose it because an earlier test restarted a broker. */
-    static void keepLeadersInPlace(Map<String, String> properties) {
+    public static void keepLeadersInPlace(Map<String, String> properties) {
         if (!"broker".equals(properties.get("process.roles"))) {
             properties.put("leader.imbalance.check.interval.seconds", "300");
         }
