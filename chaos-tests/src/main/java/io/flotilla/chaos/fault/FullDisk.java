@@ -10,6 +10,7 @@ import java.util.Set;
 public record FullDisk(Target target, long freeMib) implements Fault {
     @Override
     public void run(Nemesis nemesis) throws IOException, InterruptedException {
+        TrashedTopic trashed = TrashedTopic.create(nemesis);
         Victim victim = nemesis.find(target);
         ContainerNode node = nemesis.cluster().node(victim.node());
         nemesis.inject(
@@ -17,6 +18,9 @@ public record FullDisk(Target target, long freeMib) implements Fault {
                 () -> node.disk().fill(freeMib << 20),
                 nemesis::awaitFailover,
                 node.disk()::free);
+        trashed.awaitKept(nemesis.cluster().nodeIds().stream()
+                .filter(id -> id != victim.node())
+                .toList());
     }
 
     @Override

@@ -16,6 +16,7 @@ public record PowerLoss() implements Fault {
     @Override
     public void run(Nemesis nemesis) throws IOException, InterruptedException {
         ContainerCluster cluster = nemesis.cluster();
+        TrashedTopic trashed = TrashedTopic.create(nemesis);
         nemesis.inject(
                 new Mop.Fault("power loss", cluster.nodeIds(), "page caches discarded", false),
                 () -> {
@@ -35,6 +36,7 @@ public record PowerLoss() implements Fault {
                         nemesis.start(node);
                     }
                 });
+        trashed.awaitKept(cluster.nodeIds());
     }
 
     private static void remount(ContainerCluster cluster) throws IOException {

@@ -76,9 +76,11 @@ class FullDiskTest {
 
     @Test
     void lowSpaceRejectsWritesButServesReadsAndRecoversWhenSpaceReturns() throws IOException {
+        fillTrash("trashed");
         CLUSTER.createTopic("filling", 2, 1);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "filling").valuesOf(VALUE_CHARS)) {
             Await.until("the node logs low disk space", TIMEOUT, FullDiskTest::isLowOnSpace);
+            assertThat(isInTrash("trashed")).as("the trash gave way first").isFalse();
             assertThat(DISK.freeBytes()).isBetween(FREE_MIB_MIN / 2L * MIB, FREE_MIB_MIN * (long) MIB);
             File disk = DISK.path().toFile();
             Await.until(
@@ -112,6 +114,7 @@ class FullDiskTest {
 
     @Test
     void diskFilledByAnotherProcessLosesNoAcknowledgedRecord() throws IOException {
+        fillTrash("evicted");
         CLUSTER.createTopic("crowded", 2, 1);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "crowded").valuesOf(VALUE_CHARS)) {
             load.awaitMore(500);
@@ -135,6 +138,26 @@ class FullDiskTest {
         CLUSTER.node(1).start();
         CLUSTER.awaitFullIsr();
         assertThat(readSome("crowded")).isPositive();
+    }
+
+    /** Deletes a topic of 2 MiB while the disk has room for it. */
+    private void fillTrash(String topic) {
+        DISK.resize((int) (2 * usedBytes() / MIB) + 2 * DISK_MIB);
+        CLUSTER.createTopic(topic, 1, 1);
+        try (Producer producer = new Producer(CLUSTER.config(Map.of()))) {
+            for (int i = 0; i < 4; i++) {
+                producer.send(ProducerRecord.of(topic, "key", "x".repeat(MIB / 2)))
+                        .join();
+            }
+        }
+        CLUSTER.admin().deleteTopics(List.of(topic)).forEach(TopicResult::orThrow);
+        assertThat(isInTrash(topic)).isTrue();
+        makeRoom();
+    }
+
+    private static boolean isInTrash(String topic) {
+        return CLUSTER.admin().trash().list(topic).entries().stream()
+                .anyMatch(found -> !found.entry().getEvicted());
     }
 
     private static boolean isLowOnSpace() {
