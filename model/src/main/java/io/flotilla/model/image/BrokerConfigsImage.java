@@ -72,13 +72,16 @@ public record BrokerConfigsImage(PMap<Integer, PMap<String, String>> byBroker) {
     }
 
     private String defaultValue(int broker, BrokerConfigKey key) {
-        if (hasNewDefault(key)) {
-            return TrashRules.NEW_CLUSTER_RETENTION_MS;
-        } else if (key != BrokerConfigKey.MAX_BROKER_PARTITIONS) {
-            return key.defaultValue();
+        if (key != BrokerConfigKey.MAX_BROKER_PARTITIONS) {
+            return builtIn(key);
         }
         long fitting = (heapBytes(broker) - FIXED_HEAP_BYTES) / HEAP_BYTES_PER_REPLICA;
         return Long.toString(Math.max(Long.parseLong(key.defaultValue()), Math.min(DEFAULT_REPLICAS_MAX, fitting)));
+    }
+
+    /** The default in this cluster, which can depend on the feature level at which it was created. */
+    String builtIn(BrokerConfigKey key) {
+        return hasNewDefault(key) ? TrashRules.NEW_CLUSTER_RETENTION_MS : key.defaultValue();
     }
 
     private boolean hasNewDefault(BrokerConfigKey key) {

@@ -47,14 +47,16 @@ public final class ClusterSettings {
     }
 
     public static String value(MetadataImage image, BrokerConfigKey key) {
-        return configured(image, key).orElse(key.defaultValue());
+        return configured(image, key).orElseGet(() -> image.brokerConfigs().builtIn(key));
     }
 
     /** The value for one broker, which may have a dynamic one of its own. Empty if that broker's file decides. */
     public static Optional<String> onBroker(MetadataImage image, int broker, BrokerConfigKey key) {
         return image.brokerConfigs()
                 .configured(broker, key)
-                .or(() -> key.isClusterKey() && isInForce(image) ? Optional.of(key.defaultValue()) : Optional.empty());
+                .or(() -> key.isClusterKey() && isInForce(image)
+                        ? Optional.of(image.brokerConfigs().builtIn(key))
+                        : Optional.empty());
     }
 
     /** The keys that have a {@link #configured} value, by name. */
@@ -62,6 +64,33 @@ public final class ClusterSettings {
         SortedMap<String, String> values = new TreeMap<>();
         KEYS.forEach(key -> configured(image, key).ifPresent(value -> values.put(key.key(), value)));
         return values;
+    }
+
+    /**
+     * The stored values that are in effect although most of their owners' files omit them, each with the nodes whose
+     * files have it. That is legal, but is also how a forgotten value, or one mistaken file of a new cluster, looks.
+     */
+    public static SortedMap<BrokerConfigKey, List<Integer>> inFewFiles(MetadataImage image) {
+        SortedMap<BrokerConfigKey, List<Integer>> few = new TreeMap<>();
+        List<StaticConfig> files = StaticConfig.allIn(image);
+        for (BrokerConfigKey key : KEYS) {
+            Optional<String> stored = stored(image, key)
+                    .filter(value -> value.equals(value(image, key)))
+                    .filter(value -> !value.equals(image.brokerConfigs().builtIn(key)));
+            List<Integer> giving = files.stream()
+                    .filter(file -> file.value(key).equals(stored))
+                    .map(StaticConfig::nodeId)
+                    .toList();
+            long omitting = files.stream()
+                    .filter(file ->
+                            key.owner() == BrokerConfigKey.Owner.CONTROLLERS ? file.controller() : file.broker())
+                    .filter(file -> file.value(key).isEmpty())
+                    .count();
+            if (stored.isPresent() && omitting > giving.size()) {
+                few.put(key, giving);
+            }
+        }
+        return few;
     }
 
     /**

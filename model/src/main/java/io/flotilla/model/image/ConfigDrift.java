@@ -39,7 +39,8 @@ public record ConfigDrift(
         for (StaticConfig file : files) {
             for (BrokerConfigKey key : ClusterSettings.KEYS) {
                 String effective = ClusterSettings.value(image, key);
-                String stored = ClusterSettings.stored(image, key).orElse(key.defaultValue());
+                String stored = ClusterSettings.stored(image, key)
+                        .orElse(image.brokerConfigs().builtIn(key));
                 file.value(key)
                         .filter(value -> !SecurityDrift.isOverridden(file, key))
                         .filter(value -> !value.equals(stored) && !value.equals(effective))

@@ -159,6 +159,11 @@ record ClusterSurvey(
             for (SecurityDrift drift : SecurityDrift.in(image)) {
                 findings.add(Problem.CONFIG_DRIFT, () -> drift.description() + "; " + drift.remedy());
             }
+            ClusterSettings.inFewFiles(image)
+                    .forEach((key, nodes) -> findings.add(
+                            Problem.SETTING_IN_FEW_FILES,
+                            () -> key.key() + "=" + ClusterSettings.value(image, key) + " is in "
+                                    + (nodes.isEmpty() ? "no file" : "the files of nodes " + nodes + " only")));
         } else if (image.bootstrapped()) {
             List<StaticConfig> files = nodes.values().stream()
                     .filter(ReportNodeResponse::hasStaticConfig)

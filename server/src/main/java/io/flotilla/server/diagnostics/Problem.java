@@ -234,6 +234,12 @@ public enum Problem {
             "# topic(s) with few replicas and min.insync.replicas=1",
             "If their records must survive the loss of a disk, raise the replication factor",
             "scaling.md#change-a-replication-factor"),
+    SETTING_IN_FEW_FILES(
+            Check.DRIFT,
+            HEALTH_STATUS_HEALTHY,
+            "# cluster setting(s) that most files omit",
+            "The cluster keeps these values. Check that they are intended",
+            "cluster-settings.md#values-that-most-files-omit"),
     OTHER_CERTIFICATE(
             Check.CERTIFICATES,
             HEALTH_STATUS_HEALTHY,
