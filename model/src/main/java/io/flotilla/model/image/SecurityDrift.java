@@ -33,7 +33,7 @@ public record SecurityDrift(String key, int nodeId, String description, String r
         return drift;
     }
 
-    static boolean isOverridden(StaticConfig file, BrokerConfigKey key) {
+    public static boolean isOverridden(StaticConfig file, BrokerConfigKey key) {
         return key == BrokerConfigKey.SUPER_USERS && file.values().containsKey(OVERRIDE);
     }
 

@@ -8,6 +8,7 @@ import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.ConfigDifference;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.SecurityDrift;
 import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.wire.StaticConfigMessages;
@@ -51,7 +52,7 @@ public final class StoreSettings {
         for (BrokerConfigKey key : ClusterSettings.KEYS) {
             Optional<String> now = file.value(key);
             Optional<String> old = previous.flatMap(earlier -> earlier.value(key));
-            if (!owns(file, key)) {
+            if (!owns(file, key) || isEmergency(draft.image(), previous, file, key)) {
                 continue;
             }
             if (now.isPresent() && !now.equals(old) && agree(files, key, now)) {
@@ -66,6 +67,18 @@ public final class StoreSettings {
         }
         StoreListeners.register(draft, files, previous.orElse(file.withoutValues()), file, keptStorage);
         BrokerConfigs.adjustTopics(draft, before);
+    }
+
+    /**
+     * An override of super.users lets a locked-out administrator in, and must not replace the cluster's list. It counts
+     * as an edit only on a node whose earlier override set that list, as in deployments that pass every key this way.
+     */
+    private static boolean isEmergency(
+            MetadataImage image, Optional<StaticConfig> previous, StaticConfig file, BrokerConfigKey key) {
+        return SecurityDrift.isOverridden(file, key)
+                && previous.filter(earlier -> !SecurityDrift.isOverridden(earlier, key)
+                                || !earlier.value(key).equals(ClusterSettings.stored(image, key)))
+                        .isPresent();
     }
 
     private static boolean owns(StaticConfig file, BrokerConfigKey key) {

@@ -8,6 +8,7 @@ import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.ConfigDrift;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.SecurityDrift;
 import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.StaticConfigMessages;
@@ -124,6 +125,49 @@ class StoreSettingsTest {
         start(BARE, 2);
 
         assertThat(value(RETENTION)).isEqualTo("-1");
+    }
+
+    @Test
+    void valuesThatMostFilesOmitArePointedOut() {
+        start(FOR_EVER, 1);
+        start(BARE, 2);
+        assertThat(ClusterSettings.inFewFiles(cluster.image())).isEmpty();
+
+        start(BARE, 3);
+        assertThat(ClusterSettings.inFewFiles(cluster.image())).isEqualTo(Map.of(RETENTION, List.of(1)));
+
+        unregister(1);
+        assertThat(ClusterSettings.inFewFiles(cluster.image())).isEqualTo(Map.of(RETENTION, List.of()));
+    }
+
+    @Test
+    void anOverrideForALockedOutAdministratorLeavesTheSuperUsers() {
+        start(Map.of("super.users", "User:app"), 1);
+        start(overriding("User:admin"), 1);
+        start(overriding("User:root"), 1);
+        start(BARE, 1);
+
+        assertThat(value(BrokerConfigKey.SUPER_USERS)).isEqualTo("User:app");
+    }
+
+    @Test
+    void aDeploymentThatOverridesEveryKeyCanEditTheSuperUsers() {
+        start(overriding("User:app"), 1, 2);
+        start(overriding("User:admin"), 1, 2);
+
+        assertThat(value(BrokerConfigKey.SUPER_USERS)).isEqualTo("User:admin");
+    }
+
+    private static Map<String, String> overriding(String superUsers) {
+        return Map.of("super.users", superUsers, SecurityDrift.OVERRIDE, "true");
+    }
+
+    @Test
+    void aFileThatTurnsOffTheTrashOfANewClusterIsDrift() {
+        start(BARE, 1);
+        start(Map.of("log.trash.retention.ms", "0"), 2);
+
+        assertThat(drift()).extracting(ConfigDrift::clusterValue).containsExactly("86400000");
     }
 
     @Test
