@@ -183,9 +183,7 @@ final class ConfigReference {
             case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> timestampBound(key, "in the future");
             case MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS -> timestampBound(key, "off, where those two are unlimited");
             case ADD_REPLICAS_ON_UNCORDON -> new TopicDoc("", "set if a cordon lowered the default replication factor");
-            case TRASH_RETENTION_MS ->
-                new TopicDoc(
-                        ServerKey.LOG_TRASH_RETENTION_MS, "how long removed records can be restored; 0 for not at all");
+            case TRASH_RETENTION_MS -> new TopicDoc(ServerKey.LOG_TRASH_RETENTION_MS, "time in the trash; 0 for none");
             case BACKUP_ENABLE -> new TopicDoc("", "whether checkpoints save the topic's records");
             case RETENTION_SHARE_GROUPS -> new TopicDoc("", "share groups whose unfinished records are kept");
             case PARTITION_MAX_BYTES -> new TopicDoc("", "size at which writes are rejected; -1 for no limit");

@@ -140,17 +140,20 @@ final class BrokerServices {
         this.client = clientServices(base);
         this.internal = List.of(
                 replication(base, engine, path(base, lookups, rpc, INTERNAL, base.traffic.ofFollowers())),
-                new ProbeService(
-                                base.config.nodeId(),
-                                base.ports.incarnation(),
-                                base.statics.report(),
-                                base.ports.clock(),
-                                cutOff::onContact)
-                        .bindService(),
+                probeService(base).bindService(),
                 new ControllerProxyService(base.controller).bindService(),
                 ForwardedProduceCall.intercept(forwardedLogs, base.budget),
                 TrashService.forBrokers(engine.trash(), base.ports.readers().newQueue(), base.clock),
                 forwardedGroups);
+    }
+
+    private ProbeService probeService(BrokerContext base) {
+        return new ProbeService(
+                base.config.nodeId(),
+                base.ports.incarnation(),
+                base.statics.report(),
+                base.ports.clock(),
+                cutOff::onContact);
     }
 
     private AdminApi adminApi(BrokerContext base, Optional<RemoteEngine> remote) {
