@@ -55,7 +55,11 @@ public final class Node implements NodeView {
     public Node(Environment env, int id) {
         this.env = env;
         this.id = id;
-        this.file = env.settings().clusterKeys();
+        this.file = new TreeMap<>(env.settings().clusterKeys());
+        if (env.bucket().isPresent()) {
+            long retentionMs = env.bucket().get().settings().backupRetentionMs();
+            file.put("backup.retention.ms", Long.toString(retentionMs));
+        }
         this.random = env.world().random("node" + id);
         this.delays = new Delays(env.world().random("delays" + id));
         for (int number = 0; number < env.settings().disks(); number++) {
