@@ -147,7 +147,8 @@ export function previewDialog(title, content, steps) {
  * @param {string} kind @param {string} name @param {string} loss what is deleted with it @param {() => Promise<unknown>} remove
  */
 export function confirmByName(kind, name, loss, remove) {
-  confirmLoss("Delete", kind, name, ["This permanently deletes ", h("b", {}, name), ` and ${loss}.`], remove);
+  const undo = kind === "group" ? "This cannot be undone." : "If the trash is on, flotilla trash --restore can recover its records for a limited time.";
+  confirmLoss("Delete", kind, name, ["This deletes ", h("b", {}, name), ` and ${loss}. ${undo}`], remove);
 }
 
 /**

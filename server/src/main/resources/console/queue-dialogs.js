@@ -46,7 +46,7 @@ export function editQueue(queue, report) {
 
 /** @param {string} name @param {"job" | "dead letter"} kind @param {Report} report */
 export function purgeQueue(name, kind, report) {
-  const loss = ["This permanently deletes all ", h("b", {}, `${kind}s of ${name}`), kind === "job" ? ", even those in progress. Its dead letters stay." : ". Its other jobs stay."];
+  const loss = ["This deletes all ", h("b", {}, `${kind}s of ${name}`), kind === "job" ? ", even those in progress. Its dead letters stay." : ". Its other jobs stay."];
   /** @param {object} fields */
   const purge = (fields) => request("POST", url(["queues", name, "purge"]), { dead_letters: kind !== "job", ...fields });
   /** Kept after an error, so that a retry spares newer records. @type {object | undefined} */

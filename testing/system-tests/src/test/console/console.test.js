@@ -208,6 +208,7 @@ test("a killed node shows on every page, and a partition says why it is unhealth
 test("a topic is deleted only after its name is typed", async () => {
   await open("topics/single");
   await click("Delete topic");
+  await see("If the trash is on");
   await click("Delete");
   await see("nothing was deleted");
   await field("Type the topic's name to confirm").fill("single");
