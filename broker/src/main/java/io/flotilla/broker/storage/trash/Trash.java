@@ -11,6 +11,7 @@ import io.flotilla.proto.v1.TrashedLog;
 import io.flotilla.proto.v1.TrashedSegment;
 import io.flotilla.proto.v1.TrashedTopic;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -34,14 +35,19 @@ import org.slf4j.LoggerFactory;
 public final class Trash {
     public static final String FOLDER = "trash";
 
-    /** Above this, the oldest entries go. */
-    static final int ENTRIES_MAX = 20_000;
+    /** Above this, the oldest entries are evicted. Their notes stay, up to twice this number of entries in all. */
+    private static final int ENTRIES_MAX = 20_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Trash.class);
     private static final double USED_SHARE_MAX = 0.7;
+    private static final String NEEDS_ROOM =
+            "it needs a working disk that is under 70 % full, and has twice log.free.bytes.min free";
 
     /** Consecutive removals share an entry for this fraction of its life, since some clients delete every minute. */
     private static final int ENTRIES_PER_LIFE = 24;
+
+    /** The same above half the limit of entries, which leaves the other half to further partitions and topics. */
+    private static final int ENTRIES_PER_LIFE_CROWDED = 2;
 
     private final Disk disk;
     private final DirectoryHealth health;
@@ -60,9 +66,14 @@ public final class Trash {
 
     private long lastNumber;
     private boolean hasDurableFolder;
+    private long nextCrowdedWarningMs;
 
     /** @param retentionMs how long a topic's entries stay, by the current settings */
-    public record Policy(Clock clock, ToLongFunction<TrashedTopic> retentionMs) {}
+    public record Policy(Clock clock, ToLongFunction<TrashedTopic> retentionMs, int entriesMax) {
+        public Policy(Clock clock, ToLongFunction<TrashedTopic> retentionMs) {
+            this(clock, retentionMs, ENTRIES_MAX);
+        }
+    }
 
     /**
      * A range of a log to keep.
@@ -156,9 +167,20 @@ public final class Trash {
         var entry = TrashEntry.newBuilder().setTopic(topic).setCause(cause).setRemovedMs(nowMs);
         sources.forEach(source -> entry.addLogs(source.range()));
         boolean hasRoom = hasRoom();
+        boolean crowded = entries.size() >= now.entriesMax() / 2;
+        long sharedMs = retentionMs / (crowded ? ENTRIES_PER_LIFE_CROWDED : ENTRIES_PER_LIFE);
+        if (crowded && nowMs >= nextCrowdedWarningMs) {
+            nextCrowdedWarningMs = nowMs + Duration.ofHours(1).toMillis();
+            LOG.warn(
+                    "The trash of {} has {} of at most {} entries: repeated removals from a partition may now stay for"
+                            + " only half of trash.retention.ms. Set that to 0 for topics that need no trash",
+                    disk.name(),
+                    entries.size(),
+                    now.entriesMax());
+        }
         var open = cause == TrashCause.TRASH_CAUSE_TOPIC_DELETION
                 ? null
-                : extensible(entry.setEvicted(!hasRoom).build(), nowMs - retentionMs / ENTRIES_PER_LIFE);
+                : extensible(entry.setEvicted(!hasRoom).build(), nowMs - sharedMs);
         long number = open != null ? open.getKey() : Math.max(lastNumber + 1, nowMs);
         lastNumber = Math.max(lastNumber, number);
         if (open != null) {
@@ -169,12 +191,31 @@ public final class Trash {
                     .addAllSegments(before.getSegmentsList());
         }
         if (!hasRoom || !attempt("write to", () -> store(number, entry, sources))) {
-            evict(number, entry.build());
+            evict(number, entry.build(), NEEDS_ROOM);
         }
-        while (entries.size() > ENTRIES_MAX) {
-            long oldest = entries.firstKey();
-            entries.remove(oldest);
-            attempt("delete from", () -> deleteFiles(oldest));
+        if (open == null && entries.size() > now.entriesMax()) {
+            enforceLimit(now.entriesMax());
+        }
+    }
+
+    private void enforceLimit(int entriesMax) {
+        entries.descendingMap().entrySet().stream()
+                .filter(entry -> !entry.getValue().getEvicted())
+                .skip(entriesMax)
+                .forEach(entry ->
+                        evict(entry.getKey(), entry.getValue(), "it is limited to " + entriesMax + " entries"));
+        for (var entry : entries.entrySet()) {
+            if (entries.size() <= 2 * entriesMax) {
+                return;
+            } else if (entry.getValue().getEvicted()) {
+                LOG.warn(
+                        "The trash of {} has too many notes of evictions, and drops one of topic {}: a restore may not"
+                                + " report those records as missing",
+                        disk.name(),
+                        entry.getValue().getTopic().getName());
+                entries.remove(entry.getKey());
+                attempt("delete from", () -> deleteFiles(entry.getKey()));
+            }
         }
     }
 
@@ -215,15 +256,16 @@ public final class Trash {
     }
 
     /** Drops the segments. The entry stays, so that a restore can say what it lacks. */
-    private void evict(long number, TrashEntry entry) {
+    private void evict(long number, TrashEntry entry, String reason) {
         var note = entry.toBuilder().setEvicted(true);
         note.getLogsBuilderList().forEach(log -> log.clearSegments().clearAborts());
         TrashEntry before = entries.put(number, note.build());
         if (before == null || !before.getEvicted()) {
             LOG.warn(
-                    "The trash of {} cannot keep deleted records of topic {}: it needs a working disk that is under 70"
-                            + " % full, and has twice log.free.bytes.min free",
-                    disk.name(), entry.getTopic().getName());
+                    "The trash of {} cannot keep deleted records of topic {}: {}",
+                    disk.name(),
+                    entry.getTopic().getName(),
+                    reason);
         }
         attempt("delete from", () -> {
             files(number).deleteSegments();
@@ -269,7 +311,7 @@ public final class Trash {
                     if (hasRoom()) {
                         return;
                     }
-                    evict(number, entry);
+                    evict(number, entry, NEEDS_ROOM);
                 }
             }
             attempt("delete from", () -> {

@@ -191,6 +191,43 @@ class DirectoryTrashTest {
     }
 
     @Test
+    void hourlyRemovalsShareEntriesRatherThanDisplaceTheFirst() {
+        directory.trash().setPolicy(new Trash.Policy(clock, topic -> retentionMs, 10));
+        for (int hour = 0; hour < 24; hour++) {
+            append(3);
+            deleteBelow(log.logEnd());
+            clock.passMs(HOUR_MS);
+        }
+        assertThat(kept()).isEqualTo(offsets(0, 72));
+
+        clock.passMs(11 * HOUR_MS);
+        directory.releaseUnusedResources(0);
+        assertThat(kept()).as("the last removal, after half a day").contains(71L);
+
+        clock.passMs(12 * HOUR_MS);
+        directory.releaseUnusedResources(0);
+        assertThat(kept()).as("a day after the last removal").isEmpty();
+    }
+
+    @Test
+    void entryOverTheLimitLeavesANoteAndNotesAreBounded() {
+        directory.trash().setPolicy(new Trash.Policy(clock, topic -> retentionMs, 2));
+        append(30);
+        for (int start = 0; start < 30; start += 6) {
+            log.advanceLogStart(start); // the gap prevents sharing
+            deleteBelow(start + 3);
+        }
+        assertThat(directory.trash().entries()).hasSize(4);
+        crashAndReopen(1);
+
+        assertThat(kept()).containsExactly(18L, 19L, 20L, 24L, 25L, 26L);
+        assertThat(directory.trash().entries().values())
+                .filteredOn(TrashEntry::getEvicted)
+                .extracting(note -> note.getLogs(0).getStartOffset())
+                .endsWith(6L, 12L);
+    }
+
+    @Test
     void writesBetweenTwoPollsAreRefusedOnlyOnceTheTrashIsEmpty() {
         disk.limitFreeBytes(200_000);
         directory.space().refresh();

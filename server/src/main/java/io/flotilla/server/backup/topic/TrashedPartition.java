@@ -179,7 +179,7 @@ final class TrashedPartition implements PartitionSource {
             String cause = kept.intersects(range)
                     ? "cannot be read: " + pass.lastFailure
                     : removed.intersects(range)
-                            ? "were evicted from the trash, or never kept, for lack of disk space"
+                            ? "were evicted from the trash, or never kept, because the disk or the trash was full"
                             : "are not in the trash; retention may have deleted them";
             lines.add("offsets " + describe(range) + " " + cause);
         }
