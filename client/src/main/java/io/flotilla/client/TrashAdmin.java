@@ -95,7 +95,7 @@ public final class TrashAdmin {
         return failures;
     }
 
-    /** Waits for a broker that is still applying a deletion. */
+    /** Waits for a broker that is still applying a deletion, or whose replicas are catching up. */
     private <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Function<A, Error> errorIn) {
         return calls.call(
                 method,

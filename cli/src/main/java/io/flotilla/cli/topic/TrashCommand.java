@@ -160,7 +160,9 @@ public final class TrashCommand implements Callable<Integer> {
     private void purge(Admin admin) throws CommandFailure {
         TrashAdmin.Purged purged = admin.trash().purge(topic == null ? "" : topic);
         say("Purged " + purged.entries() + " entries" + (topic == null ? "" : " of topic " + topic) + ".");
-        requireAll(purged.failures(), "may still have records in their trash; repeat this command once they are back");
+        requireAll(
+                purged.failures(),
+                "may still have records in their trash; repeat this command once they are back and in sync");
     }
 
     private void list(Admin admin) throws IOException, CommandFailure {

@@ -15,6 +15,7 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TrashRules;
 import io.flotilla.model.time.Clock;
@@ -56,6 +57,11 @@ public final class BrokerTrash {
     /** Every deletion up to this metadata revision is in {@code deleted}, or done. */
     private volatile long revision = -1;
 
+    /** At least as new as {@code revision}. */
+    private volatile Applied applied = new Applied(MetadataImage.EMPTY, -1);
+
+    private record Applied(MetadataImage image, int brokerId) {}
+
     /** @param kept whether the topic had the trash on */
     private record Deleted(TrashedTopic topic, boolean kept, boolean inSync) {}
 
@@ -64,6 +70,7 @@ public final class BrokerTrash {
     }
 
     void setPolicy(MetadataImage image, int brokerId, Clock clock) {
+        applied = new Applied(image, brokerId);
         var policy = new Trash.Policy(
                 clock,
                 topic -> TrashRules.retentionMs(image, brokerId, TrashTopics.idOf(topic), topic.getConfigsMap()));
@@ -182,6 +189,32 @@ public final class BrokerTrash {
                         ErrorCode.OVERLOADED, "the broker is still applying the metadata or deleting logs"));
     }
 
+    /**
+     * A replica outside the ISR may have missed a removal, and would keep those records after the purge. It rejoins
+     * only once it has the leader's log start offset.
+     *
+     * @param name empty for all topics
+     */
+    private Optional<FlotillaError> checkInSync(String name) {
+        Applied now = applied;
+        for (TopicImage topic : now.image().topics().byName().values()) {
+            if ((name.isEmpty() || topic.name().equals(name))
+                    && known(topic.id()).isPresent()) {
+                for (int number = 0; number < topic.partitions().size(); number++) {
+                    PartitionState state = topic.partitions().get(number);
+                    if (state.replica(now.brokerId()).isPresent()
+                            && !state.isr().contains(now.brokerId())) {
+                        return Optional.of(FlotillaError.notApplied(
+                                ErrorCode.OVERLOADED,
+                                "its replica of " + (name.isEmpty() ? "a partition" : name + "-" + number)
+                                        + " is not in sync, and may move more records to the trash as it catches up"));
+                    }
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
     private Optional<FlotillaError> checkOnline() {
         return directories.stream()
                 .filter(directory -> directory.health().isOffline())
@@ -265,11 +298,12 @@ public final class BrokerTrash {
     }
 
     public PurgeTrashResponse purge(PurgeTrashRequest request) {
-        Optional<FlotillaError> error = checkCaughtUp(request.getMinRevision());
+        Optional<FlotillaError> error =
+                checkCaughtUp(request.getMinRevision()).or(() -> checkInSync(request.getTopic()));
         int purged = 0;
         for (LogDirectory directory : directories) {
             try {
-                purged += directory.trash().purge(entry -> matches(entry, request.getTopic()));
+                purged += directory.purgeTrash(entry -> matches(entry, request.getTopic()));
             } catch (DiskException e) {
                 error = Optional.of(error.orElse(storageError(String.valueOf(e.getMessage()))));
             }

@@ -22,6 +22,7 @@ import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.proto.internal.v1.StoredLimits;
+import io.flotilla.proto.v1.TrashEntry;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * One entry of {@code log.dirs}: its identity, incarnations, catalogue and logs. Thread-safe, but only one thread at a
@@ -228,6 +230,16 @@ public final class LogDirectory {
 
     public Trash trash() {
         return trash;
+    }
+
+    /** As {@link Trash#purge}, including what the logs have removed but not yet passed to the trash. Blocks. */
+    public int purgeTrash(Predicate<TrashEntry> chosen) {
+        flushTrash();
+        return trash.purge(chosen);
+    }
+
+    private void flushTrash() {
+        open.all().values().forEach(log -> log.trash().flush());
     }
 
     /** The limits that a log of this directory has under the topic's settings. */
@@ -543,7 +555,7 @@ public final class LogDirectory {
     }
 
     private void closeCleanly(Executor flushing) {
-        open.all().values().forEach(log -> log.trash().flush());
+        flushTrash();
         try {
             CompletableFuture.allOf(open.all().values().stream()
                             .map(log -> CompletableFuture.runAsync(log::flushForShutdown, flushing))

@@ -228,6 +228,17 @@ class DirectoryTrashTest {
     }
 
     @Test
+    void purgeIncludesARemovalThatHasNotReachedTheTrash() {
+        append(6);
+        log.trashBelow(6, TRASH_CAUSE_DELETE_RECORDS);
+
+        directory.purgeTrash(entry -> true);
+        log.pendingDeletion().markDeleted(0);
+
+        assertThat(kept()).isEmpty();
+    }
+
+    @Test
     void writesBetweenTwoPollsAreRefusedOnlyOnceTheTrashIsEmpty() {
         disk.limitFreeBytes(200_000);
         directory.space().refresh();

@@ -24,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -277,16 +278,49 @@ class TrashTest {
     }
 
     @Test
+    void purgeWaitsForAReplicaThatMissedTheRemoval() {
+        site.cluster.createTopic(
+                new NewTopic("missed", 0, 0, Map.of("min.insync.replicas", "1"), Map.of(0, List.of(1, 3))));
+        send("missed", 0, "erased");
+        site.cluster.stop(3);
+        try {
+            deleteRecords("missed", 1);
+        } finally {
+            site.cluster.startInOrder(3);
+        }
+
+        assertThat(succeeds(trash("--purge", "--topic", "missed"))).contains("Purged 2 entries");
+
+        site.cluster.awaitFullIsr();
+        assertThat(entries("missed")).isEmpty();
+    }
+
+    @Test
+    void purgeNamesAReplicaThatStaysOutOfSync(@TempDir Path folder) throws Exception {
+        Path impatient = Files.writeString(
+                folder.resolve("client.properties"), "request.timeout.ms=3000\ndefault.api.timeout.ms=3000\n");
+        String rate = "follower.replication.throttled.rate";
+        configure(ConfigResource.allBrokers(), ConfigChange.set(rate, "1"));
+        try {
+            site.cluster.createTopic(new NewTopic("slow", 0, 0, Map.of(), Map.of(0, List.of(1))));
+            send("slow", 0, Collections.nCopies(3, "x".repeat(900_000)).toArray(String[]::new));
+            reassign("slow", List.of(1, 3));
+
+            assertThat(fails(trash("--purge", "--topic", "slow", "--command-config", impatient.toString())))
+                    .contains("brokers [3] may still have records", "slow-0 is not in sync");
+            succeeds(trash("--purge", "--topic", "other"));
+        } finally {
+            configure(ConfigResource.allBrokers(), ConfigChange.delete(rate));
+        }
+        succeeds(trash("--purge", "--topic", "slow"));
+    }
+
+    @Test
     void reassignedReplicaLeavesNothingAndAQueueReturnsAsAPlainTopic() throws Exception {
         site.cluster.createTopic(
                 new NewTopic("moved", 0, 0, Map.of("retention.share.groups", "workers"), Map.of(0, List.of(1))));
         send("moved", 0, "job");
-        site.kafka
-                .alterPartitionReassignments(Map.of(
-                        new org.apache.kafka.common.TopicPartition("moved", 0),
-                        Optional.of(new NewPartitionReassignment(List.of(2)))))
-                .all()
-                .get();
+        reassign("moved", List.of(2));
         Await.until(
                 "it has moved",
                 TIMEOUT,
@@ -358,6 +392,15 @@ class TrashTest {
         site.cluster.admin().deleteTopics(List.of(topic)).get(0).orThrow();
     }
 
+    private static void reassign(String topic, List<Integer> replicas) throws Exception {
+        site.kafka
+                .alterPartitionReassignments(Map.of(
+                        new org.apache.kafka.common.TopicPartition(topic, 0),
+                        Optional.of(new NewPartitionReassignment(replicas))))
+                .all()
+                .get();
+    }
+
     private static void deleteRecords(String topic, long offset) {
         assertThat(site.cluster
                         .admin()
@@ -368,9 +411,13 @@ class TrashTest {
     }
 
     private static void configure(String topic, String key, String value) {
+        configure(ConfigResource.topic(topic), ConfigChange.set(key, value));
+    }
+
+    private static void configure(ConfigResource resource, ConfigChange change) {
         site.cluster
                 .admin()
-                .alterConfigs(Map.of(ConfigResource.topic(topic), List.of(ConfigChange.set(key, value))))
+                .alterConfigs(Map.of(resource, List.of(change)))
                 .get(0)
                 .orThrow();
     }
