@@ -1,5 +1,6 @@
 import { get, request, url } from "./api.js";
-import { button, card, dialog, div, field, h, muted } from "./dom.js";
+import { costNotice } from "./cost.js";
+import { button, card, dialog, field, h, muted } from "./dom.js";
 import { words } from "./format.js";
 import { Table } from "./table.js";
 
@@ -32,16 +33,17 @@ export function showConfigs(page, topic) {
 function edit(page, topic, config) {
   const value = h("input", { value: config.value, autocomplete: "off" });
   const reset = h("input", { type: "checkbox", onchange: () => (value.disabled = reset.checked) });
-  const deletes = /^(retention\.|cleanup\.policy)/.test(config.key);
+  const cost = costNotice(topic);
   const content = [
     field(config.key, value),
     isOverride(config) && h("label", { className: "check" }, reset, "Use the cluster's default"),
-    deletes && div("notice warn", "A change can permanently delete records."),
+    cost.element,
   ];
   dialog(`Edit a config of ${topic}`, content, {
     label: "Save",
     async submit() {
       const change = { key: config.key, value: reset.checked ? undefined : value.value.trim() };
+      if (!(await cost.isAccepted([change]))) return false;
       await request("POST", url(["topics", topic, "configs"]), { changes: [change] });
       page.refresh();
     },

@@ -1,5 +1,6 @@
 // The dialogs that change a queue.
 import { request, url } from "./api.js";
+import { costNotice } from "./cost.js";
 import { confirmByName, confirmLoss, dialog, div, field, fill, h, href, muted } from "./dom.js";
 import { plural } from "./format.js";
 import { creationDialog, keyValueLines } from "./topics.js";
@@ -25,11 +26,13 @@ export function editQueue(queue, report) {
   const lines = Object.entries(queue.configs).sort().map(([key, value]) => `${key}=${value}\n`).join("");
   const partitions = h("input", { type: "number", required: true, min: String(queue.partitions), value: String(queue.partitions) });
   const configs = h("textarea", { rows: 12, value: lines, spellcheck: false });
+  const cost = costNotice(queue.name);
   const content = [
     field("Partitions", partitions),
     muted("Partitions cannot be removed. Adding some moves keys, so a key's new jobs can pass its older ones."),
     field("Configs, one KEY=VALUE per line", configs),
     muted("Topic configs and share.* group configs. Remove a line to restore its default."),
+    cost.element,
   ];
   dialog(`Edit ${queue.name}`, content, {
     label: "Save",
@@ -38,6 +41,7 @@ export function editQueue(queue, report) {
       const changes = Object.keys({ ...before, ...after }).filter((key) => before[key] !== after[key]).map((key) => ({ key, value: after[key] }));
       const grows = partitions.valueAsNumber !== queue.partitions;
       if (!changes.length && !grows) return;
+      if (!(await cost.isAccepted(changes))) return false;
       await request("POST", url(["queues", queue.name, "alter"]), { changes, partitions: grows ? partitions.valueAsNumber : 0 });
       report("Saved the changes.");
     },

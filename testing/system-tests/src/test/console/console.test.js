@@ -69,6 +69,36 @@ test("a config is changed after an error that keeps the form, and returns to its
   await row(/^retention.ms604800000/).waitFor();
 });
 
+test("a config change that deletes records says how many, and who has not read them", async () => {
+  const edit = (key) => row(new RegExp(`^${key}`)).getByRole("button", { name: "Edit" }).click();
+  await cluster.api("topics", { name: "archive", partitions: 1, configs: { "retention.ms": "-1" } });
+  const old = Array.from({ length: 5 }, () => ({ value: "old", timestamp_ms: Date.now() - 30 * 86_400_000 }));
+  await cluster.api("topics/archive/records", { records: [...old, { value: "new" }] });
+  await cluster.api("groups/archivers/offsets", { topic: "archive", offsets: { 0: 2 } });
+  await open("topics/archive/configs");
+  for (const [key, value, text] of [["retention.bytes", "0", "About 6 records exceed"], ["cleanup.policy", "compact", "Of 6 records, compaction"]]) {
+    await edit(key);
+    await field(key).fill(value);
+    await click("Save");
+    await see(text);
+    await click("Close");
+  }
+  await edit("retention.ms");
+  await page.getByLabel("Use the cluster's default").check();
+  await click("Save");
+  await see("Up to 5 records are older than retention.ms=604800000");
+  await see("Group archivers has not read 3 of them");
+  await click("Save");
+  await shoot("cost-of-change");
+  assert.equal((await cluster.api("topics/archive/configs")).configs.find(({ key }) => key === "retention.ms").value, "-1");
+  await page.getByLabel("Delete these records").check();
+  await click("Save");
+  await row(/^retention.ms604800000/).waitFor();
+  for (const path of ["groups/archivers", "topics/archive"]) {
+    assert.ok((await fetch(`http://${cluster.http(1)}/v1/${path}`, { method: "DELETE" })).ok);
+  }
+});
+
 test("a topic shows its records, size and offsets, and gains partitions", async () => {
   const records = Array.from({ length: 150 }, (_, i) => ({ partition: 0, key: `order-${i}`, value: "x".repeat(100) }));
   await cluster.api("topics/orders/records", { records });

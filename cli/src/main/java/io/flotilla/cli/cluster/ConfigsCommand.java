@@ -2,6 +2,7 @@ package io.flotilla.cli.cluster;
 
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.CostOfChange;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
@@ -169,11 +170,16 @@ public final class ConfigsCommand implements Callable<Integer> {
                 entityName);
     }
 
-    private int alter(Admin admin, ConfigResource resource) throws CommandFailure {
+    private int alter(Admin admin, ConfigResource resource) throws CommandFailure, InterruptedException {
         Map<ConfigResource, List<ConfigChange>> changes = Map.of(resource, changes());
-        List<OperationResult<ConfigResource>> results =
-                validateOnly ? admin.validateConfigs(changes) : admin.alterConfigs(changes);
-        results.forEach(OperationResult::orThrow);
+        var cost = new CostOfChange(admin, resource, changes());
+        if (validateOnly || cost.isPossible()) {
+            admin.validateConfigs(changes).forEach(OperationResult::orThrow);
+            cost.print(spec.commandLine().getErr(), validateOnly ? CostOfChange.THOROUGH : CostOfChange.BRIEF);
+        }
+        if (!validateOnly) {
+            admin.alterConfigs(changes).forEach(OperationResult::orThrow);
+        }
         added().stream()
                 .filter(pair -> pair.getKey().equals("errors.deadletterqueue.topic.name")
                         && !pair.getValue().isEmpty())

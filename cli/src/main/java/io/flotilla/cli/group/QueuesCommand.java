@@ -2,11 +2,13 @@ package io.flotilla.cli.group;
 
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.CostOfChange;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Progress;
 import io.flotilla.client.Admin;
 import io.flotilla.client.CancelResult;
 import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
 import io.flotilla.client.CreateQueueResult;
 import io.flotilla.client.DeadLetterId;
 import io.flotilla.client.QueueAdmin;
@@ -131,7 +133,7 @@ public final class QueuesCommand implements Callable<Integer> {
         RowsReport report;
         try (Admin admin = new Admin(cluster.config(Map.of()));
                 Progress unused = new Progress(spec.commandLine().getErr()::println, "waiting for the cluster")) {
-            report = run(admin.queues());
+            report = run(admin);
         }
         output.print(spec.commandLine().getOut(), report::table, report::json);
         return failed ? 1 : 0;
@@ -171,7 +173,8 @@ public final class QueuesCommand implements Callable<Integer> {
         }
     }
 
-    private RowsReport run(QueueAdmin queues) throws CommandFailure {
+    private RowsReport run(Admin admin) throws CommandFailure, InterruptedException {
+        QueueAdmin queues = admin.queues();
         if (action.list) {
             var report = new RowsReport("queue");
             queues.listQueues().forEach(report::row);
@@ -188,6 +191,8 @@ public final class QueuesCommand implements Callable<Integer> {
             List<ConfigChange> changes = new ArrayList<>();
             configs.forEach((key, value) -> changes.add(ConfigChange.set(key, value)));
             deletedConfigs.forEach(key -> changes.add(ConfigChange.delete(key)));
+            new CostOfChange(admin, ConfigResource.topic(queue), changes)
+                    .print(spec.commandLine().getErr(), CostOfChange.BRIEF);
             queues.alterQueue(queue, partitions, changes);
             return result("result", "altered");
         } else if (action.purge) {

@@ -4,6 +4,8 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.OffsetSpec;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.InternalTopic;
 import java.util.ArrayList;
@@ -75,6 +77,12 @@ public final class ExpiryPreview {
         }
 
         void add(RetentionRules rules, List<TopicPartition> partitions) {
+            for (TopicPartition partition : partitions) {
+                if (topic.partitions().get(partition.partition()).leader() < 0) { // a look-up would wait for it
+                    throw FlotillaError.notApplied(ErrorCode.LEADER_NOT_AVAILABLE, partition + " is offline")
+                            .exception();
+                }
+            }
             starts.putAll(offsets(partitions, OffsetSpec.earliest()));
             Map<TopicPartition, Long> ends = offsets(partitions, OffsetSpec.latest());
             String what = rules.retainingGroups().isEmpty() ? " records" : " finished jobs";

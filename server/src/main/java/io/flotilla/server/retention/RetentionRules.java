@@ -38,7 +38,7 @@ public record RetentionRules(boolean compacts, long ms, long bytes, List<String>
     public RetentionRules beyond(RetentionRules earlier) {
         boolean released = !retainingGroups.containsAll(earlier.retainingGroups);
         return new RetentionRules(
-                compacts && !earlier.compacts,
+                compacts && (released || !earlier.compacts),
                 released || isBelow(ms, earlier.ms) ? ms : -1,
                 released || isBelow(bytes, earlier.bytes) ? bytes : -1,
                 retainingGroups);

@@ -1,0 +1,253 @@
+package io.flotilla.system.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.cli.Main;
+import io.flotilla.client.ConfigResource;
+import io.flotilla.client.NewTopic;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.TopicPartition;
+import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
+import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.testkit.internal.Await;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** A config change says which records it deletes. The brokers' files keep records for 20 days. */
+@Tag("system")
+class CostOfChangeTest {
+    private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Map<String, String> FOREVER = Map.of("retention.ms", "-1");
+    private static final Map<String, String> SERVER = Map.of(
+            "log.retention.hours", "480",
+            "log.retention.check.interval.ms", "3600000",
+            "offsets.topic.num.partitions", "1",
+            "authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer",
+            "allow.everyone.if.no.acl.found", "true");
+
+    private static InProcessCluster cluster;
+
+    private record Output(String out, String err) {}
+
+    @BeforeAll
+    static void start() {
+        cluster = InProcessCluster.ofNodes(3, SERVER).start();
+        cluster.createOffsetsTopic();
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    @Test
+    void loweredRetentionNamesTheRecordsAndTheGroupsThatHaveNotReadThem() {
+        create("orders", FOREVER, 10, 200);
+        write("orders", 0, 100);
+        commit("billing", "orders", 50);
+        commit("search", "orders", 200);
+
+        Output validated = alterTopic("orders", "--add-config retention.ms=86400000 --validate-only");
+
+        assertThat(validated.err().lines())
+                .containsExactly(
+                        "warning: this change deletes records:",
+                        "  orders: up to 200 records are older than retention.ms=86400000",
+                        "  orders: group billing has not read 150 of them");
+        assertThat(retentionMs("orders")).isEqualTo("-1");
+        Output applied = alterTopic("orders", "--add-config retention.ms=86400000");
+        assertThat(applied.err()).isEqualTo(validated.err());
+        assertThat(applied.out().lines()).singleElement().asString().startsWith("changed configs of");
+        assertThat(retentionMs("orders")).isEqualTo("86400000");
+    }
+
+    @Test
+    void changeThatDeletesNothingPrintsNoWarning() {
+        create("young", Map.of("retention.ms", "86400000"), 0, 5);
+
+        assertThat(alterTopic("young", "--add-config retention.ms=3600000,retention.bytes=1000000")
+                        .err())
+                .isEmpty();
+        assertThat(alterTopic("young", "--delete-config retention.ms").err()).isEmpty();
+    }
+
+    @Test
+    void deletedKeyCountsWithTheValueBehindIt() {
+        create("history", FOREVER, 30, 7);
+        write("history", 10, 3);
+
+        assertThat(alterTopic("history", "--delete-config retention.ms --validate-only")
+                        .err())
+                .contains("history: up to 7 records are older than retention.ms=1728000000");
+    }
+
+    @Test
+    void sizeLimitAndPoliciesAreCounted() {
+        create("large", FOREVER, 0, 100);
+        create("table", Map.of("cleanup.policy", "compact"), 30, 4);
+
+        assertThat(alterTopic("large", "--add-config retention.bytes=0 --validate-only")
+                        .err())
+                .contains("large: about 100 records exceed retention.bytes=0");
+        assertThat(alterTopic("large", "--add-config cleanup.policy=[compact,delete] --validate-only")
+                        .err())
+                .contains("large: of 100 records, compaction keeps only the last of each key");
+        assertThat(alterTopic("table", "--delete-config cleanup.policy --validate-only")
+                        .err())
+                .contains("table: up to 4 records are older than");
+    }
+
+    @Test
+    void defaultsCountOnlyForTheTopicsThatInheritThem() {
+        create("inherits", Map.of(), 10, 6);
+        create("overrides", FOREVER, 10, 6);
+        int holder = cluster.leader("inherits", 0);
+        String lowered = " --add-config log.retention.ms=86400000 --validate-only";
+
+        assertThat(alterBrokers("--entity-default" + lowered).err())
+                .contains("inherits: up to 6 records")
+                .doesNotContain("overrides");
+        assertThat(alterBrokers("--entity-name " + holder + lowered).err()).contains("inherits: up to 6 records");
+        assertThat(alterBrokers("--entity-name " + (holder % 3 + 1) + lowered).err())
+                .doesNotContain("inherits");
+
+        alterBrokers("--entity-default --add-config log.retention.ms=-1");
+        create("kept", Map.of(), 30, 9);
+        assertThat(alterBrokers("--entity-default --delete-config log.retention.ms")
+                        .err())
+                .contains("kept: up to 9 records")
+                .doesNotContain("inherits");
+    }
+
+    @Test
+    void queueThatLosesItsRetainingGroupLosesUnfinishedJobs() {
+        run("queues --create --queue jobs --partitions 1 --config retention.ms=86400000");
+        write("jobs", 10, 5);
+
+        assertThat(run("queues --alter --queue jobs --config retention.ms=1000").err())
+                .doesNotContain("warning");
+        String release = "--delete-config retention.share.groups --add-config retention.ms=1000 --validate-only";
+        assertThat(alterTopic("jobs", release).err())
+                .contains("jobs: up to 5 records", "group jobs has not read 5 of them");
+        for (int offset = 0; offset < 3; offset++) {
+            run("queues --cancel --queue jobs --partition 0 --offset " + offset);
+        }
+        assertThat(run("queues --alter --queue jobs --config retention.ms=500").err())
+                .contains("jobs: up to 3 finished jobs")
+                .doesNotContain("has not read");
+    }
+
+    @Test
+    void userWhoMayNotDescribeTheClusterStillGetsACountAndTheChange() {
+        var pattern = new ResourcePattern(Resource.Type.CLUSTER, false, Resource.CLUSTER.name());
+        var acls = List.of(
+                new Acl(pattern, Acl.ANY_USER, Acl.ANY_HOST, AclOperation.ALTER, true),
+                new Acl(pattern, Acl.ANY_USER, Acl.ANY_HOST, AclOperation.DESCRIBE, false));
+        try (var own = InProcessCluster.ofNodes(1, SERVER).start()) {
+            own.createTopic(new NewTopic("tenant", 1, 1).withConfigs(FOREVER));
+            write(own, "tenant", 30, 8);
+            own.admin().security().createAcls(acls);
+            String command = "configs --alter --entity-type topics --entity-name tenant --delete-config retention.ms"
+                    + " --add-config retention.bytes=5";
+
+            assertThat(run(own, command).err())
+                    .contains("up to 8 records are older than retention.ms=1728000000", "their size is unknown");
+            assertThat(own.admin().describeTopics().get("tenant").configs()).containsEntry("retention.bytes", "5");
+        }
+    }
+
+    @Test
+    void offlinePartitionDelaysTheChangeOnlyBriefly() {
+        create("offline", FOREVER, 10, 1);
+        int holder = cluster.leader("offline", 0);
+        cluster.stop(holder);
+        try {
+            Await.until(
+                    "the partition is offline",
+                    TIMEOUT,
+                    () -> cluster.partition("offline", 0).leader() < 0);
+
+            assertThat(alterTopic("offline", "--add-config retention.ms=1").err())
+                    .contains("may delete records that cannot be counted", "offline");
+            assertThat(retentionMs("offline")).isEqualTo("1");
+        } finally {
+            cluster.startInOrder(holder);
+            cluster.awaitReady(3);
+            cluster.awaitFullIsr();
+        }
+    }
+
+    private static void create(String topic, Map<String, String> configs, int ageDays, int records) {
+        cluster.createTopic(new NewTopic(topic, 1, 1).withConfigs(configs));
+        write(topic, ageDays, records);
+    }
+
+    private static void write(String topic, int ageDays, int records) {
+        write(cluster, topic, ageDays, records);
+    }
+
+    private static void write(InProcessCluster target, String topic, int ageDays, int records) {
+        long timeMs = Instant.now().minus(Duration.ofDays(ageDays)).toEpochMilli();
+        try (var producer = new Producer(target.config(Map.of()))) {
+            IntStream.range(0, records)
+                    .mapToObj(i ->
+                            producer.send(new ProducerRecord(topic, 0, timeMs, new byte[1], new byte[9], List.of())))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+        }
+    }
+
+    private static void commit(String group, String topic, long offset) {
+        cluster.admin()
+                .groups()
+                .alterConsumerGroupOffsets(group, Map.of(new TopicPartition(topic, 0), offset))
+                .get(0)
+                .orThrow();
+    }
+
+    private static String retentionMs(String topic) {
+        cluster.admin().alterConfigs(Map.of(ConfigResource.topic(topic), List.of())); // learns the newest revision
+        return cluster.admin()
+                .describeTopics(List.of(topic))
+                .get(topic)
+                .configs()
+                .get("retention.ms");
+    }
+
+    private static Output alterTopic(String topic, String options) {
+        return run("configs --alter --entity-type topics --entity-name " + topic + " " + options);
+    }
+
+    private static Output alterBrokers(String options) {
+        return run("configs --alter --entity-type brokers " + options);
+    }
+
+    private static Output run(String command) {
+        return run(cluster, command);
+    }
+
+    private static Output run(InProcessCluster target, String command) {
+        var out = new StringWriter();
+        var err = new StringWriter();
+        int code = Main.commandLine()
+                .setOut(new PrintWriter(out, true))
+                .setErr(new PrintWriter(err, true))
+                .execute((command + " --bootstrap-server " + target.layout().bootstrapServers()).split(" ", -1));
+        assertThat(code).as(err.toString()).isZero();
+        return new Output(out.toString(), err.toString());
+    }
+}
