@@ -5,9 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.StaticConfig;
 import io.flotilla.proto.internal.v1.UnfenceBrokerCommand;
+import io.flotilla.quorum.command.admin.RestoredBrokers;
 import io.flotilla.quorum.command.admin.RestoredMetadata;
 import io.flotilla.quorum.command.broker.RegisterBroker;
 import io.flotilla.quorum.command.broker.UnfenceBroker;
@@ -15,6 +19,8 @@ import io.flotilla.quorum.command.decision.Decision;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeSet;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,6 +36,22 @@ class RestoredMetadataTest {
         TopicId orders = original.topic("orders", Map.of("durability", "replicated"), 1, 2, 3);
         original.lost(3, orders);
         image = RestoredMetadata.of(original.image(), RESTORE, 3, "h2");
+    }
+
+    @Test
+    void onlyTheFilesOfTheRestoredBrokersHaveToAgree() {
+        BrokerConfigsImage configs = original.image()
+                .brokerConfigs()
+                .with(BrokerConfigsImage.STATIC_CONTROLLER, "default.replication.factor", Optional.of("3"));
+        for (int id = 1; id <= 3; id++) {
+            configs = configs.with(BrokerConfigsImage.FILES, id + ".roles", Optional.of("broker"));
+        }
+
+        MetadataImage fewer =
+                RestoredBrokers.of(original.image().withBrokerConfigs(configs), new TreeSet<>(List.of(1, 7)));
+
+        assertThat(StaticConfig.allIn(fewer)).extracting(StaticConfig::nodeId).containsExactly(1, 7);
+        assertThat(ClusterSettings.configured(fewer)).containsEntry("default.replication.factor", "2");
     }
 
     @Test

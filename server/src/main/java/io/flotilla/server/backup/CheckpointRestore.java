@@ -9,6 +9,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
@@ -72,7 +73,10 @@ public final class CheckpointRestore {
             Plan plan = claims.propose();
             Loaded saved = bucket.load(plan.checkpoint());
             MetadataImage image = assignReplicas(saved.image());
-            boolean complete = isComplete(plan);
+            if (options.insecure()) {
+                image = RestoredSettings.withoutAclSettings(image);
+            }
+            boolean complete = isComplete(plan, saved);
             if (!complete) {
                 directories.requireEmpty(directories.all());
             }
@@ -138,6 +142,11 @@ public final class CheckpointRestore {
                             : " The replication factor falls to "
                                     + options.brokers().size() + " for " + ErrorMessages.excerpt(reduced.toString())
                                     + "."));
+        }
+        SortedMap<String, String> settings = ClusterSettings.configured(image);
+        if (ClusterSettings.isInForce(image) && !settings.isEmpty()) {
+            notes.accept("The cluster keeps these settings in its metadata:\n"
+                    + NodeFile.lines(settings).indent(2).stripTrailing());
         }
         bucket.describeGaps(saved).forEach(notes);
     }
@@ -205,16 +214,18 @@ public final class CheckpointRestore {
     }
 
     /** Voters that were restored differently cannot form a quorum. */
-    private UUID quorumId(Plan plan) {
-        return UUID.nameUUIDFromBytes((plan.id() + " " + voters).getBytes(StandardCharsets.UTF_8));
+    private UUID quorumId(Plan plan, Loaded saved) {
+        String open = options.insecure() && ClusterSettings.isInForce(saved.image()) ? " insecure" : "";
+        return UUID.nameUUIDFromBytes((plan.id() + " " + voters + open).getBytes(StandardCharsets.UTF_8));
     }
 
-    private boolean isComplete(Plan plan) {
+    private boolean isComplete(Plan plan, Loaded saved) {
         try {
             return (isVoter || config.broker())
                     && directories.all().stream().noneMatch(NodeDirectories::isMarked)
                     && (!isVoter
-                            || Files.exists(directories.metadata.orElseThrow().resolve("raft/" + quorumId(plan))))
+                            || Files.exists(
+                                    directories.metadata.orElseThrow().resolve("raft/" + quorumId(plan, saved))))
                     && directories.logs.stream()
                             .map(path ->
                                     StoppedDirectory.read(FileDisk.readOnly(path), config.clusterId(), config.nodeId()))
@@ -242,7 +253,7 @@ public final class CheckpointRestore {
         // Only now, because it may be inside a log directory, which must be empty to be formatted.
         directories.beginRestore(directories.metadata.stream().toList(), Integer.toString(plan.generation()));
         if (isVoter) {
-            UUID quorum = quorumId(plan);
+            UUID quorum = quorumId(plan, saved);
             // From the first broker's settings, because all voters must write the same metadata.
             MetadataImage held = RestoredSettings.of(saved, -1).applyTo(assigned);
             if (options.readOnly()) {

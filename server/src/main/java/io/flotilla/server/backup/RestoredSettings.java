@@ -1,11 +1,14 @@
 package io.flotilla.server.backup;
 
+import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.ExpiryHold;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.security.AclsImage;
 import io.flotilla.proto.internal.v1.SavedSettings;
+import io.flotilla.server.config.KeyScope;
 import io.flotilla.server.config.LogDefaults;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.SecurityConfig;
@@ -109,7 +112,7 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
     }
 
     /**
-     * The saved values that the node's configuration lacks. Its own values stay.
+     * The saved values that the node's configuration lacks, and the metadata too. Its own values stay.
      *
      * @param notes gets each saved value that the node overrides
      */
@@ -129,14 +132,33 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
                             setting.given() && withoutUnit(setting.key()).equals(withoutUnit(key)))
                     .map(setting -> setting.key() + "=" + setting.value())
                     .toList();
-            if (own.isEmpty()) {
+            if (own.isEmpty() && !isInMetadata(key)) {
                 missing.put(key, value);
-            } else if (!own.contains(key + "=" + value)) {
+            } else if (!own.isEmpty() && !own.contains(key + "=" + value)) {
                 notes.accept("Keeping this node's " + String.join(" and ", own) + "; the checkpoint has " + key + "="
                         + value + ".");
             }
         });
         return missing;
+    }
+
+    private boolean isInMetadata(String name) {
+        return ClusterSettings.isInForce(image)
+                && ServerKey.named(name)
+                        .filter(key -> key.scope() == KeyScope.CLUSTER)
+                        .isPresent();
+    }
+
+    /** For --insecure: the cluster's settings without those that enforce ACLs, which would lock everyone out. */
+    static MetadataImage withoutAclSettings(MetadataImage image) {
+        BrokerConfigsImage configs = image.brokerConfigs();
+        for (BrokerConfigKey key : ClusterSettings.KEYS) {
+            if (ACLS.matcher(key.key()).matches()) {
+                configs = configs.with(BrokerConfigsImage.ALL, key.key(), Optional.empty())
+                        .with(BrokerConfigsImage.STATIC_CONTROLLER, key.key(), Optional.empty());
+            }
+        }
+        return image.withBrokerConfigs(configs);
     }
 
     /** Of these keys the finest unit wins, so adding one could override another that the operator has set. */
@@ -155,13 +177,18 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
 
     /** The metadata with which a restored cluster starts, from either kind of backup. */
     MetadataImage applyTo(MetadataImage restored) {
-        return new ExpiryHold(retentionDefaults()).addTo(restored);
+        return new ExpiryHold(retentionDefaults()).addTo(ClusterSettings.withoutFileValues(restored));
     }
 
     /** The static defaults of {@link ExpiryHold#KEYS}; empty if they were not saved. */
     public Map<String, String> retentionDefaults() {
         Map<String, String> defaults = new TreeMap<>();
-        if (saved.isPresent()) {
+        if (ClusterSettings.isInForce(image)) {
+            ClusterSettings.KEYS.forEach(key -> key.topicKey()
+                    .filter(ExpiryHold.KEYS::contains)
+                    .ifPresent(ofTopic -> defaults.put(
+                            ofTopic.key(), ClusterSettings.stored(image, key).orElse(key.defaultValue()))));
+        } else if (saved.isPresent()) {
             LogDefaults.of(ServerProperties.of("the checkpoint", values(), Map.of())).ofTopics().stream()
                     .filter(setting -> TopicConfigKey.named(setting.key())
                             .filter(ExpiryHold.KEYS::contains)

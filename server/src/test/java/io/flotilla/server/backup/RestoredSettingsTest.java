@@ -3,8 +3,13 @@ package io.flotilla.server.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.ExpiryHold;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.StaticConfig;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.ServerKey;
 import java.io.IOException;
@@ -80,6 +85,49 @@ class RestoredSettingsTest {
 
         assertThat(ExpiryHold.of(held).orElseThrow().savedDefaults())
                 .isEqualTo(Map.of("retention.ms", "7200000", "retention.bytes", "-1", "cleanup.policy", "delete"));
+    }
+
+    @Test
+    void storedSettingsStayInTheMetadataAndTheFilesAreForgotten() throws IOException {
+        MetadataImage image = storing(Map.of("log.retention.ms", "-1"));
+        var settings = new RestoredSettings(
+                saved("log.retention.hours=-1\nlog.cleaner.backoff.ms=9").saved(), image);
+
+        MetadataImage restored = new RestoredSettings(Optional.empty(), image).applyTo(image);
+
+        assertThat(settings.missingIn(file("").load(), true, note -> {})).containsOnlyKeys("log.cleaner.backoff.ms");
+        assertThat(ClusterSettings.configured(restored)).isEqualTo(Map.of("log.retention.ms", "-1"));
+        assertThat(StaticConfig.allIn(restored))
+                .hasSize(2)
+                .allMatch(file -> file.values().isEmpty());
+        assertThat(ExpiryHold.of(restored).orElseThrow().savedDefaults())
+                .isEqualTo(Map.of("retention.ms", "-1", "retention.bytes", "-1", "cleanup.policy", "delete"));
+    }
+
+    @Test
+    void insecureRestoreDropsTheStoredAuthorizer() {
+        MetadataImage image =
+                storing(Map.of("authorizer.class.name", BrokerConfigKey.AUTHORIZER, "num.partitions", "3"));
+
+        assertThat(ClusterSettings.configured(RestoredSettings.withoutAclSettings(image)))
+                .containsOnlyKeys("num.partitions");
+    }
+
+    /** The metadata of two nodes whose files agree on these values. */
+    private static MetadataImage storing(Map<String, String> values) {
+        BrokerConfigsImage configs = BrokerConfigsImage.EMPTY;
+        for (var value : values.entrySet()) {
+            configs = configs.with(BrokerConfigsImage.STATIC_CONTROLLER, value.getKey(), Optional.of(value.getValue()));
+        }
+        for (int node = 1; node <= 2; node++) {
+            for (var entry :
+                    new StaticConfig(node, true, true, values).entries().entrySet()) {
+                configs = configs.with(BrokerConfigsImage.FILES, entry.getKey(), Optional.of(entry.getValue()));
+            }
+        }
+        return MetadataImage.EMPTY
+                .withFeatureLevel(FeatureRange.CLUSTER_SETTINGS)
+                .withBrokerConfigs(configs);
     }
 
     private RestoredSettings saved(String lines) throws IOException {

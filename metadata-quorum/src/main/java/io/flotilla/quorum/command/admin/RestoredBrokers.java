@@ -4,10 +4,12 @@ import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.Replay;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
+import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.image.TopicImage;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,11 +56,28 @@ public final class RestoredBrokers {
                             .filter(mark -> mark.endsWith("." + id))
                             .forEach(mark -> records.add(deleted(BrokerConfigsImage.MARKS, mark)));
                 });
-        saved.brokerConfigs()
-                .of(BrokerConfigsImage.ALL)
-                .forEach((key, value) -> records.add(new MetadataRecord.BrokerConfigSet(
-                        BrokerConfigsImage.ALL, key, Optional.of(capped(key, value, brokers.size())))));
+        for (int layer : List.of(BrokerConfigsImage.ALL, BrokerConfigsImage.STATIC_CONTROLLER)) {
+            saved.brokerConfigs()
+                    .of(layer)
+                    .forEach((key, value) -> records.add(set(layer, key, capped(key, value, brokers.size()))));
+        }
+        if (ClusterSettings.isInForce(saved)) {
+            replaceFiles(saved, brokers, records);
+        }
         return Replay.all(saved, records);
+    }
+
+    /** A stored value changes once the files of all brokers agree, so a broker that is gone must not count. */
+    private static void replaceFiles(MetadataImage saved, SortedSet<Integer> brokers, List<MetadataRecord> records) {
+        brokers.stream()
+                .filter(id -> StaticConfig.of(saved, id).isEmpty())
+                .forEach(id -> new StaticConfig(id, true, false, Map.of())
+                        .entries()
+                        .forEach((entry, value) -> records.add(set(BrokerConfigsImage.FILES, entry, value))));
+        StaticConfig.allIn(saved).stream()
+                .filter(file -> file.broker() && !brokers.contains(file.nodeId()))
+                .flatMap(file -> file.entries().keySet().stream())
+                .forEach(entry -> records.add(deleted(BrokerConfigsImage.FILES, entry)));
     }
 
     /** The value of a broker config, but no replication factor with which topics could not be created. */
@@ -66,6 +85,10 @@ public final class RestoredBrokers {
         return key.endsWith("replication.factor") && Integer.parseInt(value) > brokers
                 ? Integer.toString(brokers)
                 : value;
+    }
+
+    private static MetadataRecord set(int layer, String key, String value) {
+        return new MetadataRecord.BrokerConfigSet(layer, key, Optional.of(value));
     }
 
     private static MetadataRecord deleted(int layer, String key) {

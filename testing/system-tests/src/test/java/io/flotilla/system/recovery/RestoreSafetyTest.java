@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.client.Admin;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetSpec;
+import io.flotilla.client.OperationResult;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicPartition;
@@ -20,7 +21,9 @@ import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.RemoteFixture;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.ClusterLayout;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,9 +47,13 @@ class RestoreSafetyTest extends RestoreFixture {
         Site copy = site(1, Map.of("offsets.retention.minutes", "5"));
 
         assertThat(fails(copy.tool().onCheckpoint("restore", 1, "latest", "--settings", "check")))
-                .contains("lacks settings", "log.retention.ms=-1");
+                .contains("lacks settings", "log.cleaner.backoff.ms=9000");
         assertThat(succeeds(copy.tool().onCheckpoint("restore", 1, "latest")))
-                .contains("Added", "log.retention.ms=-1", "Keeping this node's offsets.retention.minutes=5");
+                .contains(
+                        "Added",
+                        "log.cleaner.backoff.ms=9000",
+                        "log.retention.ms=-1",
+                        "Keeping this node's offsets.retention.minutes=5");
         copy.tool().reload(1);
         copy.cluster().start();
 
@@ -65,7 +72,8 @@ class RestoreSafetyTest extends RestoreFixture {
     @Test
     void nothingExpiresBeforeAdoptionWhichRefusesToDeleteWhatTheOriginalKept() throws IOException {
         loseClusterWithOldRecords();
-        Site copy = site(1, Map.of("log.retention.bytes", "0", "backup.retention.ms", "1"));
+        Site copy =
+                site(1, Map.of("log.retention.hours", "168", "log.retention.bytes", "0", "backup.retention.ms", "1"));
         succeeds(copy.tool().onCheckpoint("restore", 1, "latest", "--settings", "skip"));
         copy.cluster().start();
         for (int i = 0; i < 4; i++) { // many retention checks
@@ -159,7 +167,7 @@ class RestoreSafetyTest extends RestoreFixture {
     @Test
     void heldTopicsStillLeaveTheDiskAfterTheirOwnOrTheBrokersRetention() throws IOException {
         loseClusterWithOldRecords();
-        Site copy = site(1, Map.of());
+        Site copy = site(1, Map.of("log.retention.hours", "168"));
         succeeds(copy.tool().onCheckpoint("restore", 1, "latest", "--settings", "skip"));
         var cluster = copy.cluster().start();
         RemoteFixture.createTieredTopic(
@@ -313,9 +321,45 @@ class RestoreSafetyTest extends RestoreFixture {
         awaitCheckpoint("1-");
     }
 
+    @Test
+    void clusterThatIsRestoredToFewerBrokersAndGrowsWithBareFilesKeepsItsOldRecords() throws IOException {
+        Site lost = site(2, Map.of("log.retention.ms", "-1"));
+        lost.cluster().start().createTopic(new NewTopic("bills", 2, 1));
+        writeMonthOldRecords(lost, "bills", 2, 400);
+        awaitCheckpoint("0-");
+        lost.cluster().stop(1, 2);
+        var layout = new ClusterLayout(List.of(1), List.of(1), List.of(1, 3), false);
+        var cluster = open(InProcessCluster.of(layout, properties(Map.of())));
+        Site copy = new Site(cluster, new BackupTool(cluster));
+        copy.tool().configure(1, false, properties(Map.of()));
+
+        succeeds(copy.tool().onCheckpoint("restore", 1, "latest", "--brokers", "1"));
+        String file = Files.readString(cluster.home(1).resolve("server.properties"));
+        Admin admin = cluster.start().admin();
+        cluster.createTopic(new NewTopic("short", 1, 1).withConfigs(Map.of("retention.ms", "1000")));
+        writeMonthOldRecords(copy, "short", 1, 1);
+        var expiring = new TopicPartition("short", 0);
+        admin.alterPartitionReassignments(Map.of(BILLS, List.of(3), expiring, List.of(3)))
+                .forEach(OperationResult::orThrow);
+        Await.until(
+                "the added broker leads",
+                TIMEOUT,
+                () -> cluster.partition("bills", 0).leader() == 3
+                        && cluster.partition("short", 0).leader() == 3);
+
+        assertThat(succeeds(adopt(copy, "--expiry-only"))).doesNotContain("bills");
+        awaitStart(copy, expiring, 1);
+        assertThat(read(cluster, "bills", 0, 200)).hasSize(200);
+        assertThat(admin.listOffsets(Map.of(new TopicPartition("bills", 1), OffsetSpec.earliest())))
+                .containsValue(0L);
+        assertThat(file).doesNotContain("log.retention.ms");
+    }
+
     /** "bills" keeps its month-old record through the node's file. */
     private void loseClusterWithOldRecords() {
-        Site lost = site(1, Map.of("log.retention.ms", "-1", "offsets.retention.minutes", "9"));
+        Site lost = site(
+                1,
+                Map.of("log.retention.ms", "-1", "offsets.retention.minutes", "9", "log.cleaner.backoff.ms", "9000"));
         lost.cluster().start().createTopic(new NewTopic("bills", 1, 1));
         Producer producer = open(new Producer(lost.cluster().config(Map.of())));
         long monthAgoMs = Instant.now().minus(Duration.ofDays(30)).toEpochMilli();
