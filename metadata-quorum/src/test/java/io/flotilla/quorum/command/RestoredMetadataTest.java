@@ -51,7 +51,7 @@ class RestoredMetadataTest {
                 RestoredBrokers.of(original.image().withBrokerConfigs(configs), new TreeSet<>(List.of(1, 7)));
 
         assertThat(StaticConfig.allIn(fewer)).extracting(StaticConfig::nodeId).containsExactly(1, 7);
-        assertThat(ClusterSettings.configured(fewer)).containsEntry("default.replication.factor", "2");
+        assertThat(ClusterSettings.configured(fewer)).containsEntry("default.replication.factor", "0");
     }
 
     @Test

@@ -80,10 +80,13 @@ public final class RestoredBrokers {
                 .forEach(entry -> records.add(deleted(BrokerConfigsImage.FILES, entry)));
     }
 
-    /** The value of a broker config, but no replication factor with which topics could not be created. */
+    /**
+     * The value of a broker config, but no replication factor with which topics could not be created. With up to three
+     * brokers it becomes 0, which means as many, and rises again when brokers are added.
+     */
     public static String capped(String key, String value, int brokers) {
         return key.endsWith("replication.factor") && Integer.parseInt(value) > brokers
-                ? Integer.toString(brokers)
+                ? Integer.toString(brokers > 3 ? brokers : 0)
                 : value;
     }
 

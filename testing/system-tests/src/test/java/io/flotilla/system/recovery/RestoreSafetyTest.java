@@ -303,7 +303,7 @@ class RestoreSafetyTest extends RestoreFixture {
         for (int id = 1; id <= 2; id++) {
             assertThat(succeeds(copy.tool().onCheckpoint("restore", id, "latest", "--brokers", "1,2")))
                     .containsPattern("falls to 2 for .*bills")
-                    .contains("default.replication.factor=2");
+                    .contains("default.replication.factor=0");
         }
         copy.cluster().start().awaitFullIsr();
 
