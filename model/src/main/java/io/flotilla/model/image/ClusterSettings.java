@@ -95,11 +95,10 @@ public final class ClusterSettings {
 
     /**
      * Forgets what the nodes' files set, and keeps the stored values. A restore needs this: the restored nodes have new
-     * files, and a key that these omit was not removed by the operator. The restore itself checks that their listeners
-     * are not weaker.
+     * files, and a key that these omit was not removed by the operator.
      */
     public static MetadataImage withoutFileValues(MetadataImage image) {
-        BrokerConfigsImage configs = ListenerSettings.withoutProtection(image.brokerConfigs());
+        BrokerConfigsImage configs = image.brokerConfigs();
         for (StaticConfig file : StaticConfig.allIn(image)) {
             Map<String, String> kept = file.withoutValues().entries();
             for (String entry : file.entries().keySet()) {

@@ -102,14 +102,15 @@ public final class ListenerSettings {
                 .toList();
     }
 
-    /** Forgets which protection the listeners need, and keeps their principal rules. */
-    static BrokerConfigsImage withoutProtection(BrokerConfigsImage configs) {
+    /** For the restore of a checkpoint, which refuses weaker nodes unless the operator accepts them. */
+    public static MetadataImage withoutProtection(MetadataImage image) {
+        BrokerConfigsImage configs = image.brokerConfigs();
         BrokerConfigsImage rest = configs;
         for (String mark : configs.of(BrokerConfigsImage.MARKS).keySet()) {
             if (mark.startsWith(PREFIX) && Stream.of(Protection.values()).anyMatch(each -> mark.endsWith("." + each))) {
                 rest = rest.with(BrokerConfigsImage.MARKS, mark, Optional.empty());
             }
         }
-        return rest;
+        return image.withBrokerConfigs(rest);
     }
 }

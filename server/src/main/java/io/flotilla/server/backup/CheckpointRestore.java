@@ -11,6 +11,7 @@ import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.ListenerSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.retry.Backoff;
@@ -255,7 +256,7 @@ public final class CheckpointRestore {
         if (isVoter) {
             UUID quorum = quorumId(plan, saved);
             // From the first broker's settings, because all voters must write the same metadata.
-            MetadataImage held = RestoredSettings.of(saved, -1).applyTo(assigned);
+            MetadataImage held = RestoredSettings.of(saved, -1).applyTo(ListenerSettings.withoutProtection(assigned));
             if (options.readOnly()) {
                 held = held.withBrokerConfigs(held.brokerConfigs()
                         .with(BrokerConfigsImage.MARKS, BrokerConfigsImage.READ_ONLY_MARK, Optional.of("true")));

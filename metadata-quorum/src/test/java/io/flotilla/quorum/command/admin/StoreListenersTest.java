@@ -113,11 +113,14 @@ class StoreListenersTest {
     }
 
     @Test
-    void aRestoreForgetsTheProtectionAndKeepsTheRules() {
+    void onlyTheRestoreOfACheckpointForgetsTheProtection() {
         running(with(SASL_SSL, RULES, "DEFAULT"));
 
-        var restored = ClusterSettings.withoutFileValues(cluster.image());
+        var offline = ClusterSettings.withoutFileValues(cluster.image());
+        var restored = ListenerSettings.withoutProtection(offline);
 
+        assertThat(ListenerSettings.stored(offline, Protection.ENCRYPTION.entry("CLIENT")))
+                .isPresent();
         assertThat(ListenerSettings.stored(restored, Protection.ENCRYPTION.entry("CLIENT")))
                 .isEmpty();
         assertThat(ListenerSettings.stored(restored, RULES)).contains("DEFAULT");
