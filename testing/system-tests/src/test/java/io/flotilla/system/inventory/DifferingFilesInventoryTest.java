@@ -48,13 +48,13 @@ class DifferingFilesInventoryTest {
                 Map<String, String> mistaken = file(nodes, 3);
                 mistaken.putAll(MISTAKES);
                 start(nodes, 3, mistaken);
-                nodes.awaitFullIsr();
                 nodes.awaitVotersInSync();
                 run(nodes, "metadata-quorum", "transfer", "--to", "3");
 
                 Map<String, String> bare = file(nodes, 4);
                 bare.keySet().removeIf(key -> ServerKey.named(key).orElseThrow().scope() == KeyScope.CLUSTER);
                 start(nodes, 4, bare);
+                nodes.awaitFullIsr();
                 run(nodes, "brokers", "--rebalance");
                 run(nodes, "leader-election", "--election-type", "preferred", "--all-topic-partitions");
                 assertThat(Inventory.take(new Bootstrap(nodes.address(1))).facts())
