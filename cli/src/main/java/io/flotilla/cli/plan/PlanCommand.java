@@ -56,7 +56,7 @@ public final class PlanCommand {
                 default -> throw new IllegalArgumentException("unknown step '" + step + "'; this is for the scripts");
             }
         } catch (Refusal e) {
-            out.die(e.getMessage());
+            out.die(String.valueOf(e.getMessage()));
         }
         return out.toString();
     }

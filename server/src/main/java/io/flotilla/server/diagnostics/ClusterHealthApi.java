@@ -81,7 +81,7 @@ public final class ClusterHealthApi {
         // Callers share a survey, so none may cancel its calls.
         this.worker = Context.ROOT.fixedContextExecutor(worker);
         this.survey = new SharedTask<>(
-                () -> CompletableFuture.supplyAsync(this::survey, this.worker).thenCompose(verdict -> verdict));
+                () -> CompletableFuture.completedFuture(this).thenComposeAsync(ClusterHealthApi::survey, this.worker));
     }
 
     /** For the client listeners. */

@@ -46,10 +46,7 @@ public final class DirectoryMetrics implements MetricGroup {
     }
 
     private static void read(Trash trash, String directory, Readings readings) {
-        readings.gauge(
-                "log_trash_bytes",
-                "Size of the segments in the trash.",
-                Map.of("directory", directory),
+        readings.gauge("log_trash_bytes", "Size of the segments in the trash.", Map.of("directory", directory), (double)
                 trash.sizeBytes());
         for (DeletionCause cause : DeletionCause.values()) {
             readings.counter(

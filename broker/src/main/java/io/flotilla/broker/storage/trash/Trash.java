@@ -366,7 +366,7 @@ public final class Trash {
     public synchronized int purge(Predicate<TrashEntry> chosen) {
         health.checkOnline();
         int purged = 0;
-        for (var entry : entries.entrySet()) {
+        for (var entry : List.copyOf(entries.entrySet())) {
             if (chosen.test(entry.getValue())) {
                 files(entry.getKey()).delete();
                 stored.remove(entry.getKey());
