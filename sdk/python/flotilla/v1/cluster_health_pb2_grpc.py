@@ -6,7 +6,7 @@ from flotilla.v1 import cluster_health_pb2 as flotilla_dot_v1_dot_cluster__healt
 
 
 class ClusterHealthServiceStub(object):
-    """Served by every broker since version 1.1.0. Needs no active controller.
+    """Served by every broker that supports feature level 17. Needs no active controller.
     """
 
     def __init__(self, channel):
@@ -28,7 +28,7 @@ class ClusterHealthServiceStub(object):
 
 
 class ClusterHealthServiceServicer(object):
-    """Served by every broker since version 1.1.0. Needs no active controller.
+    """Served by every broker that supports feature level 17. Needs no active controller.
     """
 
     def DescribeHealth(self, request, context):
@@ -67,7 +67,7 @@ def add_ClusterHealthServiceServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class ClusterHealthService(object):
-    """Served by every broker since version 1.1.0. Needs no active controller.
+    """Served by every broker that supports feature level 17. Needs no active controller.
     """
 
     @staticmethod
