@@ -181,6 +181,9 @@ public final class Trash {
         var open = cause == TrashCause.TRASH_CAUSE_TOPIC_DELETION
                 ? null
                 : extensible(entry.setEvicted(!hasRoom).build(), nowMs - sharedMs);
+        if (open != null && !files(open.getKey()).canExtend(open.getValue().getLogs(0), sources.get(0))) {
+            open = null;
+        }
         long number = open != null ? open.getKey() : Math.max(lastNumber + 1, nowMs);
         lastNumber = Math.max(lastNumber, number);
         if (open != null) {
@@ -204,7 +207,7 @@ public final class Trash {
                 .skip(entriesMax)
                 .forEach(entry ->
                         evict(entry.getKey(), entry.getValue(), "it is limited to " + entriesMax + " entries"));
-        for (var entry : entries.entrySet()) {
+        for (var entry : List.copyOf(entries.entrySet())) {
             if (entries.size() <= 2 * entriesMax) {
                 return;
             } else if (entry.getValue().getEvicted()) {

@@ -1,5 +1,6 @@
 package io.flotilla.broker.storage.trash;
 
+import io.flotilla.model.disk.DiskException;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.storage.file.ChecksummedFile;
 import io.flotilla.broker.storage.file.LogFileNames;
@@ -60,6 +61,31 @@ record TrashFiles(Disk disk, long number) {
             }
         }
         return log.build();
+    }
+
+    /**
+     * False if the cleaner has replaced a segment that the entry shares with the log. The new segment has the same
+     * name, but may also hold the records of later ones.
+     */
+    boolean canExtend(TrashedLog kept, Trash.Source source) {
+        synchronized (source.swapLock()) {
+            try {
+                NavigableSet<Long> needed = segmentsOf(source);
+                return kept.getSegmentsList().stream()
+                        .map(TrashedSegment::getBaseOffset)
+                        .filter(needed::contains)
+                        .allMatch(base -> size(segment(kept.getPartition(), base))
+                                == size(source.folder() + "/" + LogFileNames.name(base, LogFileNames.SEGMENT)));
+            } catch (DiskException e) {
+                return false; // writing a new entry meets the failure too, and handles it
+            }
+        }
+    }
+
+    private long size(String path) {
+        try (var file = disk.open(path)) {
+            return file.size();
+        }
     }
 
     private NavigableSet<Long> segmentsOf(Trash.Source source) {

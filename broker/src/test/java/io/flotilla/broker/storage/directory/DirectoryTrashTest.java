@@ -3,6 +3,10 @@ package io.flotilla.broker.storage.directory;
 import static io.flotilla.proto.v1.TrashCause.TRASH_CAUSE_DELETE_RECORDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.proto.v1.TrashedLog;
+import io.flotilla.broker.storage.file.LogFileNames;
+import io.flotilla.broker.storage.file.ChecksummedFile;
+import java.nio.ByteBuffer;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.storage.Batches;
 import io.flotilla.broker.storage.ForwardingDisk;
@@ -225,6 +229,24 @@ class DirectoryTrashTest {
                 .filteredOn(TrashEntry::getEvicted)
                 .extracting(note -> note.getLogs(0).getStartOffset())
                 .endsWith(6L, 12L);
+    }
+
+    @Test
+    void segmentThatTheCleanerReplacedBetweenTwoRemovalsIsKeptInBothVersions() {
+        disk.createDirectory("log");
+        for (int removal = 0; removal < 2; removal++) {
+            ChecksummedFile.replace(
+                    disk, "log/" + LogFileNames.name(0, LogFileNames.SEGMENT), ByteBuffer.allocate(100 << removal));
+            var range = TrashedLog.newBuilder()
+                    .setStartOffset(5L * removal)
+                    .setEndOffset(5L * removal + 5)
+                    .setLogEndOffset(10);
+            directory
+                    .trash()
+                    .keep(TOPIC, TRASH_CAUSE_DELETE_RECORDS, List.of(new Trash.Source("log", range.build(), this)));
+        }
+
+        assertThat(directory.trash().sizeBytes()).isGreaterThanOrEqualTo(300);
     }
 
     @Test
