@@ -155,6 +155,7 @@ class GrpcControllerClientTest {
     @Test
     void registrationRequestCarriesEveryField() throws Exception {
         DirectoryId directory = new DirectoryId(new UUID(3, 3));
+        var file = StaticConfigReport.newBuilder().putValues("num.partitions", "2").build();
         Registration registration = new Registration(
                 "c1",
                 1,
@@ -166,7 +167,7 @@ class GrpcControllerClientTest {
                 Map.of(BrokerRegistration.INTERNAL_LISTENER, node(1)),
                 FeatureRange.CURRENT,
                 0,
-                StaticConfigReport.getDefaultInstance(),
+                file,
                 List.of(new DirectoryMark(directory, List.of(run(3), run(4)))));
 
         assertThat(result(client.register(registration))).isEqualTo(new Registered(4, 5));
@@ -179,6 +180,7 @@ class GrpcControllerClientTest {
                         .setPreviousRevision(7)
                         .setPreviousNextProducerId(1001)
                         .setCleanStart(true)
+                        .setStaticConfig(file)
                         .setRack("rack-a")
                         .putListeners("INTERNAL", "node1:9093")
                         .setFeatureLevelMin(1)
