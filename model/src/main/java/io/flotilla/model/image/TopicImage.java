@@ -196,12 +196,11 @@ public record TopicImage(
     /** The error for any other write while it is read-only. Clients do not retry it. */
     public Optional<FlotillaError> readOnlyError() {
         if (isRestoring() && restore.orElseThrow().checkpoint().startsWith(TrashRules.SOURCE_PREFIX)) {
-            return Optional.of(
-                    FlotillaError.notApplied(
-                            ErrorCode.POLICY_VIOLATION,
-                            "topic '" + name + "' is read-only until its restore from the trash is complete; wait for"
-                                    + " 'flotilla trash --restore', repeat that command if it was interrupted, or"
-                                    + " delete the topic to cancel it"));
+            return Optional.of(FlotillaError.notApplied(
+                    ErrorCode.POLICY_VIOLATION,
+                    "topic '" + name + "' is read-only until its restore from the trash is complete; wait for"
+                            + " 'flotilla trash --restore', repeat that command if it was interrupted, or"
+                            + " delete the topic to cancel it"));
         } else if (isRestoring()) {
             return Optional.of(FlotillaError.notApplied(
                     ErrorCode.POLICY_VIOLATION,

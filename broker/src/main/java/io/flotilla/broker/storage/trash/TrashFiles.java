@@ -1,10 +1,10 @@
 package io.flotilla.broker.storage.trash;
 
-import io.flotilla.model.disk.DiskException;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.flotilla.broker.storage.file.ChecksummedFile;
 import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.model.disk.Disk;
+import io.flotilla.model.disk.DiskException;
 import io.flotilla.proto.v1.TrashEntry;
 import io.flotilla.proto.v1.TrashedLog;
 import io.flotilla.proto.v1.TrashedSegment;

@@ -155,7 +155,8 @@ class GrpcControllerClientTest {
     @Test
     void registrationRequestCarriesEveryField() throws Exception {
         DirectoryId directory = new DirectoryId(new UUID(3, 3));
-        var file = StaticConfigReport.newBuilder().putValues("num.partitions", "2").build();
+        var file =
+                StaticConfigReport.newBuilder().putValues("num.partitions", "2").build();
         Registration registration = new Registration(
                 "c1",
                 1,

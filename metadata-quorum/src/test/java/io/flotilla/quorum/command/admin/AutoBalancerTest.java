@@ -141,8 +141,7 @@ class AutoBalancerTest {
         run(20);
 
         assertThat(replicas()).containsOnlyKeys(2, 3, 4);
-        assertThat(cluster.image().brokerConfigs().of(BrokerConfigsImage.MARKS))
-                .containsOnlyKeys(TrashRules.MARK);
+        assertThat(cluster.image().brokerConfigs().of(BrokerConfigsImage.MARKS)).containsOnlyKeys(TrashRules.MARK);
     }
 
     @Test

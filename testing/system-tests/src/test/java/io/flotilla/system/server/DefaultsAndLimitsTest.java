@@ -79,9 +79,7 @@ class DefaultsAndLimitsTest {
         Await.until(
                 "the broker warns",
                 TIMEOUT,
-                () -> CLUSTER.node(BROKER)
-                        .output()
-                        .contains("has min.insync.replicas=3, but the cluster uses 1"));
+                () -> CLUSTER.node(BROKER).output().contains("has min.insync.replicas=3, but the cluster uses 1"));
     }
 
     @Test
