@@ -2,6 +2,9 @@ package io.flotilla.system.inventory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.testkit.internal.Await;
+import io.flotilla.client.ElectionKind;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.server.config.KeyScope;
 import io.flotilla.server.config.ServerKey;
 import io.flotilla.system.support.Command;
@@ -56,12 +59,10 @@ class DifferingFilesInventoryTest {
                 start(nodes, 4, bare);
                 nodes.awaitFullIsr();
                 run(nodes, "brokers", "--rebalance");
-                run(nodes, "leader-election", "--election-type", "preferred", "--all-topic-partitions");
-                assertThat(Inventory.take(new Bootstrap(nodes.address(1))).facts())
-                        .containsEntry("config broker 4 log.retention.ms", "-1 from STATIC_BROKER_CONFIG")
-                        .anySatisfy((fact, value) -> assertThat(fact + value)
-                                .startsWith("replicas orders")
-                                .contains("[4"));
+                lead(nodes, 0, List.of(4, 3, 1));
+                lead(nodes, 1, List.of(3, 4, 1));
+                assertThat(Inventory.take(new Bootstrap(nodes.address(1))).get("config broker 4 log.retention.ms"))
+                        .isEqualTo("-1 from STATIC_BROKER_CONFIG");
                 check.awaitProgress();
 
                 run(nodes, "brokers", "--decommission", "4");
@@ -82,6 +83,17 @@ class DifferingFilesInventoryTest {
     private static void start(InProcessCluster nodes, int id, Map<String, String> file) {
         nodes.put(id, InProcessCluster.newNode(file));
         nodes.startInOrder(id);
+    }
+
+    /** Moves a partition of the topic with old records, and makes its first replica the leader. */
+    private static void lead(InProcessCluster nodes, int number, List<Integer> replicas) {
+        var partition = new TopicPartition("orders", number);
+        nodes.admin().alterPartitionReassignments(Map.of(partition, replicas));
+        Await.until("broker " + replicas.get(0) + " leads " + partition, Bootstrap.TIMEOUT, () -> {
+            nodes.admin().electLeaders(ElectionKind.PREFERRED, List.of(partition));
+            return nodes.admin().listPartitionReassignments().isEmpty()
+                    && nodes.partition("orders", number).leader() == replicas.get(0);
+        });
     }
 
     private static void run(InProcessCluster nodes, String command, String... options) {
