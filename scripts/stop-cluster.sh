@@ -29,7 +29,11 @@ set -euo pipefail
 only='' forget=false timeout=30 kill=false disable=false keep_quorum=false ask=true
 while [ $# -gt 0 ]; do
   case "$1" in
-    --node) only=${2:?--node needs a number}; shift 2 ;;
+    --node)
+      [ -z "$only" ] || say "warning: --node takes one node; stopping node ${2:-}, and not node $only" >&2
+      only=${2:?--node needs a number}
+      shift 2
+      ;;
     --timeout) timeout=${2:?--timeout needs seconds}; shift 2 ;;
     --kill) kill=true; shift ;;
     --disable) disable=true; shift ;;

@@ -76,8 +76,11 @@ public record ConfigDrift(
         if (!inFile) {
             return "remove it with '" + configs + "--entity-name " + nodeId + " --delete-config " + key.key() + "'";
         }
-        return "correct the file and restart the node; or, to change the cluster, "
-                + (waitingFor.isEmpty() ? "" : "restart nodes " + waitingFor + " with the same value, or ")
-                + "use '" + configs + "--entity-default --add-config'";
+        String dynamic = "use '" + configs + "--entity-default --add-config'";
+        return waitingFor.isEmpty()
+                ? "every file has this value, but only since a node left. To apply it, restart one node without the key"
+                        + " and again with it, or " + dynamic + "; otherwise correct the files"
+                : "correct the file and restart the node; or, to change the cluster, restart nodes " + waitingFor
+                        + " with the same value, or " + dynamic;
     }
 }

@@ -109,7 +109,7 @@ public final class ExpiryPreview {
                         what + " exceed retention.bytes=" + rules.bytes() + (known ? "" : " (their size is unknown)"));
             }
             if (rules.compacts()) {
-                cut(ends, rules, "of ", what + ", compaction keeps only the last of each key");
+                cut(ends, rules, "of ", what + ", compaction keeps only the last of each key, and none without a key");
             }
         }
 
