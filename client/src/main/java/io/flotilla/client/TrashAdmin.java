@@ -13,7 +13,6 @@ import io.flotilla.proto.v1.ReadTrashRequest;
 import io.flotilla.proto.v1.ReadTrashResponse;
 import io.flotilla.proto.v1.TrashEntry;
 import io.flotilla.proto.v1.TrashServiceGrpc;
-import io.grpc.MethodDescriptor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -52,7 +51,11 @@ public final class TrashAdmin {
             var request = ListTrashRequest.newBuilder().setBrokerId(broker).setTopic(topic);
             ListTrashResponse page;
             do {
-                page = call(TrashServiceGrpc.getListTrashMethod(), request.build(), ListTrashResponse::getError);
+                page = calls.call(
+                        TrashServiceGrpc.getListTrashMethod(),
+                        request.build(),
+                        Optional.empty(),
+                        response -> overloaded(response.getError()));
                 page.getEntriesList().forEach(entry -> entries.add(new Entry(broker, entry)));
                 request.setAfter(page.getNextAfter());
             } while (!page.getNextAfter().isEmpty());
@@ -66,9 +69,9 @@ public final class TrashAdmin {
         int[] entries = {0};
         var failures = onEveryBroker(broker -> {
             var request = PurgeTrashRequest.newBuilder().setBrokerId(broker).setTopic(topic);
-            return call(TrashServiceGrpc.getPurgeTrashMethod(), request.build(), response -> {
+            return calls.call(TrashServiceGrpc.getPurgeTrashMethod(), request.build(), Optional.empty(), response -> {
                         entries[0] += response.getEntries(); // also those of an attempt that is repeated
-                        return response.getError();
+                        return overloaded(response.getError());
                     })
                     .getError();
         });
@@ -95,13 +98,9 @@ public final class TrashAdmin {
         return failures;
     }
 
-    /** Waits for a broker that is still applying a deletion, or whose replicas are catching up. */
-    private <Q, A> A call(MethodDescriptor<Q, A> method, Q request, Function<A, Error> errorIn) {
-        return calls.call(
-                method,
-                request,
-                Optional.empty(),
-                response -> errorOf(errorIn.apply(response)).filter(error -> error.code() == ErrorCode.OVERLOADED));
+    /** The error to retry: the broker is still applying a deletion, or its replicas are catching up. */
+    private static Optional<FlotillaError> overloaded(Error error) {
+        return errorOf(error).filter(found -> found.code() == ErrorCode.OVERLOADED);
     }
 
     private static Optional<FlotillaError> errorOf(Error error) {

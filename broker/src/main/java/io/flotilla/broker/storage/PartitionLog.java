@@ -9,6 +9,7 @@ import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.TruncationTracker;
 import io.flotilla.broker.storage.trash.LogTrash;
+import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.Invariant;
@@ -16,7 +17,6 @@ import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchRegion;
-import io.flotilla.proto.v1.TrashCause;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -203,7 +203,7 @@ public final class PartitionLog {
     public long ordinaryStartOffset(long offset, long nowMs) {
         var now = view;
         return trash.earlierLimits()
-                .map(earlier -> new RetentionPolicy(earlier.getRetentionMs(), earlier.getRetentionBytes(), 0)
+                .map(earlier -> new RetentionPolicy(earlier.retentionMs(), earlier.retentionBytes(), 0)
                         .startOf(now.extents(), now.sizeBytes(), offset, nowMs))
                 .orElse(offset);
     }
@@ -678,10 +678,11 @@ public final class PartitionLog {
     }
 
     /** As {@link #advanceLogStart}, for a removal that is no ordinary expiry. The offset must be committed. */
-    public void trashBelow(long offset, TrashCause cause) {
+    public void trashBelow(TrashMark mark) {
+        long offset = mark.end();
         checkWritable();
         if (offset > logStart) {
-            trash.beforeAdvance(view, offset, Math.min(offset, producers.firstOpenOffset()), cause);
+            trash.beforeAdvance(view, mark, Math.min(offset, producers.firstOpenOffset()));
             advanceLogStart(offset);
         }
     }

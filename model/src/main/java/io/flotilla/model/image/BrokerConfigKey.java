@@ -5,9 +5,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** The dynamic broker configs, with Kafka's names. */
@@ -151,8 +149,11 @@ public enum BrokerConfigKey {
 
     public static final String ZOOKEEPER_AUTHORIZER = "kafka.security.authorizer.AclAuthorizer";
 
-    private static final Map<String, BrokerConfigKey> BY_NAME =
-            Arrays.stream(values()).collect(Collectors.toUnmodifiableMap(BrokerConfigKey::key, key -> key));
+    private static final Map<String, BrokerConfigKey> BY_NAME = new TreeMap<>();
+
+    static {
+        Arrays.stream(values()).forEach(key -> BY_NAME.put(key.key, key));
+    }
 
     /** The value of {@link #CORDONED_LOG_DIRS} that cordons a broker. */
     public static final String ALL_DIRECTORIES = "*";
@@ -360,7 +361,7 @@ public enum BrokerConfigKey {
         if (all && known.get().scope == Scope.ONE) {
             return Optional.of(key + " is a per-broker config; specify the broker");
         }
-        return !all && Set.of(Scope.ALL, Scope.BROKERS, Scope.CONTROLLERS).contains(known.get().scope)
+        return !all && List.of(Scope.ALL, Scope.BROKERS, Scope.CONTROLLERS).contains(known.get().scope)
                 ? Optional.of(key + " is a cluster-wide config; set the cluster default instead of a"
                         + " value for broker " + broker)
                 : Optional.empty();

@@ -5,7 +5,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
@@ -21,12 +20,17 @@ public final class ClusterSettings {
             .toList();
 
     /** By topic config name. */
-    static final PMap<String, String> BUILT_IN_LOG_DEFAULTS = TreePMap.from(KEYS.stream()
-            .filter(key -> key.owner() == BrokerConfigKey.Owner.BROKERS
-                    && key.topicKey().isPresent())
-            .collect(Collectors.toMap(key -> key.topicKey().orElseThrow().key(), BrokerConfigKey::defaultValue)));
+    static final PMap<String, String> BUILT_IN_LOG_DEFAULTS = builtInLogDefaults();
 
     private ClusterSettings() {}
+
+    private static PMap<String, String> builtInLogDefaults() {
+        Map<String, String> defaults = new TreeMap<>();
+        KEYS.stream()
+                .filter(key -> key.owner() == BrokerConfigKey.Owner.BROKERS)
+                .forEach(key -> key.topicKey().ifPresent(ofTopic -> defaults.put(ofTopic.key(), key.defaultValue())));
+        return TreePMap.from(defaults);
+    }
 
     /** False below feature level 17, and before the first node has registered its static config. */
     public static boolean isInForce(MetadataImage image) {

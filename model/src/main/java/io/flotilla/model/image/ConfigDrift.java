@@ -4,7 +4,6 @@ import io.flotilla.model.image.BrokerConfigKey.Owner;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * A node whose value of a cluster key differs from the cluster's.
@@ -20,7 +19,7 @@ public record ConfigDrift(
         String clusterValue,
         boolean inFile,
         List<Integer> waitingFor) {
-    private static final Set<BrokerConfigKey> DELETING = Set.of(
+    private static final List<BrokerConfigKey> DELETING = List.of(
             BrokerConfigKey.LOG_RETENTION_MS,
             BrokerConfigKey.LOG_RETENTION_BYTES,
             BrokerConfigKey.LOG_CLEANUP_POLICY,

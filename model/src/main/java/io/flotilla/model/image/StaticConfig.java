@@ -1,7 +1,6 @@
 package io.flotilla.model.image;
 
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -44,7 +43,7 @@ public record StaticConfig(int nodeId, boolean broker, boolean controller, Map<S
         Map<Integer, Map<String, String>> byNode = new TreeMap<>();
         image.brokerConfigs().of(BrokerConfigsImage.FILES).forEach((entry, value) -> {
             int dot = entry.indexOf('.');
-            byNode.computeIfAbsent(Integer.valueOf(entry.substring(0, dot)), id -> new HashMap<>())
+            byNode.computeIfAbsent(Integer.valueOf(entry.substring(0, dot)), id -> new TreeMap<>())
                     .put(entry.substring(dot + 1), value);
         });
         return byNode.entrySet().stream()

@@ -237,6 +237,8 @@ final class ImportRules {
                     "io.flotilla.model.delta..",
                     "io.flotilla.broker.replication.isr..",
                     "io.flotilla.broker.storage..")
+            .and()
+            .resideOutsideOfPackage("io.flotilla.broker.storage.trash") // its entries are stored as messages
             .should()
             .dependOnClassesThat()
             .resideInAnyPackage("io.flotilla.proto..", "com.google.protobuf..")

@@ -4,6 +4,7 @@ import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.RetentionPolicy;
 import io.flotilla.broker.storage.directory.LogDirectory;
 import io.flotilla.broker.storage.trash.DeletionCause;
 import io.flotilla.broker.storage.trash.Trash;
@@ -20,6 +21,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TrashRules;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.proto.internal.v1.StoredLimits;
 import io.flotilla.proto.internal.v1.StoredTrashTopic;
 import io.flotilla.proto.v1.ListTrashRequest;
 import io.flotilla.proto.v1.ListTrashResponse;
@@ -92,8 +94,19 @@ public final class BrokerTrash {
             directory
                     .trash()
                     .topics()
-                    .update(described, directory.limitsOf(settings), nowMs, settings.trashRetentionMs());
+                    .update(described, limitsOf(directory, settings), nowMs, settings.trashRetentionMs());
         }
+    }
+
+    private static StoredLimits limitsOf(LogDirectory directory, LogSettings topic) {
+        var config = directory.configOf(topic);
+        var policy = config.compaction().policy();
+        return StoredLimits.newBuilder()
+                .setRetentionMs(policy.deletes() ? config.retention().ms() : RetentionPolicy.UNLIMITED)
+                .setRetentionBytes(policy.deletes() ? config.retention().bytes() : RetentionPolicy.UNLIMITED)
+                .setCompacts(policy.compacts())
+                .addAllRetainingGroups(topic.retainingGroups())
+                .build();
     }
 
     private static TrashedTopic describe(TopicImage topic) {
@@ -303,7 +316,8 @@ public final class BrokerTrash {
         int purged = 0;
         for (LogDirectory directory : directories) {
             try {
-                purged += directory.purgeTrash(entry -> matches(entry, request.getTopic()));
+                directory.flushTrash();
+                purged += directory.trash().purge(entry -> matches(entry, request.getTopic()));
             } catch (DiskException e) {
                 error = Optional.of(error.orElse(storageError(String.valueOf(e.getMessage()))));
             }

@@ -6,7 +6,6 @@ import io.flotilla.broker.storage.LogConfig;
 import io.flotilla.broker.storage.LogRecovery;
 import io.flotilla.broker.storage.LogStorage;
 import io.flotilla.broker.storage.PartitionLog;
-import io.flotilla.broker.storage.RetentionPolicy;
 import io.flotilla.broker.storage.SegmentsPendingDeletion;
 import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.broker.storage.file.LogFolder;
@@ -21,8 +20,6 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.LogSettings;
-import io.flotilla.proto.internal.v1.StoredLimits;
-import io.flotilla.proto.v1.TrashEntry;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -34,7 +31,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * One entry of {@code log.dirs}: its identity, incarnations, catalogue and logs. Thread-safe, but only one thread at a
@@ -232,26 +228,14 @@ public final class LogDirectory {
         return trash;
     }
 
-    /** As {@link Trash#purge}, including what the logs have removed but not yet passed to the trash. Blocks. */
-    public int purgeTrash(Predicate<TrashEntry> chosen) {
-        flushTrash();
-        return trash.purge(chosen);
-    }
-
-    private void flushTrash() {
+    /** Passes to the trash what the logs have removed. Call it before a purge. Blocks. */
+    public void flushTrash() {
         open.all().values().forEach(log -> log.trash().flush());
     }
 
-    /** The limits that a log of this directory has under the topic's settings. */
-    public StoredLimits limitsOf(LogSettings topic) {
-        LogConfig merged = config.with(topic);
-        var policy = merged.compaction().policy();
-        return StoredLimits.newBuilder()
-                .setRetentionMs(policy.deletes() ? merged.retention().ms() : RetentionPolicy.UNLIMITED)
-                .setRetentionBytes(policy.deletes() ? merged.retention().bytes() : RetentionPolicy.UNLIMITED)
-                .setCompacts(policy.compacts())
-                .addAllRetainingGroups(topic.retainingGroups())
-                .build();
+    /** The config that a log of this directory has under the topic's settings. */
+    public LogConfig configOf(LogSettings topic) {
+        return config.with(topic);
     }
 
     /** The partition's id, with the name of its topic if that is known. For log messages. */

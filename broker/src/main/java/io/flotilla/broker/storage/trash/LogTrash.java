@@ -4,7 +4,6 @@ import io.flotilla.broker.storage.segment.BatchCursor;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.proto.internal.v1.StoredLimits;
 import io.flotilla.proto.internal.v1.StoredTrashTopic;
 import io.flotilla.proto.v1.TrashCause;
 import io.flotilla.proto.v1.TrashedAbort;
@@ -55,26 +54,30 @@ public final class LogTrash {
         }
     }
 
+    /** A retention time and size; negative for no limit. */
+    public record Limits(long retentionMs, long retentionBytes) {}
+
     /** The retention that decides what is ordinary expiry, if the topic's was tightened recently. */
-    public Optional<StoredLimits> earlierLimits() {
+    public Optional<Limits> earlierLimits() {
         Trash.Policy policy = target == null ? null : target.trash().policy();
         return policy == null
                 ? Optional.empty()
                 : topic().filter(topic -> topic.hasEarlier()
                                 && policy.clock().expiryMs() - topic.getTightenedMs()
                                         < policy.retentionMs().applyAsLong(topic.getTopic()))
-                        .map(StoredTrashTopic::getEarlier);
+                        .map(StoredTrashTopic::getEarlier)
+                        .map(earlier -> new Limits(earlier.getRetentionMs(), earlier.getRetentionBytes()));
     }
 
     /**
-     * Call on the loop, before the log start advances to the offset. May load the index of a segment with aborts.
+     * Call on the loop, before the log start advances to the mark's end. May load the index of a segment with aborts.
      *
      * @param stableOffset no transaction that began below it is open
      */
-    public void beforeAdvance(LogView view, long offset, long stableOffset, TrashCause cause) {
-        topic().ifPresent(
-                        topic -> pending.add(new Removal(topic.getTopic(), cause, range(view, offset, stableOffset))));
-        mark = new TrashMark(offset, cause);
+    public void beforeAdvance(LogView view, TrashMark next, long stableOffset) {
+        topic().ifPresent(topic ->
+                pending.add(new Removal(topic.getTopic(), next.cause(), range(view, next.end(), stableOffset))));
+        mark = next;
     }
 
     private TrashedLog range(LogView view, long end, long stableOffset) {

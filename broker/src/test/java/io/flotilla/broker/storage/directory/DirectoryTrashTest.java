@@ -10,7 +10,9 @@ import io.flotilla.broker.storage.LogOnDisk;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.file.ChecksummedFile;
 import io.flotilla.broker.storage.file.LogFileNames;
+import io.flotilla.broker.storage.trash.LogTrash;
 import io.flotilla.broker.storage.trash.Trash;
+import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.id.DirectoryId;
@@ -92,7 +94,7 @@ class DirectoryTrashTest {
     }
 
     private void deleteBelow(long offset) {
-        log.trashBelow(offset, TRASH_CAUSE_DELETE_RECORDS);
+        log.trashBelow(new TrashMark(offset, TRASH_CAUSE_DELETE_RECORDS));
         directory.checkpoint(); // may come at any time
         log.pendingDeletion().markDeleted(0);
         log.pendingDeletion().deleteMarked(0, true);
@@ -252,9 +254,10 @@ class DirectoryTrashTest {
     @Test
     void purgeIncludesARemovalThatHasNotReachedTheTrash() {
         append(6);
-        log.trashBelow(6, TRASH_CAUSE_DELETE_RECORDS);
+        log.trashBelow(new TrashMark(6, TRASH_CAUSE_DELETE_RECORDS));
 
-        directory.purgeTrash(entry -> true);
+        directory.flushTrash();
+        directory.trash().purge(entry -> true);
         log.pendingDeletion().markDeleted(0);
 
         assertThat(kept()).isEmpty();
@@ -337,7 +340,7 @@ class DirectoryTrashTest {
         setRetention(1_000);
         setRetention(7);
         assertThat(log.trash().earlierLimits())
-                .map(StoredLimits::getRetentionMs)
+                .map(LogTrash.Limits::retentionMs)
                 .hasValue(7 * DAY_MS);
         assertThat(log.ordinaryStartOffset(3, 1)).isZero();
 

@@ -1,5 +1,6 @@
 package io.flotilla.sim.settings;
 
+import java.util.Objects;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
@@ -58,7 +59,7 @@ public final class StoredOnAgreement implements Predicate {
         Map<Integer, Startup> earlier = registered(before);
         Map<Integer, Startup> files = registered(after);
         Optional<Integer> restarted = files.keySet().stream()
-                .filter(id -> !files.get(id).equals(earlier.get(id)))
+                .filter(id -> !Objects.equals(files.get(id), earlier.get(id)))
                 .findFirst();
         for (FileKey key : FileKey.values()) {
             Optional<String> old = stored(before, key);

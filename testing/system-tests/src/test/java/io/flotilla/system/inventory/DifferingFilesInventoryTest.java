@@ -2,7 +2,6 @@ package io.flotilla.system.inventory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.testkit.internal.Await;
 import io.flotilla.client.ElectionKind;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.server.config.KeyScope;
@@ -10,6 +9,7 @@ import io.flotilla.server.config.ServerKey;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.TestCluster;
+import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import java.nio.file.Path;
 import java.util.List;

@@ -5,7 +5,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskException.Kind;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.disk.DiskLock;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -24,7 +24,7 @@ public final class SimulatedDisk implements Disk {
     private final TreeSet<String> locks = new TreeSet<>();
 
     /** The files that have had more than one name. */
-    private final Set<SimulatedFile> linked = new HashSet<>();
+    private final Set<SimulatedFile> linked = new LinkedHashSet<>();
 
     private long filesCreated;
 
@@ -230,7 +230,7 @@ public final class SimulatedDisk implements Disk {
 
     /** Every file that has a name, once. */
     private Set<SimulatedFile> files() {
-        Set<SimulatedFile> found = new HashSet<>();
+        Set<SimulatedFile> found = new LinkedHashSet<>();
         collect(root, found);
         return found;
     }

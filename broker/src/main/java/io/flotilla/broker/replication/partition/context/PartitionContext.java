@@ -11,6 +11,7 @@ import io.flotilla.broker.storage.directory.DirectorySpace;
 import io.flotilla.broker.storage.directory.OpenLog;
 import io.flotilla.broker.storage.file.LogFolder;
 import io.flotilla.broker.storage.trash.DeletionCause;
+import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.broker.storage.truncation.FollowerLog;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
@@ -278,7 +279,7 @@ public final class PartitionContext {
         if (topicConfig.mirrored()) {
             log.advanceLogStart(offset);
         } else {
-            log.trashBelow(offset, kind);
+            log.trashBelow(new TrashMark(offset, kind));
         }
         onDeleted(start, offset, DeletionCause.of(kind), cause);
     }
