@@ -4,6 +4,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
+import io.flotilla.broker.request.security.AuditLog;
 import io.flotilla.server.EmbeddedServer;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.testkit.internal.Await;
@@ -30,6 +31,10 @@ final class MutualTlsNodes implements AutoCloseable {
     private final NavigableMap<Integer, EmbeddedServer> running = new TreeMap<>();
     private final Logger logger = (Logger) LoggerFactory.getLogger("io.flotilla");
     private final @Nullable Level level = logger.getLevel();
+    /** It has a level of its own once any test in this JVM has changed a node's log levels. */
+    private final Logger audit = (Logger) LoggerFactory.getLogger(AuditLog.LOGGER);
+
+    private final @Nullable Level auditLevel = audit.getLevel();
     private final List<String> log = new CopyOnWriteArrayList<>();
     private final AppenderBase<ILoggingEvent> appender = new AppenderBase<>() {
         @Override
@@ -45,6 +50,7 @@ final class MutualTlsNodes implements AutoCloseable {
         appender.start();
         logger.addAppender(appender);
         logger.setLevel(Level.INFO);
+        audit.setLevel(Level.INFO);
     }
 
     void start(int id, Map<String, String> keys) throws Exception {
@@ -90,6 +96,7 @@ final class MutualTlsNodes implements AutoCloseable {
     public void close() {
         running.descendingMap().values().forEach(EmbeddedServer::close);
         logger.setLevel(level);
+        audit.setLevel(auditLevel);
         logger.detachAppender(appender);
     }
 }
