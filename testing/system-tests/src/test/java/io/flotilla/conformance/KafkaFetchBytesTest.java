@@ -61,6 +61,7 @@ class KafkaFetchBytesTest {
             1,
             Map.of(
                     "log.segment.delete.delay.ms", "0",
+                    "log.trash.retention.ms", "0", // or the trash keeps the removed segments
                     "log.retention.check.interval.ms", "100",
                     "log.cleaner.backoff.ms", "100"));
 
