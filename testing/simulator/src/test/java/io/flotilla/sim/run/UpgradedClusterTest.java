@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.GetRequest;
 import io.flotilla.proto.v1.KvServiceGrpc;
@@ -58,7 +59,9 @@ class UpgradedClusterTest {
             }
         }
         run(10);
-        assertThat(call(2, AdminServiceGrpc.getUpdateFeaturesMethod(), UpdateFeaturesRequest.getDefaultInstance()))
+        // The highest level that can be reached while a broker is down.
+        var raise = UpdateFeaturesRequest.newBuilder().setLevel(FeatureRange.CLUSTER_SETTINGS - 1);
+        assertThat(call(2, AdminServiceGrpc.getUpdateFeaturesMethod(), raise.build()))
                 .isEmpty();
         broker.start();
         run(15);
