@@ -30,7 +30,7 @@ class TrashInventoryTest {
 
     /** The test does what the command's output asks for: it sets the original configs, and the groups' offsets. */
     @Test
-    void restoredTopicsDifferOnlyInTheirIds() throws Exception {
+    void restoredTopicsDifferOnlyInTheirIdsAndLackAbortedRecords() throws Exception {
         KcatApplication.assumeInstalled();
         try (var nodes = InProcessCluster.ofNodes(1, LivedInCluster.serverProperties(bucket))
                         .start();
@@ -62,8 +62,12 @@ class TrashInventoryTest {
 
             try (var check = InventoryCheck.begin(cluster, folder, before)) {
                 assertThat(check.differences())
-                        .map(difference -> difference.replaceFirst(": is .*", ""))
-                        .containsExactlyInAnyOrder("topic orders", "topic profiles", "topic payments");
+                        .map(difference -> difference.replaceFirst("(: is (?!absent)|, but ).*", ""))
+                        .containsExactlyInAnyOrder(
+                                "topic orders",
+                                "topic profiles",
+                                "topic payments",
+                                "record payments payment=aborted: is absent");
             }
         }
     }
