@@ -36,6 +36,8 @@ accepted() {
   helm lint --quiet --strict --kube-version 1.30.0 "$chart" "$@"
   render "$@"
   ./hook check "$(sed -n 's/^  replicas: \([0-9]\)/\1/p' manifests)" | tee output
+  # Only a pod has the key store.
+  sed -i '\#^warning: the certificates were not checked: .*(No such file or directory)$#d' output
   ! grep -q warning output || die "the node warns about the configuration of: $*"
 }
 
