@@ -21,6 +21,8 @@ cd "$work"
 cp "$chart"/files/* .
 export PATH=$FLOTILLA_SCRIPTS:$PATH RUN_DIR=$work/run
 mkdir run
+# Stands in for the certificates of a pod, whose dates the hook checks.
+make-certificate.sh --secrets secrets --node 1 --host localhost --new-ca >/dev/null
 
 # render OPTION...: writes the manifests, and the files that a pod would mount.
 render() {
@@ -35,9 +37,8 @@ render() {
 accepted() {
   helm lint --quiet --strict --kube-version 1.30.0 "$chart" "$@"
   render "$@"
+  sed -i "s#=/run/flotilla/node.pem#=$work/secrets/node-1.pem#; s#=/tls/ca.crt#=$work/secrets/ca.pem#" server.properties
   ./hook check "$(sed -n 's/^  replicas: \([0-9]\)/\1/p' manifests)" | tee output
-  # Only a pod has the key store.
-  sed -i '\#^warning: the certificates were not checked: .*(No such file or directory)$#d' output
   ! grep -q warning output || die "the node warns about the configuration of: $*"
 }
 
