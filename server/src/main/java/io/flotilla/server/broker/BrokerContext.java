@@ -60,7 +60,6 @@ public final class BrokerContext {
     final ProducerIds producerIds;
     final ScrubVerifier comparator;
     final ReplicaAdmission admission = new ReplicaAdmission(image, incarnation::epoch);
-    final GrpcFeatureCheck features;
     final GrpcControllerForwarder forwarder;
     final StaticConfigs statics;
     final EffectiveConfig effective;
@@ -97,7 +96,7 @@ public final class BrokerContext {
                 incarnation::epoch,
                 () -> image.get().featureLevel() >= FeatureRange.DISTINCT_IDS);
         this.comparator = new ScrubVerifier(config.nodeId(), peers, image, registry::find);
-        this.features = new GrpcFeatureCheck(config.clusterId(), voters, image, ports.channels());
+        var features = new GrpcFeatureCheck(config.clusterId(), voters, image, ports.channels());
         this.forwarder = new GrpcControllerForwarder(ports.control(), clock, controller, features);
         this.statics = new StaticConfigs(config);
         this.effective = new EffectiveConfig(config);

@@ -5,10 +5,7 @@ import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.server.config.NodeConfig.Setting;
 import java.util.EnumMap;
-import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * The configuration that a node uses with a metadata image: its own file for the node's keys, and the
@@ -23,18 +20,8 @@ public final class EffectiveConfig {
     /**
      * The parts of {@link NodeConfig} that have cluster keys. An image that changes no cluster setting yields the same
      * instance.
-     *
-     * @param properties any other key, except for secrets and those with a listener's prefix
-     * @param settings every key with its value, as in {@link NodeConfig#settings}
      */
-    public record Values(
-            ServerProperties properties,
-            LogDefaults logs,
-            Groups groups,
-            Transactions transactions,
-            KvConfig kv,
-            KafkaConfig kafka,
-            List<Setting> settings) {}
+    public record Values(Groups groups, Transactions transactions, KvConfig kv, KafkaConfig kafka) {}
 
     private record Cached(BrokerConfigsImage configs, Map<String, String> cluster, Values values) {}
 
@@ -84,20 +71,10 @@ public final class EffectiveConfig {
 
     private Values values(Map<ServerKey, String> given) {
         ServerProperties properties = ServerProperties.ofValid(given);
-        Map<String, Setting> cluster = new HashMap<>();
-        Stream.of(ServerKey.values())
-                .filter(key -> key.scope() == KeyScope.CLUSTER)
-                .forEach(key ->
-                        cluster.put(key.key(), new Setting(key.key(), properties.text(key), properties.isGiven(key))));
         return new Values(
-                properties,
-                LogDefaults.of(properties),
                 Groups.of(properties),
                 Transactions.of(properties),
                 KvConfig.of(properties).fitting(config.kv()),
-                KafkaConfig.of(properties),
-                config.settings().stream()
-                        .map(setting -> cluster.getOrDefault(setting.key(), setting))
-                        .toList());
+                KafkaConfig.of(properties));
     }
 }

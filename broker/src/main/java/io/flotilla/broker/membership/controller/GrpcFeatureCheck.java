@@ -11,9 +11,7 @@ import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.wire.CallTimeout;
-import io.flotilla.model.wire.StaticConfigMessages;
 import io.flotilla.proto.internal.v1.CollectedConfig;
 import io.flotilla.proto.internal.v1.IntroduceRequest;
 import io.flotilla.proto.internal.v1.IntroduceResponse;
@@ -80,15 +78,6 @@ public record GrpcFeatureCheck(
                                 : CompletableFuture.completedFuture(List.of());
                     });
         });
-    }
-
-    /** The static config of each node that responds within 3 s and runs version 1.1.0 or later. */
-    public CompletionStage<List<StaticConfig>> staticConfigs() {
-        return introduce(voters.withBootstrap())
-                .thenCompose(this::withBrokers)
-                .thenApply(all -> all.stream()
-                        .map(collected -> StaticConfigMessages.config(collected.getConfig()))
-                        .toList());
     }
 
     private CompletionStage<List<CollectedConfig>> withBrokers(List<IntroduceResponse> controllers) {
