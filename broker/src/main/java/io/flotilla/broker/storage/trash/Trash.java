@@ -369,11 +369,12 @@ public final class Trash {
     public synchronized int purge(Predicate<TrashEntry> chosen) {
         health.checkOnline();
         int purged = 0;
-        for (var entry : List.copyOf(entries.entrySet())) {
+        for (var all = entries.entrySet().iterator(); all.hasNext(); ) {
+            var entry = all.next();
             if (chosen.test(entry.getValue())) {
                 files(entry.getKey()).delete();
                 stored.remove(entry.getKey());
-                entries.remove(entry.getKey());
+                all.remove();
                 purged++;
             }
         }
