@@ -160,6 +160,7 @@ public final class TrashCommand implements Callable<Integer> {
     private void purge(Admin admin) throws CommandFailure {
         TrashAdmin.Purged purged = admin.trash().purge(topic == null ? "" : topic);
         say("Purged " + purged.entries() + " entries" + (topic == null ? "" : " of topic " + topic) + ".");
+        say("A topic that still exists keeps the bytes of deleted records until their whole segment is deleted.");
         requireAll(
                 purged.failures(),
                 "may still have records in their trash; repeat this command once they are back and in sync");

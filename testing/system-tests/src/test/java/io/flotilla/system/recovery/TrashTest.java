@@ -266,7 +266,8 @@ class TrashTest {
         configure("turned-off", "trash.retention.ms", "0");
         Stream.of("opted-out", "turned-off", "short", "purged").forEach(TrashTest::delete);
 
-        assertThat(succeeds(trash("--purge", "--topic", "purged"))).contains("Purged 3 entries");
+        assertThat(succeeds(trash("--purge", "--topic", "purged")))
+                .contains("Purged 3 entries", "until their whole segment is deleted");
 
         assertThat(entries("purged")).isEmpty();
         assertThat(entries("opted-out")).isEmpty();
