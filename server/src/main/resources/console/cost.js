@@ -107,7 +107,7 @@ async function cost(topic, changes) {
     }
     cut(kept, added.retaining, (records) => `About ${records} exceed retention.bytes=${added.bytes}.`);
   }
-  if (added.compacts) cut({ ...ends }, added.retaining, (records) => `Of ${records}, compaction keeps only the last of each key.`);
+  if (added.compacts) cut({ ...ends }, added.retaining, (records) => `Of ${records}, compaction keeps only the last of each key, and none without a key.`);
   for (const [group, offsets] of groups) {
     const unread = between(offsets, cuts);
     if (unread) lines.push(`Group ${group} has not read ${count(unread)} of them.`);
