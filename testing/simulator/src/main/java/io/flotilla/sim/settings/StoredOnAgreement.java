@@ -1,6 +1,5 @@
 package io.flotilla.sim.settings;
 
-import java.util.Objects;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
@@ -14,6 +13,7 @@ import io.flotilla.sim.settings.FileKey.Owners;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
