@@ -77,8 +77,8 @@ public record ConfigDrift(
         }
         String dynamic = "use '" + configs + "--entity-default --add-config'";
         return waitingFor.isEmpty()
-                ? "every file has this value, but only since a node left. To apply it, restart one node without the key"
-                        + " and again with it, or " + dynamic + "; otherwise correct the files"
+                ? "every file has this value, but only since a node left. To apply it, " + dynamic
+                        + ", or restart one node without the key and again with it; otherwise correct the files"
                 : "correct the file and restart the node; or, to change the cluster, restart nodes " + waitingFor
                         + " with the same value, or " + dynamic;
     }

@@ -23,8 +23,8 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Records the static config of each node, and stores a value for the cluster once the files agree on it. Only a file
- * that changes can change a stored value; a node that leaves cannot. The rules are in docs/design/cluster-settings.md.
+ * Records the static config of each node, and stores a value for the cluster once the files agree on it. The rules are
+ * in docs/design/cluster-settings.md.
  */
 public final class StoreSettings {
     private StoreSettings() {}
@@ -44,15 +44,17 @@ public final class StoreSettings {
         Optional<StaticConfig> previous = StaticConfig.of(draft.image(), file.nodeId());
         TopicsImage before = draft.image().topics();
         replace(draft, file.nodeId(), file.entries());
-        List<StaticConfig> files = StaticConfig.allIn(draft.image()).stream()
-                .filter(other ->
-                        other.nodeId() == file.nodeId() || !draft.image().isRetired(other.nodeId()))
-                .toList();
+        List<StaticConfig> files = activeFiles(draft.image(), file.nodeId());
         boolean founding = report.getInitialVoter() && previous.isEmpty() && before.partitionCount() == 0;
         for (BrokerConfigKey key : ClusterSettings.KEYS) {
             Optional<String> now = file.value(key);
             Optional<String> old = previous.flatMap(earlier -> earlier.value(key));
-            if (!owns(file, key) || isEmergency(draft.image(), previous, file, key)) {
+            boolean counts = owns(file, key) && !isEmergency(draft.image(), previous, file, key);
+            if (!now.equals(old) || now.isEmpty()) {
+                boolean differs = now.isPresent() && !now.equals(ClusterSettings.stored(draft.image(), key));
+                PendingEdits.set(draft, key, file.nodeId(), counts && differs && previous.isPresent() && keptStorage);
+            }
+            if (!counts) {
                 continue;
             }
             if (now.isPresent() && !now.equals(old) && agree(files, key, now)) {
@@ -67,6 +69,13 @@ public final class StoreSettings {
         }
         StoreListeners.register(draft, files, previous.orElse(file.withoutValues()), file, keptStorage);
         BrokerConfigs.adjustTopics(draft, before);
+    }
+
+    /** Omits the retired brokers, other than the node that registers or leaves. */
+    private static List<StaticConfig> activeFiles(MetadataImage image, int nodeId) {
+        return StaticConfig.allIn(image).stream()
+                .filter(file -> file.nodeId() == nodeId || !image.isRetired(file.nodeId()))
+                .toList();
     }
 
     /**
@@ -172,7 +181,25 @@ public final class StoreSettings {
             Optional<StaticConfig> gone = StaticConfig.of(draft.image(), nodeId);
             replace(draft, nodeId, Map.of());
             gone.ifPresent(file -> StoreListeners.leave(draft, file));
+            ClusterSettings.KEYS.forEach(key -> PendingEdits.set(draft, key, nodeId, false));
+            storeHeldBack(draft, activeFiles(draft.image(), nodeId));
         }
+    }
+
+    /** Stores the values on which the files agree now that a node has left, unless they may be a mistake. */
+    private static void storeHeldBack(Draft draft, List<StaticConfig> files) {
+        TopicsImage before = draft.image().topics();
+        for (BrokerConfigKey key : ClusterSettings.KEYS) {
+            files.stream()
+                    .filter(file -> owns(file, key))
+                    .flatMap(file -> file.value(key).stream())
+                    .distinct()
+                    .filter(value -> agree(files, key, Optional.of(value)))
+                    .filter(value -> PendingEdits.mayApply(draft.image(), files, key, value))
+                    .findFirst()
+                    .ifPresent(value -> store(draft, key, Optional.of(value)));
+        }
+        BrokerConfigs.adjustTopics(draft, before);
     }
 
     private static void replace(Draft draft, int nodeId, Map<String, String> entries) {
@@ -186,5 +213,6 @@ public final class StoreSettings {
 
     private static void store(Draft draft, BrokerConfigKey key, Optional<String> value) {
         BrokerConfigs.set(draft, BrokerConfigsImage.STATIC_CONTROLLER, key.key(), value);
+        PendingEdits.clear(draft, key);
     }
 }

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Files seed the cluster's settings, and only their agreement changes one. */
@@ -106,15 +107,86 @@ class StoreSettingsTest {
     }
 
     @Test
-    void aNodeThatLeavesChangesNothing() {
-        start(FOR_EVER, 1);
-        start(AN_HOUR, 2);
-        unregister(1);
-        start(AN_HOUR, 2);
-
-        assertThat(StaticConfig.allIn(cluster.image())).hasSize(1);
+    void aRollingEditTakesEffectWhenTheNodesThatHeldItBackAreRemoved() {
+        start(FOR_EVER, 1, 2, 3, 4);
+        cluster.topic("orders", Map.of(), 1);
+        start(AN_HOUR, 1, 2);
+        start(AN_HOUR, 1);
+        unregister(4);
         assertThat(value(RETENTION)).isEqualTo("-1");
-        assertThat(drift()).containsExactly(new ConfigDrift(RETENTION, 2, "3600000", "-1", true, List.of()));
+
+        unregister(3);
+        assertThat(value(RETENTION)).isEqualTo("3600000");
+        assertThat(cluster.image().topics().defaults()).containsEntry("retention.ms", "3600000");
+        assertThat(drift()).isEmpty();
+        assertThat(editMarks()).isEmpty();
+    }
+
+    @Test
+    void theFilesOfAddedNodesAreNoEdit() {
+        start(FOR_EVER, 1);
+        start(AN_HOUR, 2, 3);
+        start(AN_HOUR, 2, 3);
+        unregister(1);
+        start(AN_HOUR, 2, 3);
+
+        assertThat(value(RETENTION)).isEqualTo("-1");
+        assertThat(drift()).extracting(ConfigDrift::waitingFor).containsExactly(List.of(), List.of());
+    }
+
+    @Test
+    void theFilesOfReplacementsAreNoEdit() {
+        start(FOR_EVER, 1, 2, 3);
+        for (int id = 2; id <= 3; id++) {
+            cluster.fence(id);
+            cluster.wipe(id);
+            start(AN_HOUR, id);
+        }
+        unregister(1);
+
+        assertThat(value(RETENTION)).isEqualTo("-1");
+    }
+
+    @Test
+    void oneEditedFileDoesNotDecideWhenTheClusterShrinksToItsNode() {
+        start(FOR_EVER, 1, 2, 3);
+        start(AN_HOUR, 2, 3);
+        unregister(2);
+        assertThat(editMarks()).containsExactly("3");
+
+        unregister(1);
+        assertThat(value(RETENTION)).isEqualTo("-1");
+        assertThat(drift()).containsExactly(new ConfigDrift(RETENTION, 3, "3600000", "-1", true, List.of()));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "log.retention.ms, 3600000, -1",
+        "log.retention.bytes, 1000000, 2000000",
+        "offsets.retention.minutes, 60, 100000"
+    })
+    void nothingExpiresSoonerThanEveryRemainingFileSays(String key, String shorter, String longer) {
+        start(Map.of(key, shorter), 1);
+        start(Map.of(key, longer), 2);
+        unregister(1);
+
+        assertThat(value(BrokerConfigKey.named(key).orElseThrow())).isEqualTo(longer);
+    }
+
+    @Test
+    void anEditThatWasTakenBackLeavesNoMark() {
+        start(FOR_EVER, 1, 2);
+        start(AN_HOUR, 2);
+        start(FOR_EVER, 2);
+
+        assertThat(editMarks()).isEmpty();
+    }
+
+    private List<String> editMarks() {
+        return cluster.image().brokerConfigs().of(BrokerConfigsImage.MARKS).entrySet().stream()
+                .filter(mark -> mark.getKey().startsWith(PendingEdits.MARK))
+                .map(Map.Entry::getValue)
+                .toList();
     }
 
     @Test

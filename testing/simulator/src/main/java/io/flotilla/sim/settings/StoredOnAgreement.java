@@ -86,6 +86,23 @@ public final class StoredOnAgreement implements Predicate {
                     allowed,
                     values(key, earlier),
                     values(key, files));
+            verifyEditMarks(key, after, values(key, files));
+        }
+    }
+
+    /** A stale mark could make the removal of a node apply a value that is no edit. */
+    private void verifyEditMarks(FileKey key, MetadataImage image, Map<Integer, Optional<String>> values) {
+        String marked = image.brokerConfigs().of(BrokerConfigsImage.MARKS).get("edited." + key.key());
+        for (String id : marked == null ? new String[0] : marked.split(",", -1)) {
+            Optional<String> value = values.getOrDefault(Integer.valueOf(id), Optional.empty());
+            check(
+                    value.isPresent() && !value.equals(stored(image, key)),
+                    "revision %d marks %s as edited on node %s, whose file has %s; the stored value is %s",
+                    image.revision(),
+                    key.key(),
+                    id,
+                    value,
+                    stored(image, key));
         }
     }
 
