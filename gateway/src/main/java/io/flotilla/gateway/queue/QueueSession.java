@@ -84,6 +84,15 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private @Nullable ReceiveRequest subscription;
 
     private boolean reportsIdle;
+
+    /** Whether no request has arrived since the last delivery. */
+    private boolean silent;
+
+    /**
+     * A record has timed out at a silent worker that would have asked for more. It gets none until its next request.
+     */
+    private boolean stuck;
+
     private int processingTimeoutMs;
     private int unresolvedTopics;
     private List<String> unsentWarnings = List.of();
@@ -133,6 +142,8 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 return;
             }
             readNext = handled;
+            silent = false;
+            stuck = false;
             if (subscription == null) {
                 sink.memory().release(bytes);
                 subscribe(request);
@@ -315,6 +326,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         if (now < receiveNanos) {
             return receiveNanos - now;
         } else if (room > 0
+                && !stuck
                 && !window.isLocked(lastAttempt)
                 && receiving == null
                 && receiveFailure == null
@@ -347,6 +359,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         } else {
             List<Receipt> receipts = QueueApi.receipts(records);
             window.onDelivered(receipts, now);
+            silent = true;
             int count = records.get(0).getDeliveryCount();
             lastAttempt = count > 1 && count >= config(receipts.get(0)).deliveriesMax() ? receipts.get(0) : null;
             send(ReceiveStreamResponse.newBuilder()
@@ -372,6 +385,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             List<Receipt> expired =
                     window.timeOut(now - TimeUnit.MILLISECONDS.toNanos(processingTimeoutMs), isRenewable(current));
             if (!expired.isEmpty()) {
+                stuck = silent && reportsIdle && window.limit().isAdaptive();
                 var unused = update(
                         expired,
                         release("not acknowledged within " + processingTimeoutMs + " ms"),

@@ -680,6 +680,32 @@ class QueueApiTest {
     }
 
     @Test
+    void stuckWorkerThatReportsWhenItIsIdleUsesUpNoFurtherAttempts() {
+        leaders.get(0).records = 40;
+        var worker = new Worker(QueueSubscription.newBuilder().setGroup("jobs").setReportsIdle(true));
+        loop.pass(3_600_000);
+        assertThat(leaders.get(0).reasons).containsOnlyOnce("not acknowledged within 300000 ms");
+        assertThat(worker.received).hasSize(1);
+
+        worker.send(ReceiveStreamRequest.newBuilder().setIdle(true));
+
+        assertThat(worker.received).hasSize(40);
+    }
+
+    @Test
+    void workerThatWaitsForMoreGetsItAlthoughARecordTimedOut() {
+        leaders.get(0).records = 1;
+        var worker = new Worker(QueueSubscription.newBuilder().setGroup("jobs").setReportsIdle(true));
+        worker.send(ReceiveStreamRequest.newBuilder().setIdle(true));
+        loop.pass(3_600_000);
+
+        leaders.get(0).thawWith(5);
+        loop.pass(1_000);
+
+        assertThat(worker.received).hasSize(6);
+    }
+
+    @Test
     void explicitPrefetchIsFilledAtOnce() {
         leaders.get(0).records = 1_000;
 
