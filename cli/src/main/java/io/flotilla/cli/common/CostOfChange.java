@@ -1,12 +1,17 @@
 package io.flotilla.cli.common;
 
 import io.flotilla.client.Admin;
+import io.flotilla.client.ClusterDescription.BrokerDescription;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigEntry.Source;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.TopicDescription;
+import io.flotilla.client.TrashAdmin;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.v1.TrashedTopic;
 import io.flotilla.server.input.ErrorMessages;
 import io.flotilla.server.retention.ConfigLayers;
 import io.flotilla.server.retention.ExpiryPreview;
@@ -14,11 +19,14 @@ import io.flotilla.server.retention.RetentionRules;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 
 /**
  * Warns of the records that a config change will delete. It never fails the change, and delays it only for a fixed
@@ -73,29 +81,82 @@ public final class CostOfChange {
 
     private void count() {
         try {
-            var preview = new ExpiryPreview(admin, new SystemClock().wallMs(), gaps::add);
             Map<Integer, ConfigLayers> brokers = ConfigLayers.ofBrokers(admin);
-            List<TopicDescription> topics = resource.type() == ConfigResource.Type.TOPIC
-                    ? List.copyOf(admin.describeTopics(List.of(resource.name())).values())
-                    : ExpiryPreview.topics(admin);
-            List<String> uncounted = new ArrayList<>();
-            for (TopicDescription topic : topics) {
-                if (Thread.currentThread().isInterrupted()) {
-                    return;
-                }
-                try {
-                    preview.describe(topic, added(topic, brokers), losses::add);
-                } catch (FlotillaException e) {
-                    uncounted.add(topic.name() + " (" + e.error().code().name() + ")");
-                }
+            if (changes.stream()
+                    .anyMatch(change -> ConfigLayers.has(change.key()) && !ConfigLayers.isOfTrash(change.key()))) {
+                countInLogs(brokers);
             }
-            if (!uncounted.isEmpty()) {
-                gaps.add("the change may delete records that cannot be counted, in "
-                        + ErrorMessages.excerpt(String.join(", ", uncounted)));
+            if (changes.stream().anyMatch(change -> ConfigLayers.isOfTrash(change.key()))) {
+                countInTrash(brokers);
             }
         } catch (RuntimeException e) {
             gaps.add("the change may delete records that cannot be counted: " + ErrorMessages.describe(e));
         }
+    }
+
+    private void countInLogs(Map<Integer, ConfigLayers> brokers) {
+        var preview = new ExpiryPreview(admin, new SystemClock().wallMs(), gaps::add);
+        List<String> uncounted = new ArrayList<>();
+        for (TopicDescription topic : topics()) {
+            if (Thread.currentThread().isInterrupted()) {
+                return;
+            }
+            try {
+                preview.describe(topic, added(topic, brokers), losses::add);
+            } catch (FlotillaException e) {
+                uncounted.add(topic.name() + " (" + e.error().code().name() + ")");
+            }
+        }
+        if (!uncounted.isEmpty()) {
+            gaps.add("the change may delete records that cannot be counted, in "
+                    + ErrorMessages.excerpt(String.join(", ", uncounted)));
+        }
+    }
+
+    private List<TopicDescription> topics() {
+        return resource.type() == ConfigResource.Type.TOPIC
+                ? List.copyOf(admin.describeTopics(List.of(resource.name())).values())
+                : ExpiryPreview.topics(admin);
+    }
+
+    /** Counts the entries that expire at once. */
+    private void countInTrash(Map<Integer, ConfigLayers> brokers) {
+        ConfigLayers changed = ConfigLayers.of(admin, resource);
+        List<Integer> shortened = admin.describeCluster().brokers().stream()
+                .map(BrokerDescription::id)
+                .filter(broker -> {
+                    ConfigLayers before = changed.onBroker(broker, brokers);
+                    return after(before, broker).trashRetentionMs() < before.trashRetentionMs();
+                })
+                .toList();
+        if (shortened.isEmpty()) {
+            return;
+        }
+        boolean ofTopic = resource.type() == ConfigResource.Type.TOPIC;
+        TrashAdmin.Listing listing = admin.trash().list(ofTopic ? resource.name() : "");
+        Set<TopicId> live = topics().stream().map(TopicDescription::id).collect(Collectors.toSet());
+        Map<String, ConfigLayers> liveLayers = new HashMap<>();
+        long nowMs = new SystemClock().wallMs();
+        losses.addAll(TrashLoss.lines(listing, found -> {
+            TrashedTopic topic = found.entry().getTopic();
+            boolean exists = live.contains(Ids.topic(topic.getId()));
+            if (!shortened.contains(found.brokerId()) || (ofTopic && !exists)) {
+                return false;
+            }
+            ConfigLayers own = exists
+                    ? liveLayers.computeIfAbsent(
+                            topic.getName(), name -> ConfigLayers.of(admin, ConfigResource.topic(name)))
+                    : ConfigLayers.ofDeleted(topic.getConfigsMap());
+            long retentionMs = after(own.onBroker(found.brokerId(), brokers), found.brokerId())
+                    .trashRetentionMs();
+            return retentionMs <= Math.max(0, nowMs - found.entry().getRemovedMs());
+        }));
+        listing.failures().forEach((broker, reason) -> {
+            if (shortened.contains(broker)) {
+                gaps.add("the change may delete records that cannot be counted, in the trash of broker " + broker + ": "
+                        + reason);
+            }
+        });
     }
 
     /** By broker id, the rules that the change adds or tightens. */
@@ -103,15 +164,19 @@ public final class CostOfChange {
         ConfigLayers layers = ConfigLayers.of(admin, ConfigResource.topic(topic.name()));
         return broker -> {
             ConfigLayers before = layers.onBroker(broker, brokers);
-            ConfigLayers after = before;
-            if (resource.type() == ConfigResource.Type.TOPIC) {
-                after = before.with(Source.DYNAMIC_TOPIC_CONFIG, changes);
-            } else if (resource.equals(ConfigResource.allBrokers())) {
-                after = before.with(Source.DYNAMIC_DEFAULT_BROKER_CONFIG, changes);
-            } else if (resource.equals(ConfigResource.broker(broker))) {
-                after = before.with(Source.DYNAMIC_BROKER_CONFIG, changes);
-            }
-            return after.rules().beyond(before.rules());
+            return after(before, broker).rules().beyond(before.rules());
         };
+    }
+
+    /** The layers that the broker has after the change. */
+    private ConfigLayers after(ConfigLayers before, int broker) {
+        if (resource.type() == ConfigResource.Type.TOPIC) {
+            return before.with(Source.DYNAMIC_TOPIC_CONFIG, changes);
+        } else if (resource.equals(ConfigResource.allBrokers())) {
+            return before.with(Source.DYNAMIC_DEFAULT_BROKER_CONFIG, changes);
+        }
+        return resource.equals(ConfigResource.broker(broker))
+                ? before.with(Source.DYNAMIC_BROKER_CONFIG, changes)
+                : before;
     }
 }

@@ -1,12 +1,10 @@
 package io.flotilla.cli.topic;
 
-import com.google.common.collect.Range;
-import com.google.common.collect.RangeSet;
-import com.google.common.collect.TreeRangeSet;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
+import io.flotilla.cli.common.TrashLoss;
 import io.flotilla.client.Admin;
 import io.flotilla.client.TrashAdmin;
 import io.flotilla.model.id.TopicName;
@@ -20,7 +18,6 @@ import java.io.IOException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -168,11 +165,7 @@ public final class TrashCommand implements Callable<Integer> {
 
     private void list(Admin admin) throws IOException, CommandFailure {
         TrashAdmin.Listing listing = admin.trash().list(topic == null ? "" : topic);
-        List<Row> rows = listing.entries().stream()
-                .collect(Collectors.groupingBy(found ->
-                        List.of(found.entry().getTopic().getId(), found.entry().getCause())))
-                .values()
-                .stream()
+        List<Row> rows = TrashLoss.removals(listing).stream()
                 .filter(TrashRestorer::hasRecords)
                 .map(TrashCommand::row)
                 .sorted(Comparator.comparing(Row::topic).thenComparing(Row::removed))
@@ -196,7 +189,7 @@ public final class TrashCommand implements Callable<Integer> {
                 .min(Comparator.comparingLong(TrashEntry::getRemovedMs))
                 .orElseThrow();
         long kept =
-                offsets(entries.stream().filter(entry -> !entry.getEvicted()).toList());
+                TrashLoss.offsets(group.stream().filter(found -> !found.entry().getEvicted()));
         return new Row(
                 first.getTopic().getName(),
                 Ids.topic(first.getTopic().getId()).toString(),
@@ -204,7 +197,7 @@ public final class TrashCommand implements Callable<Integer> {
                 time(first.getRemovedMs()),
                 time(first.getExpiresMs()),
                 kept,
-                offsets(entries) - kept,
+                TrashLoss.offsets(group.stream()) - kept,
                 entries.stream()
                         .flatMap(entry -> entry.getLogsList().stream())
                         .flatMap(log -> log.getSegmentsList().stream())
@@ -215,20 +208,6 @@ public final class TrashCommand implements Callable<Integer> {
                         .distinct()
                         .sorted()
                         .toList());
-    }
-
-    /** Counts each once, however many replicas have it. */
-    private static long offsets(List<TrashEntry> entries) {
-        Map<Integer, RangeSet<Long>> byPartition = new HashMap<>();
-        entries.stream()
-                .flatMap(entry -> entry.getLogsList().stream())
-                .forEach(log -> byPartition
-                        .computeIfAbsent(log.getPartition(), first -> TreeRangeSet.create())
-                        .add(Range.closedOpen(log.getStartOffset(), log.getEndOffset())));
-        return byPartition.values().stream()
-                .flatMap(ranges -> ranges.asRanges().stream())
-                .mapToLong(range -> range.upperEndpoint() - range.lowerEndpoint())
-                .sum();
     }
 
     private static String time(long ms) {

@@ -17,7 +17,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** The values, at every source, of the configs that make up the {@link RetentionRules} of a topic or a broker. */
+/** The values, at every source, of the configs of a topic or a broker that delete records from logs or the trash. */
 public record ConfigLayers(List<ConfigEntry> entries) {
     /** A name under which a topic config can be set. Within a source, the first of {@link #NAMES} wins. */
     private record Name(String name, TopicConfigKey key, TimeUnit unit) {
@@ -42,11 +42,26 @@ public record ConfigLayers(List<ConfigEntry> entries) {
             new Name("log.retention.bytes", TopicConfigKey.RETENTION_BYTES),
             new Name("cleanup.policy", TopicConfigKey.CLEANUP_POLICY),
             new Name("log.cleanup.policy", TopicConfigKey.CLEANUP_POLICY),
-            new Name("retention.share.groups", TopicConfigKey.RETENTION_SHARE_GROUPS));
+            new Name("retention.share.groups", TopicConfigKey.RETENTION_SHARE_GROUPS),
+            new Name("trash.retention.ms", TopicConfigKey.TRASH_RETENTION_MS),
+            new Name("log.trash.retention.ms", TopicConfigKey.TRASH_RETENTION_MS));
 
     /** Whether a topic or broker config of this name is among the layers. */
     public static boolean has(String name) {
         return NAMES.stream().anyMatch(known -> known.name.equals(name));
+    }
+
+    /** Whether a topic or broker config of this name is the trash's retention. */
+    public static boolean isOfTrash(String name) {
+        return NAMES.stream()
+                .anyMatch(known -> known.name.equals(name) && known.key == TopicConfigKey.TRASH_RETENTION_MS);
+    }
+
+    /** The layers of a topic that no longer exists, from its last configs. */
+    public static ConfigLayers ofDeleted(Map<String, String> configs) {
+        return new ConfigLayers(configs.entrySet().stream()
+                .map(set -> new ConfigEntry(set.getKey(), set.getValue(), Source.DYNAMIC_TOPIC_CONFIG, false))
+                .toList());
     }
 
     public static ConfigLayers of(Admin admin, ConfigResource resource) {
@@ -103,6 +118,13 @@ public record ConfigLayers(List<ConfigEntry> entries) {
         Map<String, String> values = new TreeMap<>();
         NAMES.forEach(name -> effective(name.key).ifPresent(entry -> values.put(entry.key(), entry.value())));
         return values;
+    }
+
+    /** Long.MAX_VALUE if no layer has it. */
+    public long trashRetentionMs() {
+        return effective(TopicConfigKey.TRASH_RETENTION_MS)
+                .map(entry -> Long.parseLong(entry.value()))
+                .orElse(Long.MAX_VALUE);
     }
 
     public RetentionRules rules() {

@@ -152,6 +152,59 @@ class CostOfChangeTest {
     }
 
     @Test
+    void shortenedTrashOfATopicNamesTheRecordsThatLeaveIt() {
+        create("trimmed", Map.of(), 0, 3);
+        cluster.admin().deleteTopics(List.of("trimmed")).get(0).orThrow(); // an earlier topic of that name
+        cluster.createTopic(new NewTopic("trimmed", 1, 3).withConfigs(Map.of("trash.retention.ms", "172800000")));
+        write("trimmed", 0, 10);
+        trim("trimmed", 4);
+
+        assertThat(alterTopic("trimmed", "--delete-config trash.retention.ms").err())
+                .isEmpty();
+        assertThat(alterTopic("trimmed", "--add-config trash.retention.ms=3600000")
+                        .err())
+                .isEmpty();
+        Output validated = alterTopic("trimmed", "--add-config trash.retention.ms=1 --validate-only");
+
+        assertThat(validated.err().lines())
+                .containsExactly(
+                        "warning: this change deletes records:",
+                        "  trimmed: up to 4 records in the trash (delete-records)");
+        assertThat(alterTopic("trimmed", "--add-config trash.retention.ms=0").err())
+                .isEqualTo(validated.err());
+        Await.until(
+                "only the earlier topic's entry is left",
+                TIMEOUT,
+                () -> cluster.admin().trash().list("trimmed").entries().size() == 1);
+    }
+
+    @Test
+    void trashThatIsTurnedOffLosesWhatNoOtherSettingOrBrokerKeeps() {
+        Map<String, String> own = Map.of("trash.retention.ms", "86400000");
+        create("single", Map.of(), 0, 5);
+        int holder = cluster.leader("single", 0);
+        create("own-deleted", own, 0, 5);
+        create("own-live", own, 0, 5);
+        cluster.createTopic(new NewTopic("copied", 1, 3));
+        write("copied", 0, 7);
+        trim("copied", 7);
+        trim("own-live", 5);
+        cluster.admin().deleteTopics(List.of("single", "own-deleted")).forEach(result -> result.orThrow());
+        String off = " --add-config log.trash.retention.ms=0 --validate-only";
+
+        assertThat(alterBrokers("--entity-default" + off).err())
+                .contains(
+                        "single: up to 5 records in the trash (topic-deletion)",
+                        "copied: up to 7 records in the trash (delete-records)")
+                .doesNotContain("own-");
+        assertThat(alterBrokers("--entity-name " + holder + off).err())
+                .contains("single: up to 5")
+                .doesNotContain("copied");
+        assertThat(alterBrokers("--entity-name " + (holder % 3 + 1) + off).err())
+                .doesNotContain("single");
+    }
+
+    @Test
     void userWhoMayNotDescribeTheClusterStillGetsACountAndTheChange() {
         var pattern = new ResourcePattern(Resource.Type.CLUSTER, false, Resource.CLUSTER.name());
         var acls = List.of(
@@ -167,6 +220,9 @@ class CostOfChangeTest {
             assertThat(run(own, command).err())
                     .contains("up to 8 records are older than retention.ms=1728000000", "their size is unknown");
             assertThat(own.admin().describeTopics().get("tenant").configs()).containsEntry("retention.bytes", "5");
+            String trash = "configs --alter --entity-type topics --entity-name tenant --add-config trash.retention.ms=";
+            assertThat(run(own, trash + "172800000").err()).isEmpty();
+            assertThat(run(own, trash + "0").err()).contains("may delete records that cannot be counted");
         }
     }
 
@@ -184,6 +240,9 @@ class CostOfChangeTest {
             assertThat(alterTopic("offline", "--add-config retention.ms=1").err())
                     .contains("may delete records that cannot be counted", "offline");
             assertThat(retentionMs("offline")).isEqualTo("1");
+            assertThat(alterTopic("offline", "--add-config trash.retention.ms=0 --validate-only")
+                            .err())
+                    .contains("cannot be counted, in the trash of broker " + holder);
         } finally {
             cluster.startInOrder(holder);
             cluster.awaitReady(3);
@@ -209,6 +268,15 @@ class CostOfChangeTest {
                     .toList()
                     .forEach(CompletableFuture::join);
         }
+    }
+
+    /** Returns once every replica has the records in its trash. */
+    private static void trim(String topic, long offset) {
+        assertThat(cluster.admin()
+                        .deleteRecords(Map.of(new TopicPartition(topic, 0), offset))
+                        .get(0)
+                        .error())
+                .isEmpty();
     }
 
     private static void commit(String group, String topic, long offset) {
