@@ -4,6 +4,7 @@ import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
+import io.flotilla.cli.common.TrashLoss;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription;
 import io.flotilla.client.ClusterDescription.BrokerDescription;
@@ -16,6 +17,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -65,6 +67,7 @@ public final class ClusterCommand {
                     int id)
             throws IOException, CommandFailure {
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
+            TrashLoss.warnOfRemoval(admin, List.of(id), spec.commandLine().getErr());
             admin.unregisterBroker(id);
         }
         print("Broker " + id + " is no longer registered.");

@@ -3,6 +3,7 @@ package io.flotilla.cli.reassign;
 import com.google.common.collect.Lists;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.PartitionsFile;
+import io.flotilla.cli.common.TrashLoss;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
@@ -78,7 +79,7 @@ final class BrokerOperations {
                 : Math.max(status, new ReassignmentRun(admin, plan, cordoned.topicIds(), out).verify(true));
     }
 
-    int decommission(int broker) throws IOException, CommandFailure {
+    int decommission(int broker, PrintWriter err) throws IOException, CommandFailure {
         var before = new ClusterAssignments(admin);
         if (!before.isRegistered(broker)) {
             throw new CommandFailure("broker " + broker + " is not registered; --describe lists the brokers");
@@ -92,6 +93,7 @@ final class BrokerOperations {
                     + " is the only voter of the metadata quorum; add another with"
                     + " 'flotilla metadata-quorum add-controller' first");
         }
+        TrashLoss.warnOfRemoval(admin, List.of(broker), err);
         int status = drain(broker);
         if (status != 0 || dryRun) {
             return status;

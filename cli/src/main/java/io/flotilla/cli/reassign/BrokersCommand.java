@@ -118,11 +118,11 @@ public final class BrokersCommand implements Callable<Integer> {
             } else if (action.drain != null) {
                 return operations.drain(action.drain);
             } else if (action.decommission != null) {
-                return operations.decommission(action.decommission);
+                return operations.decommission(action.decommission, err());
             } else if (action.drainAbove != null) {
-                return new ScaleDown(admin, out(), action.drainAbove).drain();
+                return new ScaleDown(admin, out(), err(), action.drainAbove).drain();
             } else if (action.removeAbove != null) {
-                return new ScaleDown(admin, out(), action.removeAbove).remove();
+                return new ScaleDown(admin, out(), err(), action.removeAbove).remove();
             }
             int status = action.rebalance ? operations.rebalance(movesMax) : describe(admin);
             if (!output.isJson()) {
@@ -134,7 +134,7 @@ public final class BrokersCommand implements Callable<Integer> {
 
     /** Neither new brokers nor a rebalance add replicas to a topic. */
     private void warnOfTooFewReplicas(Admin admin) {
-        PrintWriter err = spec.commandLine().getErr();
+        PrintWriter err = err();
         try {
             admin.health().describe().getFindingsList().stream()
                     .filter(finding -> finding.getCode().equals(Problem.TOO_FEW_REPLICAS.code()))
@@ -196,6 +196,10 @@ public final class BrokersCommand implements Callable<Integer> {
                 load.leaderships(),
                 load.preferred()));
         return table;
+    }
+
+    private PrintWriter err() {
+        return spec.commandLine().getErr();
     }
 
     private PrintWriter out() {

@@ -1,6 +1,7 @@
 package io.flotilla.cli.reassign;
 
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.TrashLoss;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ClusterDescription.BrokerDescription;
 import io.flotilla.client.QuorumDescription;
@@ -14,7 +15,7 @@ import java.util.stream.Stream;
  * Removes the brokers above an id in two steps, between which their supervisor stops them. A broker that was
  * unregistered while it ran would be restarted, and join again. Each step can be repeated, and returns an exit code.
  */
-record ScaleDown(Admin admin, PrintWriter out, int lastId) {
+record ScaleDown(Admin admin, PrintWriter out, PrintWriter err, int lastId) {
     private static final long POLL_MS = 500;
 
     int drain() throws CommandFailure, InterruptedException {
@@ -33,6 +34,7 @@ record ScaleDown(Admin admin, PrintWriter out, int lastId) {
             admin.rebalance(ids);
             awaitNone("replicas to move off the brokers " + ids, this::replicas);
         }
+        TrashLoss.warnOfRemoval(admin, ids, err);
         say("no broker above " + lastId + " has replicas");
         return 0;
     }
