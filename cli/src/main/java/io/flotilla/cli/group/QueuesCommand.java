@@ -66,10 +66,10 @@ public final class QueuesCommand implements Callable<Integer> {
         @Option(names = "--alter", description = "change configs, or add partitions")
         private boolean alter;
 
-        @Option(names = "--purge", description = "remove all unfinished jobs, even locked ones")
+        @Option(names = "--purge", description = "remove all unfinished jobs, even locked ones; this cannot be undone")
         private boolean purge;
 
-        @Option(names = "--cancel", description = "remove the job at --partition and --offset")
+        @Option(names = "--cancel", description = "remove the job at --partition and --offset; this cannot be undone")
         private boolean cancel;
 
         @Option(names = "--redrive", description = "move the dead letters, or the one at --offset, back into the queue")

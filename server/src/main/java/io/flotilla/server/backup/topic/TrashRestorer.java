@@ -88,7 +88,12 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
             throw new IOException("the trash has no record of topic '" + topic + "': "
                     + String.join("; ", withOmissions(omissions, topic, partitions)));
         }
-        copy(last, as, partitions);
+        Set<TrashCause> suffered = listing.entries().stream()
+                .map(TrashAdmin.Entry::entry)
+                .filter(entry -> entry.getTopic().getId().equals(last.getId()))
+                .map(TrashEntry::getCause)
+                .collect(Collectors.toSet());
+        copy(last, as, partitions, suffered);
         List<String> undone = entries.stream()
                 .map(found -> nameOf(found.entry().getCause()))
                 .distinct()
@@ -135,7 +140,7 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
             throw new IOException("the trash has nothing of topic '" + topic + "'"
                     + topicId.map(id -> " with id " + ErrorMessages.excerpt(id)).orElse("")
                     + "; flotilla trash --list shows what it has. It keeps records for trash.retention.ms, and no"
-                    + " tiered objects"
+                    + " tiered objects or purged jobs"
                     + failures.stream().map(line -> "; " + line).collect(Collectors.joining()));
         } else if (byId.size() > 1) {
             throw new IOException("the trash has " + byId.size() + " topics named '" + topic + "'; choose one with "
@@ -168,7 +173,8 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
                 .toList();
     }
 
-    private void copy(TrashedTopic topic, String as, List<TrashedPartition> partitions)
+    /** @param causes of all the topic's removals, also those that are not undone */
+    private void copy(TrashedTopic topic, String as, List<TrashedPartition> partitions, Set<TrashCause> causes)
             throws IOException, InterruptedException {
         Map<String, String> replaced = new TreeMap<>(topic.getConfigsMap());
         replaced.keySet().removeIf(key -> !removesRecords(key));
@@ -199,9 +205,7 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         }
         notes.accept("Restored " + records + " records in " + partitions.size() + " partitions as topic " + as
                 + ", at their original offsets. It is writable. No group has offsets or share state for it.");
-        notes.accept("It keeps every record: it has " + new TreeMap<>(KEEPING) + ", where the original had "
-                + (replaced.isEmpty() ? "the cluster's defaults" : replaced)
-                + ". Change that with flotilla configs --alter.");
+        describeConfigs(replaced, causes);
         int placed = admin.restores()
                 .describe(as)
                 .map(created -> created.getPartitions(0).getReplicasCount())
@@ -209,6 +213,28 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         if (placed < topic.getReplicationFactor()) {
             notes.accept("Its replication factor is " + placed + " instead of " + topic.getReplicationFactor()
                     + ", for lack of brokers.");
+        }
+    }
+
+    /** The trash has the configs as of a removal or later, and not those before the mistake. */
+    private void describeConfigs(Map<String, String> original, Set<TrashCause> causes) {
+        List<String> suspects = new ArrayList<>();
+        if (causes.contains(TrashCause.TRASH_CAUSE_RETENTION_CHANGE)) {
+            suspects.addAll(List.of(TopicConfigKey.RETENTION_MS.key(), TopicConfigKey.RETENTION_BYTES.key()));
+        }
+        if (causes.contains(TrashCause.TRASH_CAUSE_COMPACTION_CHANGE)) {
+            suspects.add(TopicConfigKey.CLEANUP_POLICY.key());
+        }
+        Map<String, String> marked = new TreeMap<>(original);
+        marked.replaceAll((key, value) ->
+                suspects.contains(key) && !value.equals(KEEPING.get(key)) ? value + " (may be the mistake)" : value);
+        notes.accept("It keeps every record: it has " + new TreeMap<>(KEEPING) + ", where the original had "
+                + (marked.isEmpty() ? "the cluster's defaults" : marked)
+                + ". Change that with flotilla configs --alter.");
+        if (!suspects.isEmpty()) {
+            String keys = String.join(" or ", suspects);
+            notes.accept("A config change made " + keys + " remove records of the original. Do not set that value"
+                    + " again, or inherit it from the cluster's defaults: it would remove them again.");
         }
     }
 

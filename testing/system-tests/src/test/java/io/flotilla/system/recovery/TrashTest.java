@@ -75,7 +75,8 @@ class TrashTest {
         assertThat(succeeds(trash("--list")))
                 .containsPattern("orders +\\S+ +topic-deletion +\\S+ +\\S+ +40 +0 +\\d+ +1,2,3");
         assertThat(succeeds(trash("--restore", "orders")))
-                .contains("Restored 40 records in 3 partitions", "{retention.ms=34560000000}");
+                .contains("Restored 40 records in 3 partitions", "{retention.ms=34560000000}")
+                .doesNotContain("mistake", "config change");
         assertThat(site.read("orders")).isEqualTo(records);
         assertThat(config("orders", "max.message.bytes")).isEqualTo("5000000");
         assertThat(config("orders", "retention.ms")).isEqualTo("-1");
@@ -119,9 +120,17 @@ class TrashTest {
         Await.until(
                 "every replica has kept them", TIMEOUT, () -> entries("aged").size() == 3);
         assertThat(succeeds(trash("--list", "--topic", "aged"))).contains("retention-change");
-        succeeds(trash("--restore", "aged", "--as", "aged-back"));
+        assertThat(succeeds(trash("--restore", "aged", "--as", "aged-back")))
+                .contains("original had {retention.ms=7 (may be the mistake)}", "Do not set that value again");
         assertThat(site.read("aged-back").get(0)).isEqualTo("partition 0 from 1 to 3");
         assertThat(values("aged-back")).containsExactly("older", "newer");
+
+        configure("aged", "retention.ms", "" + DAY_MS);
+        send("aged", 0, "last");
+        delete("aged");
+        assertThat(succeeds(trash("--restore", "aged", "--cause", "topic-deletion")))
+                .as("the mistake is among the configs, whichever removal is undone")
+                .contains("(may be the mistake)");
     }
 
     @Test
@@ -140,7 +149,8 @@ class TrashTest {
                 () -> values("events").size() + values("table").size() == 2);
 
         assertThat(entries("table")).as("ordinary compaction").isEmpty();
-        succeeds(trash("--restore", "events", "--as", "events-back"));
+        assertThat(succeeds(trash("--restore", "events", "--as", "events-back")))
+                .contains("original had {cleanup.policy=compact (may be the mistake)}");
         assertThat(site.read("events-back")).isEqualTo(records);
         assertThat(config("events-back", "cleanup.policy")).isEqualTo("delete");
     }
@@ -337,6 +347,21 @@ class TrashTest {
     }
 
     @Test
+    void purgeOfAQueueHasNoUndoAndItsHelpSaysSo() {
+        succeeds(queues("--create --queue chores --partitions 1 --config segment.ms=1000"));
+        send("chores", 30, "purged");
+
+        assertThat(succeeds(queues("--purge --queue chores")))
+                .containsPattern("chores +1")
+                .doesNotContain("trash", "restore");
+        awaitStart("chores", 1);
+
+        assertThat(fails(trash("--restore", "chores", "--as", "chores-back"))).contains("has nothing", "purged jobs");
+        assertThat(queues("--help").output().replaceAll("\\s+", " "))
+                .contains("even locked ones; this cannot be undone");
+    }
+
+    @Test
     void tieredRecordsAreReportedAsMissing() {
         create(
                 "tiered",
@@ -377,6 +402,10 @@ class TrashTest {
         return Command.run(
                 Stream.concat(Stream.of("trash", "--bootstrap-server", site.cluster.address(2)), Stream.of(options))
                         .toArray(String[]::new));
+    }
+
+    private static Command queues(String options) {
+        return Command.run(("queues --bootstrap-server " + site.cluster.address(2) + " " + options).split(" ", -1));
     }
 
     private static List<TrashAdmin.Entry> entries(String topic) {
