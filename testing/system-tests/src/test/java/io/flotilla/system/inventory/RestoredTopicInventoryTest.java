@@ -35,15 +35,15 @@ class RestoredTopicInventoryTest {
             livedIn.fill();
             livedIn.commitOpenTransaction();
             Inventory before = Inventory.take(cluster);
-            awaitCheckpoint();
+            awaitCheckpoint(bucket);
 
             List<String> topics = List.of(LivedInCluster.PLAIN, LivedInCluster.COMPACTED, LivedInCluster.TIERED);
             nodes.admin().deleteTopics(topics).forEach(result -> result.orThrow());
-            topics.forEach(topic -> restore(cluster, topic));
+            topics.forEach(topic -> restore(cluster, bucket, topic));
 
             try (var check = InventoryCheck.begin(cluster, folder, before)) {
                 nodes.admin().queues().deleteQueue(FlotillaHistory.IDLE_QUEUE);
-                restore(cluster, FlotillaHistory.IDLE_QUEUE);
+                restore(cluster, bucket, FlotillaHistory.IDLE_QUEUE);
 
                 assertThat(check.differences())
                         .map(difference -> difference.replaceFirst(": is .*", ""))
@@ -53,7 +53,7 @@ class RestoredTopicInventoryTest {
         }
     }
 
-    private void awaitCheckpoint() {
+    static void awaitCheckpoint(Path bucket) {
         long nowMs = System.currentTimeMillis();
         Await.until(
                 "a checkpoint is written",
@@ -63,7 +63,7 @@ class RestoredTopicInventoryTest {
                         .anyMatch(key -> key.timeMs() > nowMs));
     }
 
-    private void restore(Bootstrap cluster, String topic) {
+    static void restore(Bootstrap cluster, Path bucket, String topic) {
         var output = new StringWriter();
         int code = Main.commandLine()
                 .setOut(new PrintWriter(output))
