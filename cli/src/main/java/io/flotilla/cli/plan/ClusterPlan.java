@@ -1,5 +1,6 @@
 package io.flotilla.cli.plan;
 
+import io.flotilla.model.id.Endpoint;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -71,7 +72,7 @@ final class ClusterPlan {
         nodes.values().forEach(node -> taken.add(node.internal()));
         for (FoundNode node : found.nodes.values()) {
             for (String server : node.get("controller.quorum.bootstrap.servers").split(",", -1)) {
-                Endpoint.parse(server).ifPresent(taken::add);
+                Endpoints.parse(server).ifPresent(taken::add);
             }
         }
         int port = basePort;

@@ -1,5 +1,6 @@
 package io.flotilla.cli.plan;
 
+import io.flotilla.model.id.Endpoint;
 import io.flotilla.server.input.InputFileException;
 import io.flotilla.server.input.PropertiesFile;
 import java.io.IOException;
@@ -97,11 +98,11 @@ final class FoundCluster {
     }
 
     private void readVoters(String[] words) {
-        Map<Integer, Endpoint> voters = Endpoint.voters(words[1]);
+        Map<Integer, Endpoint> voters = Endpoints.voters(words[1]);
         if (!voters.isEmpty() && words[0].matches("[0-9]{1,18}") && Long.parseLong(words[0]) >= storedAtSeconds) {
             storedAtSeconds = Long.parseLong(words[0]);
             storedVoters.clear();
-            voters.forEach((id, internal) -> storedVoters.put(id, internal.plus(1)));
+            voters.forEach((id, internal) -> storedVoters.put(id, Endpoints.plus(internal, 1)));
         }
     }
 

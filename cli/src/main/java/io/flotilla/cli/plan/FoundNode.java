@@ -1,5 +1,6 @@
 package io.flotilla.cli.plan;
 
+import io.flotilla.model.id.Endpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,12 +40,12 @@ record FoundNode(
     }
 
     Map<Integer, Endpoint> initialVoters() {
-        return Endpoint.voters(get("controller.quorum.voters"));
+        return Endpoints.voters(get("controller.quorum.voters"));
     }
 
     /** The listener's advertised address. */
     Optional<Endpoint> endpoint(String listener) {
-        return Optional.ofNullable(Endpoint.listeners(get("advertised.listeners") + "," + get("listeners"))
+        return Optional.ofNullable(Endpoints.listeners(get("advertised.listeners") + "," + get("listeners"))
                 .get(listener));
     }
 
@@ -52,9 +53,9 @@ record FoundNode(
     Optional<Endpoint> http() {
         Optional<Endpoint> internal = endpoint("INTERNAL");
         if (get("http.listener").isEmpty()) {
-            return internal.map(endpoint -> endpoint.plus(2));
+            return internal.map(endpoint -> Endpoints.plus(endpoint, 2));
         }
-        return internal.flatMap(own -> Endpoint.parse(get("http.listener"))
+        return internal.flatMap(own -> Endpoints.parse(get("http.listener"))
                 .map(given -> given.host().equals("0.0.0.0") ? new Endpoint(own.host(), given.port()) : given));
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.cli.plan;
 
+import io.flotilla.model.id.Endpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,7 +27,7 @@ final class NodeFile {
             file.put("advertised.listeners", advertised);
         }
         if (node.roles().controller() && !plan.joinsQuorum(node)) {
-            file.put(VOTERS, Endpoint.format(plan.initialVoters));
+            file.put(VOTERS, Endpoints.format(plan.initialVoters));
         }
         file.put(BOOTSTRAP_SERVERS, plan.bootstrapServers());
         return file;
@@ -59,8 +60,10 @@ final class NodeFile {
     /** The ports of the node's listeners, and of its entry among the voters. */
     static List<Integer> ports(int id, Map<String, String> file) {
         List<Integer> ports = new ArrayList<>();
-        Endpoint.listeners(file.getOrDefault("listeners", "")).values().forEach(endpoint -> ports.add(endpoint.port()));
-        Endpoint raft = Endpoint.voters(file.getOrDefault(VOTERS, "")).get(id);
+        Endpoints.listeners(file.getOrDefault("listeners", ""))
+                .values()
+                .forEach(endpoint -> ports.add(endpoint.port()));
+        Endpoint raft = Endpoints.voters(file.getOrDefault(VOTERS, "")).get(id);
         if (raft != null) {
             ports.add(raft.port());
         }

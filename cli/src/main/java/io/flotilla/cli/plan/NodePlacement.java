@@ -1,5 +1,6 @@
 package io.flotilla.cli.plan;
 
+import io.flotilla.model.id.Endpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -110,7 +111,7 @@ final class NodePlacement {
             if (listed.isEmpty()) {
                 leftOut.add(id);
                 allHostsListed = false;
-                out.warn("the cluster in " + hosts.dir() + " has the voters " + Endpoint.format(found.voters())
+                out.warn("the cluster in " + hosts.dir() + " has the voters " + Endpoints.format(found.voters())
                         + ", but the host of node " + id + " is not listed; list it. If it is lost, see"
                         + " replace-node.sh --help. If the node has left the cluster: "
                         + hosts.command("stop-cluster.sh") + " --node " + id + " --forget");

@@ -1,16 +1,18 @@
 package io.flotilla.cli.plan;
 
+import io.flotilla.model.id.Endpoint;
+
 /** A node that exists or is to be created. Its internal, Raft and HTTP ports follow that of {@code client}. */
 record PlannedNode(int id, String host, Roles roles, Endpoint client) {
     Endpoint internal() {
-        return client.plus(1);
+        return Endpoints.plus(client, 1);
     }
 
     Endpoint raft() {
-        return client.plus(2);
+        return Endpoints.plus(client, 2);
     }
 
     Endpoint http() {
-        return client.plus(3);
+        return Endpoints.plus(client, 3);
     }
 }

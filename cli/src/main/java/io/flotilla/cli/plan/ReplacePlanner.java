@@ -1,5 +1,6 @@
 package io.flotilla.cli.plan;
 
+import io.flotilla.model.id.Endpoint;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,14 +38,14 @@ final class ReplacePlanner {
         survivors = found.nodes.values().stream()
                 .filter(node -> ids.contains(node.id()))
                 .toList();
-        voters = Endpoint.voters(arguments.text("voters"));
+        voters = Endpoints.voters(arguments.text("voters"));
         // The table of flotilla cluster describe. Without a quorum it may be stale, and gives only the racks.
         arguments.text("brokers").lines().skip(1).forEach(row -> {
             String[] columns = row.split(" {2,}", -1);
             int id = Integer.parseInt(columns[0]);
             racks.put(id, columns[2]);
             if (arguments.flag("majority")) {
-                Endpoint.parse(columns[1]).ifPresent(client -> brokers.put(id, client));
+                Endpoints.parse(columns[1]).ifPresent(client -> brokers.put(id, client));
             }
         });
     }
@@ -78,7 +79,7 @@ final class ReplacePlanner {
         if (raft != null) {
             boolean broker = known.isPresent() || (brokers.isEmpty() && plan.count(Roles.COMBINED) > 0);
             roles = broker ? Roles.COMBINED : Roles.CONTROLLER;
-            known = Optional.of(raft.plus(-2));
+            known = Optional.of(Endpoints.plus(raft, -2));
         } else if (known.isEmpty()
                 && !brokers.isEmpty()
                 && arguments.text("roles").isEmpty()) {
@@ -93,7 +94,7 @@ final class ReplacePlanner {
                 .orElseThrow(() -> refusal("the host of node " + id + " (" + (address.isEmpty() ? "unknown" : address)
                         + ") is not listed or not reachable; choose one of --hosts with --node " + id + "@HOST"));
         int port = known.orElse(
-                        survivors.get(0).endpoint("INTERNAL").orElseThrow().plus(-1))
+                        Endpoints.plus(survivors.get(0).endpoint("INTERNAL").orElseThrow(), -1))
                 .port();
         List<Endpoint> taken =
                 plan.nodes.values().stream().map(PlannedNode::client).toList();
@@ -141,7 +142,7 @@ final class ReplacePlanner {
     private Map<String, String> rejoiningFile(FoundNode node) {
         Map<String, String> file = new LinkedHashMap<>(node.file());
         Endpoint raft = node.initialVoters().get(node.id());
-        Map<String, Endpoint> listeners = Endpoint.listeners(node.get("listeners"));
+        Map<String, Endpoint> listeners = Endpoints.listeners(node.get("listeners"));
         Endpoint internal = listeners.get("INTERNAL");
         if (raft != null && internal != null && !listeners.containsKey("RAFT")) {
             file.put("listeners", node.get("listeners") + ",RAFT://" + new Endpoint(internal.host(), raft.port()));

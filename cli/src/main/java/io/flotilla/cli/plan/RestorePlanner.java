@@ -71,7 +71,7 @@ final class RestorePlanner {
         for (FoundNode node : found.nodes.values()) {
             if (node.roles().controller() && !node.initialVoters().equals(plan.initialVoters)) {
                 throw refusal("node " + node.id() + " lacks " + NodeFile.VOTERS + "="
-                        + Endpoint.format(plan.initialVoters) + "; move the node directories away");
+                        + Endpoints.format(plan.initialVoters) + "; move the node directories away");
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.flotilla.cli.plan;
 
+import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.FeatureRange;
 import java.io.IOException;
 import java.util.ArrayList;

@@ -57,6 +57,14 @@ class PlanCommandTest {
     }
 
     @Test
+    void emptyHostsAndIpv6AddressesAreReadAndBadPortsSkipped() throws Exception {
+        node(1, "listeners=CLIENT://a:99999,INTERNAL://[::1]:2\nhttp.listener=:7");
+
+        assertThat(plan("found", "${node_client[1]} ${node_internal[1]} ${node_http_at[1]}"))
+                .isEqualTo("- [::1]:2 [::1]:7");
+    }
+
+    @Test
     void brokenFileKeepsANodeFromStartingButNotFromBeingFound() throws Exception {
         report("node 1 running 7 no /c/node-1", "file 00ff00fffe80ff00c3");
 

@@ -1,23 +1,24 @@
 package io.flotilla.cli.plan;
 
+import io.flotilla.model.id.Endpoint;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * An address in a node's file. Malformed ones are skipped, because a broken file must not keep a node from stopping.
- */
-record Endpoint(String host, int port) {
-    private static final Pattern SYNTAX = Pattern.compile("(\\S*):([0-9]{1,5})");
+/** Reads a node's addresses. Malformed ones are skipped, because a broken file must not keep a node from stopping. */
+final class Endpoints {
     private static final Pattern VOTER = Pattern.compile("([0-9]{1,9})@([^,\\s]+)");
 
+    private Endpoints() {}
+
+    /** An empty host means all addresses. */
     static Optional<Endpoint> parse(String text) {
-        Matcher parts = SYNTAX.matcher(text.strip());
-        return parts.matches()
-                ? Optional.of(new Endpoint(parts.group(1), Integer.parseInt(parts.group(2))))
-                : Optional.empty();
+        try {
+            return Optional.of(Endpoint.parse(text.strip().replaceFirst("^:(?=[0-9])", "0.0.0.0:")));
+        } catch (IllegalArgumentException e) {
+            return Optional.empty();
+        }
     }
 
     /** Parses {@code NAME://HOST:PORT,...}. */
@@ -48,12 +49,7 @@ record Endpoint(String host, int port) {
                         .toList());
     }
 
-    Endpoint plus(int ports) {
-        return new Endpoint(host, port + ports);
-    }
-
-    @Override
-    public String toString() {
-        return host + ":" + port;
+    static Endpoint plus(Endpoint endpoint, int ports) {
+        return new Endpoint(endpoint.host(), endpoint.port() + ports);
     }
 }
