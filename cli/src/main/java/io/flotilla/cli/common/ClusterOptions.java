@@ -60,6 +60,12 @@ public final class ClusterOptions {
         return file == null ? Map.of() : file.values();
     }
 
+    /** These options as they were given, for a command that the user is to run next. */
+    public String asArguments() {
+        return "--bootstrap-server " + ShellWords.quote(bootstrapServer)
+                + (commandConfig == null ? "" : " --command-config " + ShellWords.quote(commandConfig.toString()));
+    }
+
     /** The configuration of an admin client; {@code overrides} win over the file. */
     public Map<String, String> config(Map<String, String> overrides) throws IOException, CommandFailure {
         return merge(overrides, AdminConfig.defaults().keySet(), AdminConfig::of);

@@ -2,6 +2,7 @@ package io.flotilla.cli.mirror;
 
 import com.google.protobuf.Descriptors.EnumValueDescriptor;
 import com.google.protobuf.Message;
+import io.flotilla.cli.common.ShellWords;
 import io.flotilla.cli.common.Table;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
@@ -162,14 +163,9 @@ final class MirrorReport {
             if (!finding.getDifference().isEmpty()) {
                 boolean accepted = result instanceof PromoteMirrorResponse && !finding.getBlocking();
                 lines.add(ErrorMessages.escape((accepted ? "  Accepted: " : "  To promote despite it: --accept ")
-                        + quoted(finding.getDifference())));
+                        + ShellWords.quote(finding.getDifference())));
             }
         }
-    }
-
-    /** Users paste it into a shell, and the source's clients choose the ids of groups. */
-    private static String quoted(String word) {
-        return word.matches("[\\w.:-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 
     private void addOmitted(int count) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
+import io.flotilla.cli.common.ShellWords;
 import io.flotilla.cli.common.Table;
 import io.flotilla.cli.common.TopicFilter;
 import io.flotilla.cli.reassign.ReplicationFactorChange;
@@ -150,7 +151,10 @@ public final class TopicsCommand implements Callable<Integer> {
             throw new CommandFailure(
                     "to choose the brokers of existing partitions, use 'flotilla reassign-partitions'");
         } else if (action.alter && hasFactor && !changesFactor) {
-            err().println("warning: --replication-factor is ignored with --partitions; change it in a second command");
+            // 1.0.0 ignored it, so applying it could remove replicas or copy a topic when an old script runs.
+            err().println("warning: --replication-factor is ignored with --partitions; to change it, run next:");
+            err().println("  flotilla topics " + cluster.asArguments() + " --alter --topic "
+                    + ShellWords.quote(topicName()) + " --replication-factor " + replicationFactor);
         }
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
             if (changesFactor) {
