@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -79,6 +80,8 @@ final class HealthCommand implements Callable<Integer> {
             throw new CommandFailure("--timeout-ms " + timeoutMs + ": must be at least 1");
         } else if (bundle != null && Files.exists(bundle, LinkOption.NOFOLLOW_LINKS)) {
             throw new CommandFailure("--bundle " + bundle + ": the file already exists; choose another name");
+        } else if (bundle != null && !Files.isDirectory(bundle.toAbsolutePath().resolveSibling("."))) {
+            throw new CommandFailure("--bundle " + bundle + ": its directory does not exist; create it first");
         }
         String timeout = Integer.toString(timeoutMs);
         var config = cluster.config(Map.of("default.api.timeout.ms", timeout, "request.timeout.ms", timeout));
@@ -103,12 +106,16 @@ final class HealthCommand implements Callable<Integer> {
     /** Asks the brokers in parallel, so that one that hangs costs no time. One that is cut off responds last. */
     private static Verdict askAny(Map<String, String> config, ExecutorService pool) throws InterruptedException {
         List<Callable<Verdict>> calls = new ArrayList<>();
+        Map<String, String> failures = new ConcurrentSkipListMap<>();
         for (var broker : AdminConfig.of(config).client().bootstrap()) {
             Map<String, String> one = new TreeMap<>(config);
             one.put(ClientConfig.BOOTSTRAP_SERVERS, broker.toString());
             calls.add(() -> {
                 try (Admin admin = new Admin(one)) {
                     return new Verdict(admin.health().describe(), Optional.of(one));
+                } catch (RuntimeException e) {
+                    failures.put(broker.toString(), broker + ": " + ErrorMessages.describe(e));
+                    throw e;
                 }
             });
         }
@@ -123,10 +130,12 @@ final class HealthCommand implements Callable<Integer> {
                     .setCode("no-verdict")
                     .setStatus(HealthStatus.HEALTH_STATUS_UNKNOWN)
                     .setSummary("no broker gave a verdict")
-                    .setCount(1)
-                    .addDetails(ErrorMessages.describe(e))
-                    .setRemedy("List several brokers in --bootstrap-server. One must run version 1.1.0 or later, and"
-                            + " the user needs Describe on the cluster. See docs/operate/monitoring.md#node-down");
+                    .setCount(Math.max(1, failures.size()))
+                    .addAllDetails(failures.isEmpty() ? List.of(ErrorMessages.describe(e)) : failures.values())
+                    .setRemedy("List several brokers in --bootstrap-server. Each address, or the proxy at it, must lead"
+                            + " to the client listener of a running broker, not to its INTERNAL or HTTP port. One must"
+                            + " run version 1.1.0 or later, and the user needs Describe on the cluster."
+                            + " See docs/operate/monitoring.md#node-down");
             return new Verdict(health.build(), Optional.empty());
         }
     }

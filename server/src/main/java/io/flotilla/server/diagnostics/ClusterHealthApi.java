@@ -131,6 +131,9 @@ public final class ClusterHealthApi {
                     }
                     return DescribeNodeResponse.newBuilder()
                             .putAllFiles(report.getFilesMap())
+                            .putFiles(
+                                    "cluster-settings.txt",
+                                    NodeFiles.clusterSettings(ports.image().get(), id))
                             .build();
                 });
     }

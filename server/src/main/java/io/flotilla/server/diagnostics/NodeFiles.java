@@ -1,11 +1,15 @@
 package io.flotilla.server.diagnostics;
 
+import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ClusterSettings;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.input.ErrorMessages;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadInfo;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
@@ -27,6 +31,20 @@ final class NodeFiles {
                 "threads.txt", cut(threads()));
     }
 
+    /** The values that the quorum holds for the node. They override its file, which may not have them at all. */
+    static String clusterSettings(MetadataImage image, int nodeId) {
+        Map<String, String> values = new TreeMap<>(ClusterSettings.configured(image));
+        values.putAll(image.brokerConfigs().of(BrokerConfigsImage.ALL));
+        values.putAll(image.brokerConfigs().of(nodeId));
+        return cut(values.entrySet().stream()
+                .map(entry -> line(entry.getKey(), entry.getValue()))
+                .collect(Collectors.joining()));
+    }
+
+    private static String line(String key, String value) {
+        return key + "=" + ErrorMessages.escape(Redaction.of(value)) + "\n";
+    }
+
     private static String platform(String version) {
         return "Flotilla " + version + "\nJava " + Runtime.version() + " ("
                 + System.getProperty("java.vendor") + ")\n" + System.getProperty("os.name") + " "
@@ -38,7 +56,7 @@ final class NodeFiles {
     private static String settings(List<NodeConfig.Setting> settings) {
         return settings.stream()
                 .filter(NodeConfig.Setting::given)
-                .map(setting -> setting.key() + "=" + ErrorMessages.escape(Redaction.of(setting.value())) + "\n")
+                .map(setting -> line(setting.key(), setting.value()))
                 .collect(Collectors.joining());
     }
 

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.flotilla.model.id.Endpoint;
 import io.flotilla.system.security.CertificateAuthority;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.TcpProxy;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
 import java.io.IOException;
@@ -87,6 +89,50 @@ class ClusterHealthTest {
 
             assertThat(result.code()).isEqualTo(UNKNOWN);
             assertThat(JSON.readTree(result.output()).get("status").asText()).isEqualTo("UNKNOWN");
+        }
+    }
+
+    @Test
+    void withoutAVerdictEachAddressIsNamed() throws Exception {
+        try (var first = listen(0);
+                var second = listen(0)) {
+            String one = "127.0.0.1:" + first.getLocalPort();
+            String other = "127.0.0.1:" + second.getLocalPort();
+
+            assertThat(run(one + "," + other, "cluster health --timeout-ms 500").output())
+                    .contains("- " + one + ": ", "- " + other + ": ", "client listener");
+            assertThat(run(one, "cluster health --bundle " + folder.resolve("missing/report.zip"))
+                            .output())
+                    .contains("its directory does not exist");
+        }
+    }
+
+    /** The brokers advertise an address that never responds, as it is for a client outside their network. */
+    @Test
+    void aProxyToAnAddedNodeIsEnoughForTheBundle() throws Exception {
+        try (var unreachable = listen(0);
+                var cluster = InProcessCluster.ofBrokers(1, 2);
+                var proxy = new TcpProxy(
+                        cluster.layout().proxyPort(2),
+                        Endpoint.parse(cluster.address(2)).port())) {
+            for (int id = 1; id <= 2; id++) {
+                Map<String, String> properties = cluster.layout().properties(id, cluster.home(id), false);
+                properties.put("advertised.listeners", "CLIENT://127.0.0.1:" + unreachable.getLocalPort());
+                if (id == 1) {
+                    properties.put("log.retention.ms", "123456789");
+                }
+                cluster.put(id, InProcessCluster.newNode(properties));
+            }
+            cluster.startInOrder(1, 2);
+            proxy.accept();
+            String address = "127.0.0.1:" + cluster.layout().proxyPort(2);
+            await(address, 0, "Healthy");
+
+            Command result = run(address, "cluster health --bundle " + folder.resolve("report.zip"));
+            assertThat(result.code()).as(result.output()).isZero();
+            Map<String, String> files = unzip(folder.resolve("report.zip"));
+            assertThat(files).containsKeys("quorum.json", "node-1/threads.txt", "node-2/threads.txt");
+            assertThat(files.get("node-2/cluster-settings.txt")).contains("log.retention.ms=123456789");
         }
     }
 
