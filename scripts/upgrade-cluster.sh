@@ -11,7 +11,8 @@
 #   --hosts HOST,...   see start-cluster.sh for this, --dir and the ssh options
 #
 # Each node keeps its FLOTILLA_HEAP and FLOTILLA_OPTS unless they are set here. Controller-only nodes are checked with curl,
-# on their HTTP port. The feature level is not raised, because that rules out going back (docs/operate/upgrading.md).
+# on their HTTP port. The hosts need flock. The feature level is not raised, because that rules out going back
+# (docs/operate/upgrading.md).
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -149,7 +150,7 @@ old_launcher=() old_heap=() old_options=() restarted=()
 interrupted=() pending=() upgraded=()
 for id in $(found_ids); do
   host=${node_at[$id]}
-  on_host "$host" upgrade_record "$id" >"$work/record" || die "nothing was changed"
+  on_host "$host" upgrade_record "$id" >"$work/record" 2>"$work/errors" || die "nothing was changed: $host: $(<"$work/errors")"
   if on_host "$host" settings "$id" >"$work/settings" 2>"$work/errors"; then
     node_state[id]=running
     { read -r "old_launcher[$id]" && read -r "old_heap[$id]" && read -r "old_options[$id]"; } <"$work/settings"

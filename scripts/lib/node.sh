@@ -268,9 +268,13 @@ host_settings() {
 host_begin_upgrade() { write_private "$(node_dir "$1")/upgrading" "$2" && sync "$(node_dir "$1")/upgrading" "$(node_dir "$1")"; }
 host_end_upgrade() { rm -f "$(node_dir "$1")/upgrading"; }
 
-# host_upgrade_record ID: prints the record, once the host_restart of an interrupted run has ended.
+# host_upgrade_record ID: prints the record, once the host_restart of an interrupted run has ended. An upgrade calls it for
+# every node before it changes anything.
 # Linux only: upgrade-cluster.sh.
-host_upgrade_record() { if [ -f "$(node_dir "$1")/upgrading" ]; then flock "$(node_dir "$1")" cat "$(node_dir "$1")/upgrading"; fi; }
+host_upgrade_record() {
+  command -v flock >/dev/null || die "flock not found; install it (Debian: apt-get install util-linux)"
+  if [ -f "$(node_dir "$1")/upgrading" ]; then flock "$(node_dir "$1")" cat "$(node_dir "$1")/upgrading"; fi
+}
 
 # host_restart ID LAUNCHER SECONDS: one command, so that the node starts even if the caller is interrupted.
 # Linux only: upgrade-cluster.sh.
