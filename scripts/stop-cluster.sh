@@ -3,20 +3,20 @@
 # Nodes whose directory was moved or deleted while they ran are stopped first, all at once.
 #
 # Usage: stop-cluster.sh [--dir DIR] [--node N [--forget]] [--timeout SECONDS] [--kill] [--disable] [--dry-run]
-#                        [--keep-quorum | --yes] [--hosts HOST,... [--user USER] [--identity FILE] [--ssh-option OPTION]...]
+#                        [--keep-quorum] [--yes] [--hosts HOST,... [--user USER] [--identity FILE] [--ssh-option OPTION]...]
 #
 #   --dir DIR          cluster directory (default run/cluster; with --hosts, flotilla in the user's home)
 #   --node N           stop only this node. For a rolling restart, stop each node in turn and run start-cluster.sh, which
 #                      waits until all replicas are back in sync
-#   --keep-quorum      refuse if the metadata quorum would be left without a majority. By default, the script warns of that
-#                      when it stops only a part of the cluster, and on a terminal asks first
-#   --yes              do not ask
+#   --keep-quorum      refuse if the metadata quorum would lose its majority, or a partition its leader or min.insync.replicas.
+#                      By default, the script warns of that when it stops only a part of the cluster, and on a terminal asks first
+#   --yes              do not ask. With --keep-quorum, only warn of partitions that have too few replicas to stay available
 #   --forget           after flotilla brokers --decommission N, or remove-controller for a dedicated controller: the scripts no
 #                      longer expect the node. Its files move to DIR/forgotten-node-N. List all hosts; its own may be gone
 #   --timeout SECONDS  shutdown time allowed before a node is killed (default 30)
 #   --kill             kill -9 immediately, to simulate a crash
 #   --disable          also remove the units of start-cluster.sh --systemd; otherwise the nodes start again at boot
-#   --dry-run          print the commands without running them
+#   --dry-run          print the commands without running them; it neither looks for the nodes nor checks the cluster
 #   --hosts HOST,...   see start-cluster.sh for this and the ssh options; a single host may be given
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
@@ -26,7 +26,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib/secrets.sh
 . "$FLOTILLA_SCRIPTS/lib/secrets.sh"
 
-only='' forget=false timeout=30 kill=false disable=false keep_quorum=false ask=true
+only='' forget=false timeout=30 kill=false disable=false keep_quorum=false ask=true inspected=true
 while [ $# -gt 0 ]; do
   case "$1" in
     --node)
@@ -46,12 +46,14 @@ while [ $# -gt 0 ]; do
   esac
 done
 [[ $timeout =~ ^[0-9]+$ ]] || die "--timeout $timeout: must be a number of seconds"
+[[ ${only:-0} =~ ^(0|[1-9][0-9]*)$ ]] || die "--node $only: must be one node id, such as 2; run the script once for each node"
 if $forget && ! [[ $only =~ ^[1-9][0-9]{0,8}$ ]]; then die "--forget needs --node with the node's id"; fi
 open_hosts
 if ! inspect_hosts; then
   # Nodes must stop without Java or a build too.
   if $forget || $keep_quorum; then die "nothing was stopped: the nodes' files cannot be read (see above)"; fi
-  say "warning: the nodes' files cannot be read (see above), so the nodes stop in any order, and the quorum is not checked" >&2
+  say "warning: the nodes' files cannot be read (see above), so the nodes stop in any order, and nothing is checked" >&2
+  inspected=false
   for id in $(found_ids); do node_roles_at[id]=broker; done
 fi
 
@@ -72,20 +74,19 @@ running() {
   done | paste -sd' ' -
 }
 
-# quorum_loss VOTERS LIVE: says so if the nodes to stop leave no majority, unless they are the whole cluster. Both are ids between
-# spaces. A voter that is down, or whose host may be an unreachable one, is not live.
+# quorum_loss VOTERS LIVE: says so if the nodes to stop leave no majority. Both are ids between spaces. A voter that is down, or
+# whose host may be an unreachable one, is not live.
 quorum_loss() {
-  local id count=0 remaining=0 leaving='' partial=$keep_quorum
+  local id count=0 remaining=0 leaving=''
   for id in $1; do
     count=$((count + 1))
-    if [ -n "$only" ] || [ -z "${node_at[$id]:-}" ]; then partial=true; fi
     if [ "${node_state[$id]:-}" = running ] && [ "${only:-$id}" = "$id" ]; then
       leaving+=" $id"
     elif [[ $2 == *" $id "* ]] && [ "${node_state[$id]:-}" != down ]; then
       if [ -n "${node_at[$id]:-}" ] || { $remote && [ ${#unreachable[@]} = 0 ]; }; then remaining=$((remaining + 1)); fi
     fi
   done
-  if $partial && [ -n "$leaving" ] && [ $((2 * remaining)) -le "$count" ]; then
+  if [ -n "$leaving" ] && [ $((2 * remaining)) -le "$count" ]; then
     say "without node$leaving, $remaining of $count voters remain, so the metadata quorum has no majority: no partition can get a new" \
       "leader, and no topic can change, until voters return"
   fi
@@ -93,7 +94,7 @@ quorum_loss() {
 
 # guard_quorum: decides by the nodes' files and processes. --keep-quorum also asks the cluster, since a process may hang.
 guard_quorum() {
-  local loss status answer voters live
+  local loss status voters live
   voters=" $(for_each_line "${!voter_at[@]}" | tr '\n' ' ')"
   loss=$(quorum_loss "$voters" "$voters")
   if $keep_quorum && [ -z "$loss" ] && [ -n "$(running controller)$(running broker,controller)" ]; then
@@ -107,10 +108,57 @@ guard_quorum() {
   fi
   [ -n "$loss" ] || return 0
   if $keep_quorum; then die "nothing was stopped: $loss. Start the other voters first, or omit --keep-quorum"; fi
-  say "warning: $loss" >&2
+  confirm "$loss"
+}
+
+# guard_partitions: asks the cluster, and first the brokers that stay. For the exit codes, see StopImpactCommand.
+guard_partitions() {
+  local brokers endpoints loss status=0 timeout_ms=10000
+  read -ra brokers <<<"$(running broker) $(running broker,controller)"
+  [ ${#brokers[@]} -gt 0 ] || return 0
+  endpoints=$(running_endpoints "$only")
+  [ -z "$only" ] || endpoints+=${endpoints:+,}${node_client[$only]}
+  open_secrets
+  if $keep_quorum; then timeout_ms=60000; fi
+  loss=$(tool cluster stop-impact --bootstrap-server "$endpoints" --timeout-ms "$timeout_ms" \
+    --brokers "$(for_each_line "${brokers[@]}" | paste -sd, -)") || status=$?
+  loss="without node ${brokers[*]}, $loss"
+  case $status in
+    0) return 0 ;;
+    3) ! $keep_quorum || die "nothing was stopped: $loss. Run $bin_dir/start-cluster.sh$(again), which waits until all replicas are in sync" ;;
+    4)
+      if $keep_quorum && $ask; then
+        die "nothing was stopped: $loss. Add replicas ($bin_dir/flotilla topics --alter --replication-factor), or add --yes to accept that"
+      fi
+      ;;
+    *)
+      ! $keep_quorum || die "nothing was stopped: the partitions cannot be checked (see above); omit --keep-quorum to stop anyway"
+      say "warning: the partitions were not checked (see above)" >&2
+      return 0
+      ;;
+  esac
+  confirm "$loss"
+}
+
+# confirm WARNING
+confirm() {
+  local answer
+  warned=true
+  say "warning: $1" >&2
   if $ask && [ -t 0 ] && [ -t 2 ]; then
     read -r -p "Stop anyway? [y/N] " answer || true
     [[ $answer == [yY]* ]] || die "nothing was stopped"
+  fi
+}
+
+# guard: checks nothing if the whole cluster is to stop. Without a quorum, the warning covers all partitions.
+guard() {
+  local id partial=$keep_quorum warned=false
+  [ -z "$only" ] || partial=true
+  for id in "${!voter_at[@]}"; do [ -n "${node_at[$id]:-}" ] || partial=true; done
+  if $partial && $inspected; then
+    guard_quorum
+    $warned || guard_partitions
   fi
 }
 
@@ -143,9 +191,10 @@ if $dry_run; then
     on_host "$host" stop "$kill" "$timeout" "${only:-(every node that runs there)}"
     if $forget; then on_host "$host" forget "$only"; fi
   done
+  [ -z "$only" ] || say "the dry run has not checked that node $only exists, or that it is safe to stop" >&2
   exit 0
 fi
-if $forget; then require_removed; else guard_quorum; fi
+if $forget; then require_removed; else guard; fi
 
 started=$(now_ms) stopped=0 any_moved=false held=true
 each_host stop_moved ${reachable[@]+"${reachable[@]}"} || held=false

@@ -33,7 +33,7 @@ import picocli.CommandLine.Spec;
         description =
                 "Check the cluster's health, describe its brokers, print its id, unregister a broker, or wait until"
                         + " it is ready.",
-        subcommands = HealthCommand.class,
+        subcommands = {HealthCommand.class, StopImpactCommand.class},
         mixinStandardHelpOptions = true)
 public final class ClusterCommand {
     private static final Clock CLOCK = new SystemClock();

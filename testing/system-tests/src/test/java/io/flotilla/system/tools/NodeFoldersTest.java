@@ -2,12 +2,19 @@ package io.flotilla.system.tools;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.system.support.Command;
+import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.Shell;
+import io.flotilla.testkit.internal.Await;
+import io.flotilla.testkit.internal.ClusterLayout;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -15,6 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How the cluster scripts treat existing node folders. */
 @Tag("process")
@@ -156,6 +164,94 @@ class NodeFoldersTest {
             first.destroyForcibly();
             second.destroyForcibly();
         }
+    }
+
+    /** The script sees stand-ins for the processes of a cluster that runs in this JVM. */
+    @Test
+    void stopWarnsBeforePartitionsBecomeUnavailableAndCanRefuse() throws Exception {
+        var layout = new ClusterLayout(List.of(1), List.of(1), List.of(1, 2, 3), false);
+        List<Process> standIns = new ArrayList<>();
+        try (var cluster = InProcessCluster.of(layout, Map.of()).start()) {
+            Path node = node(2, "process.roles=broker\nlisteners=CLIENT://" + cluster.address(2));
+            String stop = STOP + folder + " --node 2";
+            String create = "topics --bootstrap-server " + cluster.address(2) + " --create --topic ";
+            Command.run((create + "spare --replica-assignment 1:2:3").split(" ", -1));
+            standIns.add(startByHand(node));
+            assertThat(output(0, stop + " --keep-quorum")).startsWith("stopped 1 of 1 nodes");
+
+            Command.run((create + "single --replica-assignment 2,1").split(" ", -1));
+            String offline = "without node 2, partition single-0 would be offline";
+            standIns.add(startByHand(node));
+            assertThat(output(1, stop + " --keep-quorum")).contains("nothing was stopped", offline, "add --yes");
+            assertThat(output(1, "echo n | script -qec '" + stop + "' /dev/null"))
+                    .contains(offline, "[y/N]", "nothing was stopped");
+            assertThat(output(0, stop + " --keep-quorum --yes")).contains("warning: " + offline, "stopped 1 of 1");
+
+            cluster.stop(3);
+            Await.until(
+                    "broker 3 has left the ISR",
+                    Duration.ofMinutes(2),
+                    () -> Command.run(
+                                    "topics",
+                                    "--bootstrap-server",
+                                    cluster.address(2),
+                                    "--describe",
+                                    "--under-replicated-partitions")
+                            .output()
+                            .contains("spare"));
+            String underMinIsr = "spare-0 would be below min.insync.replicas";
+            standIns.add(startByHand(node));
+            assertThat(output(1, stop + " --keep-quorum --yes")).contains("nothing was stopped", underMinIsr);
+            assertThat(output(0, stop)).contains("warning: " + offline, underMinIsr, "stopped 1 of 1");
+        } finally {
+            standIns.forEach(Process::destroyForcibly);
+        }
+    }
+
+    @Test
+    void stopGoesOnIfThePartitionsCannotBeCheckedUnlessItIsToRefuse() throws Exception {
+        String withoutSecrets = "process.roles=broker\nlistener.security.protocol.map=CLIENT:SSL";
+        Process running = startByHand(node(2, withoutSecrets));
+        try {
+            assertThat(output(1, STOP + folder + " --node 2 --keep-quorum"))
+                    .contains("nothing was stopped", "client.properties");
+            assertThat(output(0, STOP + folder + " --node 2"))
+                    .contains("warning: the partitions were not checked", "stopped 1 of 1");
+        } finally {
+            running.destroyForcibly();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"2,3", "'2 3'", "02", "two"})
+    void stopAndItsDryRunRefuseWhatIsNotANodeId(String value) throws Exception {
+        String stop = STOP + folder + " --node " + value;
+
+        assertThat(output(1, stop + " --dry-run"))
+                .contains("must be one node id")
+                .isEqualTo(output(1, stop));
+    }
+
+    /** The host is this machine, behind a stand-in for ssh. */
+    @Test
+    void upgradeChangesNothingOnAHostWithoutFlock(@TempDir Path tools) throws Exception {
+        Path node = node(1, "");
+        Files.writeString(tools.resolve("stand-in"), "#!/bin/bash\nPATH=" + tools + "/host exec bash -c \"${!#}\"\n");
+        output(
+                0,
+                "cd " + tools
+                        + "; chmod +x stand-in; mv stand-in ssh; mkdir host; ln -s /usr/bin/* host; rm host/flock");
+
+        String upgrade = Shell.SCRIPTS + "/upgrade-cluster.sh --hosts 127.0.0.1 --dir " + folder;
+        assertThat(output(1, "PATH=" + tools + ":$PATH " + upgrade))
+                .contains("nothing was changed", "127.0.0.1", "flock", "util-linux");
+        assertThat(node.resolve("upgrading")).doesNotExist();
+    }
+
+    private static String output(int code, String command) throws Exception {
+        Shell.Run run = Shell.run(Map.of(), command);
+        assertThat(run.code()).as(run.output()).isEqualTo(code);
+        return run.output();
     }
 
     @Test
