@@ -163,6 +163,19 @@ final class ClientConnection extends Http2FrameListenerDecorator {
         return padding;
     }
 
+    /** gRPC closes a connection that floods it with resets, but logs nothing. */
+    @Override
+    public void onRstStreamRead(ChannelHandlerContext ctx, int streamId, long errorCode) throws Http2Exception {
+        try {
+            super.onRstStreamRead(ctx, streamId, errorCode);
+        } catch (Http2Exception e) {
+            if (e.error() == Http2Error.ENHANCE_YOUR_CALM) {
+                transport.logResetFlood(this);
+            }
+            throw e;
+        }
+    }
+
     @Override
     public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings settings) throws Http2Exception {
         output.onSettings();

@@ -43,12 +43,18 @@ import java.util.stream.Collectors;
  * the protocol negotiator, an internal API that may change with the gRPC version.
  */
 public final class ClientTransport {
+    /** Lets a client cancel all the 1,024 streams that it may open, four times in a row. */
+    static final int RESETS_MAX = 4_096;
+
+    private static final int RESETS_WINDOW_SECONDS = 10;
+
     private final MemoryBudget budget;
     private final int messageBytesMax;
     private final ResponseWriters writers;
     private final Executor codecs;
     private final Clock clock;
     private final ThrottledWarning evictions;
+    private final ThrottledWarning resetFloods;
     private final Set<ChannelHandlerContext> connections = ConcurrentHashMap.newKeySet();
     private final AtomicInteger streams = new AtomicInteger();
 
@@ -64,6 +70,7 @@ public final class ClientTransport {
                 new ResponseWriters(budget, slice -> slice == null ? readers.cached() : readers.executor(slice), clock);
         this.clock = clock;
         this.evictions = new ThrottledWarning(ClientTransport.class, clock);
+        this.resetFloods = new ThrottledWarning(ClientTransport.class, clock);
     }
 
     /**
@@ -89,6 +96,7 @@ public final class ClientTransport {
                 .decompressorRegistry(advertised)
                 .maxInboundMessageSize(messageBytesMax + BatchLayout.MAX_ENTRY_BYTES) // RequestReader has the limit
                 .flowControlWindow(RequestReader.INITIAL_WINDOW_BYTES)
+                .maxRstFramesPerWindow(RESETS_MAX, RESETS_WINDOW_SECONDS)
                 .protocolNegotiator(new Negotiator(InternalProtocolNegotiators.serverPlaintext(), kafka));
     }
 
@@ -165,6 +173,12 @@ public final class ClientTransport {
     void logEviction(ClientConnection connection, String reason) {
         evictions.warn("Closing the connection of client " + connection + " to stay within network.memory.max.bytes="
                 + budget.limitBytes() + ": " + reason);
+    }
+
+    void logResetFlood(ClientConnection connection) {
+        resetFloods.warn("Closing the connection of client " + connection + ", which cancelled more than "
+                + RESETS_MAX + " calls within " + RESETS_WINDOW_SECONDS
+                + " s; it should keep its streams open, or use more connections");
     }
 
     private final class Negotiator implements InternalProtocolNegotiator.ProtocolNegotiator {

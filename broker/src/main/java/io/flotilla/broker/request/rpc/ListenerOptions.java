@@ -30,22 +30,18 @@ public final class ListenerOptions {
     /** Lets a stub notice a frozen broker as soon as the controller does. A ping costs less than any request. */
     private static final int KEEPALIVE_MS_MIN = 250;
 
-    private static final int RESETS_MAX = 512;
-    private static final int RESETS_WINDOW_SECONDS = 30;
-
     /** Raised because Netty's HTTP/2 encoder writes only up to the high water mark at a time, by default 64 KiB. */
     private static final WriteBufferWaterMark PEER_WATER_MARK = new WriteBufferWaterMark(256 << 10, 512 << 10);
 
     private ListenerOptions() {}
 
-    /** Like {@link #configure}, without stream and reset limits: a peer's gateway multiplexes all its clients. */
+    /** Like {@link #configure}, without a limit of streams: a peer's gateway multiplexes all its clients. */
     public static NettyServerBuilder configureInternal(
             NettyServerBuilder builder, List<ServerServiceDefinition> services) {
         return configure(builder, services)
                 .withChildOption(ChannelOption.WRITE_BUFFER_WATER_MARK, PEER_WATER_MARK)
                 .maxInboundMessageSize(PEER_MESSAGE_BYTES_MAX)
-                .maxConcurrentCallsPerConnection(Integer.MAX_VALUE)
-                .maxRstFramesPerWindow(Integer.MAX_VALUE, 1);
+                .maxConcurrentCallsPerConnection(Integer.MAX_VALUE);
     }
 
     /**
@@ -59,7 +55,6 @@ public final class ListenerOptions {
                 .maxInboundMessageSize(MESSAGE_BYTES_MAX)
                 .maxInboundMetadataSize(HEADER_BYTES_MAX)
                 .maxConcurrentCallsPerConnection(CALLS_PER_CONNECTION_MAX)
-                .maxRstFramesPerWindow(RESETS_MAX, RESETS_WINDOW_SECONDS)
                 .permitKeepAliveTime(KEEPALIVE_MS_MIN, TimeUnit.MILLISECONDS)
                 .permitKeepAliveWithoutCalls(true)
                 // gRPC would decompress on the event loop, outside the memory budget; see CompressedRequest.

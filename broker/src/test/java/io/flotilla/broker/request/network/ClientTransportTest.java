@@ -2,7 +2,11 @@ package io.flotilla.broker.request.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.time.SystemClock;
@@ -37,6 +41,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
@@ -47,6 +52,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.slf4j.LoggerFactory;
 
 /** A stock gRPC client against a service that echoes produce requests through the chunked response path. */
 @Timeout(120)
@@ -152,6 +158,48 @@ class ClientTransportTest {
         }
         call.cancel("the test is done", null);
         assertThat(closedRegions.tryAcquire(2, 60, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void aClientMayCancelEveryStreamThatItMayOpen() throws Exception {
+        var bystander = open();
+        roundTrip(bystander);
+        var calls = IntStream.range(0, 1_023).mapToObj(i -> open()).toList();
+        roundTrip(calls.get(calls.size() - 1));
+
+        calls.forEach(call -> call.cancel("aborted", null));
+
+        cancelledCalls.acquire(calls.size());
+        roundTrip(bystander);
+    }
+
+    @Test
+    void aFloodOfCancellationsClosesTheConnectionWithAWarning() throws Exception {
+        var log = new ListAppender<ILoggingEvent>();
+        log.list = new CopyOnWriteArrayList<>();
+        log.start();
+        var logger = (Logger) LoggerFactory.getLogger(ClientTransport.class);
+        logger.addAppender(log);
+        try {
+            var bystander = open();
+            roundTrip(bystander);
+            while (log.list.isEmpty()) { // a slow machine may need more than one window
+                for (int i = 0; i < 1_000; i++) {
+                    open().cancel("flooding", null);
+                }
+                var unused = catchThrowable(() -> roundTrip(bystander));
+            }
+
+            assertThat(log.list.get(0).getFormattedMessage()).contains("cancelled more than 4096 calls within 10 s");
+            assertThatThrownBy(() -> roundTrip(bystander)).isInstanceOf(StatusException.class);
+        } finally {
+            logger.detachAppender(log);
+        }
+    }
+
+    private static void roundTrip(BlockingClientCall<ProduceRequest, ProduceRequest> call) throws Exception {
+        call.write(request(new byte[1]));
+        assertThat(call.read()).isNotNull();
     }
 
     @Test
