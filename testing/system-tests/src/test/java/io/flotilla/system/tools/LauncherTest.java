@@ -191,6 +191,22 @@ class LauncherTest {
         assertThat(run.output()).containsPattern("TieredStopAtLevel += " + level);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "server, FLOTILLA_OPTS, Parallel",
+        "server, KAFKA_OPTS, Serial",
+        "topics, FLOTILLA_OPTS, G1",
+        "topics, JAVA_TOOL_OPTIONS, Parallel"
+    })
+    void theUsersCollectorReplacesTheLaunchers(String command, String variable, String collector) throws Exception {
+        Shell.Run run = Shell.run(
+                Map.of(variable, "-XX:+Use" + collector + "GC -XX:+PrintCommandLineFlags"),
+                SCRIPTS + "/flotilla " + command + " --help");
+
+        assertThat(run.code()).as(run.output()).isZero();
+        assertThat(run.output()).contains("-XX:+Use" + collector + "GC").doesNotContain("MaxGCPauseMillis");
+    }
+
     @Test
     void startClusterVerifiesAFirstWriteAndDeletesItsTopic() throws Exception {
         Map<String, String> where =
