@@ -677,7 +677,8 @@ public enum ServerKey {
             "remote.storage.region",
             "",
             ValueCheck.pattern("[A-Za-z0-9-]*"),
-            "the bucket's region; if empty, the AWS SDK finds it; with an endpoint, `AWS_REGION` or us-east-1"),
+            "the bucket's region; if empty, the AWS SDK finds it; with an endpoint, `AWS_REGION`, the AWS"
+                    + " profile's, or us-east-1"),
     REMOTE_STORAGE_OBJECT_BYTES(
             "remote.storage.object.bytes",
             "67108864",

@@ -17,12 +17,14 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.awscore.retry.AwsRetryStrategy;
-import software.amazon.awssdk.core.SdkSystemSetting;
 import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
 import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
 import software.amazon.awssdk.regions.Region;
+import software.amazon.awssdk.regions.providers.AwsProfileRegionProvider;
+import software.amazon.awssdk.regions.providers.AwsRegionProviderChain;
+import software.amazon.awssdk.regions.providers.SystemSettingsRegionProvider;
 import software.amazon.awssdk.services.s3.S3Client;
 import software.amazon.awssdk.services.s3.model.NoSuchKeyException;
 import software.amazon.awssdk.services.s3.model.S3Exception;
@@ -63,15 +65,19 @@ final class S3Bucket implements Bucket {
                     .ifPresent(endpoint -> builder.endpointOverride(
                                     URI.create(endpoint.toString().replaceFirst("^http:(.*?)(:80)?/?$", "https:$1")))
                             .forcePathStyle(config.pathStyle())
-                            .region(SdkSystemSetting.AWS_REGION
-                                    .getStringValue()
-                                    .map(Region::of)
-                                    .orElse(Region.US_EAST_1)));
+                            .region(localRegion()));
             config.region().map(Region::of).ifPresent(builder::region);
             built = builder.build();
             client = built;
         }
         return built;
+    }
+
+    /** Unlike the SDK's default chain, it does not ask the instance metadata service. */
+    private static Region localRegion() {
+        return new AwsRegionProviderChain(
+                        new SystemSettingsRegionProvider(), new AwsProfileRegionProvider(), () -> Region.US_EAST_1)
+                .getRegion();
     }
 
     @Override

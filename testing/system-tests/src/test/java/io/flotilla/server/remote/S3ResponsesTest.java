@@ -3,6 +3,7 @@ package io.flotilla.server.remote;
 import static io.flotilla.server.remote.ObjectStoreContract.assertFails;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
@@ -26,6 +27,7 @@ import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.URI;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyStore;
 import java.time.Duration;
@@ -59,6 +61,7 @@ class S3ResponsesTest {
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private final List<String> notes = new CopyOnWriteArrayList<>();
     private Duration patience = Duration.ZERO;
+    private Optional<String> region = Optional.of("us-east-1");
     private HttpServer server;
     private ObjectStoreClient store;
 
@@ -78,8 +81,9 @@ class S3ResponsesTest {
         server.start();
         String endpoint = (server instanceof HttpsServer ? "https" : "http") + "://127.0.0.1:"
                 + server.getAddress().getPort();
+        RemoteConfig config = ObjectStoreContract.config(URI.create("s3://bucket"), URI.create(endpoint));
         store = new ObjectStoreClient(
-                ObjectStoreContract.config(URI.create("s3://bucket"), URI.create(endpoint)),
+                new RemoteConfig(config.uri(), config.endpoint(), region, config.settings()),
                 timeoutMs,
                 patience,
                 notes::add);
@@ -110,6 +114,23 @@ class S3ResponsesTest {
     private static void confirmCrc(HttpExchange exchange) throws IOException {
         exchange.getResponseHeaders().add(CRC, exchange.getRequestHeaders().getFirst(CRC));
         reply(200, "").handle(exchange);
+    }
+
+    @Test
+    void theRegionOfTheAwsProfileAppliesToAnEndpoint(@TempDir Path home) throws IOException {
+        assumeTrue(System.getenv("AWS_REGION") == null, "AWS_REGION overrides the profile");
+        Path config = Files.writeString(home.resolve("config"), "[profile store]\nregion = eu-north-1\n");
+        Map<String, String> properties = Map.of("aws.configFile", config.toString(), "aws.profile", "store");
+        properties.forEach(System::setProperty);
+        region = Optional.empty();
+        try {
+            serve(S3ResponsesTest::confirmCrc);
+            store.put("a", new byte[1]).join();
+        } finally {
+            properties.keySet().forEach(System::clearProperty);
+        }
+
+        assertThat(requests.get(0).getFirst("Authorization")).contains("/eu-north-1/s3/");
     }
 
     @Test
