@@ -36,11 +36,11 @@ public final class ConsumeApi {
 
     public StreamSession read(
             ReadRequest request, CallContext caller, ResponseSink<RecordsResponse<ReadResponse>> sink) {
-        return startRead(request, null, caller, sink);
+        return startRead(request, null, true, caller, sink);
     }
 
     /**
-     * Reads decoded records.
+     * Reads decoded records, without keepalives.
      *
      * @param endOffsets if not null, the read ends before these offsets and omits the other partitions. A start offset
      *     outside the log then moves to its nearest end. Needs {@code stop_at_end}
@@ -50,16 +50,17 @@ public final class ConsumeApi {
             @Nullable Map<Integer, Long> endOffsets,
             CallContext caller,
             ResponseSink<ReadResponse> sink) {
-        return startRead(request, endOffsets, caller, new DecodingSink<>(sink, ReadResponse.parser()));
+        return startRead(request, endOffsets, false, caller, new DecodingSink<>(sink, ReadResponse.parser()));
     }
 
     private StreamSession startRead(
             ReadRequest request,
             @Nullable Map<Integer, Long> endOffsets,
+            boolean keepalives,
             CallContext caller,
             ResponseSink<RecordsResponse<ReadResponse>> sink) {
         ReadSession session = new ReadSession(context, memory, nextLoop(), caller, sink, request);
-        session.execute(() -> session.start(endOffsets));
+        session.execute(() -> session.start(endOffsets, keepalives));
         return session;
     }
 

@@ -28,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
@@ -35,6 +36,8 @@ import org.jspecify.annotations.Nullable;
 
 /** A Read stream: finds the start offsets, reports them, and then delivers records. Confined to the loop. */
 final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> implements RecordFeed.Listener {
+    private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     private final ReadRequest request;
     private final LeaderCheck leaders;
     private final Set<PartitionPosition> unfinished = new LinkedHashSet<>();
@@ -57,6 +60,11 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
     private int pendingLookups;
     private boolean started;
 
+    /** Whether an idle stream gets empty responses, so that a proxy does not close it. */
+    private boolean keepsAlive;
+
+    private long sentNanos;
+
     ReadSession(
             GatewayContext context,
             ConsumeMemory memory,
@@ -69,7 +77,8 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         this.leaders = new LeaderCheck(context, context.unreachable(), this::neededPartitions);
     }
 
-    void start(@Nullable Map<Integer, Long> ends) {
+    void start(@Nullable Map<Integer, Long> ends, boolean keepalives) {
+        keepsAlive = keepalives;
         endOffsets = ends;
         messageBytesMax = Limits.messageBytes(request.getMaxMessageBytes());
         readCommitted = Limits.isReadCommitted(request.getIsolationLevelValue());
@@ -235,7 +244,20 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             close(corrupt);
             return NEVER;
         }
-        return records.advance(now, !canDeliver());
+        return Math.min(keepAlive(now), records.advance(now, !canDeliver()));
+    }
+
+    /** Returns the nanoseconds until the next keepalive is due. */
+    private long keepAlive(long now) {
+        if (keepsAlive && canDeliver() && now - sentNanos >= KEEPALIVE_NANOS) {
+            send(ReadResponse.getDefaultInstance(), RegionBytes.NONE);
+        }
+        return keepsAlive && canDeliver() ? sentNanos + KEEPALIVE_NANOS - now : NEVER;
+    }
+
+    private void send(ReadResponse response, RegionBytes records) {
+        sentNanos = context.clock().nanos();
+        sink.send(new RecordsResponse<>(response, records));
     }
 
     /** An isolated leader may be the last running broker, and starts no new Read, so it first delivers its backlog. */
@@ -259,7 +281,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
                     messageBytesMax);
         }
         startOffsets.clear();
-        sink.send(new RecordsResponse<>(response, RegionBytes.NONE));
+        send(response, RegionBytes.NONE);
     }
 
     private void deliver(Delivery delivery) {
@@ -282,7 +304,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             }
         }
         recordsLeft -= delivery.recordCount();
-        sink.send(new RecordsResponse<>(response.build(), delivery.takeRecords()));
+        send(response.build(), delivery.takeRecords());
     }
 
     @Override

@@ -174,6 +174,18 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         return sink;
     }
 
+    /** As {@link #read}, for a gRPC client. */
+    Sink<ReadResponse> readOverGrpc(int capacity) {
+        Sink<ReadResponse> sink = new Sink<>();
+        sink.capacity = capacity;
+        sessions.add(api.read(
+                ReadRequest.newBuilder().setTopic(TOPIC).build(),
+                CallContext.internal("test"),
+                new DecodingSink<>(sink, ReadResponse.parser())));
+        pass(0);
+        return sink;
+    }
+
     ConsumeSession<ConsumeRequest> consume(Sink<ConsumeResponse> sink) {
         ConsumeSession<ConsumeRequest> session =
                 api.consume(CallContext.internal("test"), new DecodingSink<>(sink, ConsumeResponse.parser()));

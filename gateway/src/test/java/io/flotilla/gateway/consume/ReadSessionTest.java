@@ -221,6 +221,18 @@ class ReadSessionTest {
     }
 
     @Test
+    void anIdleGrpcReadGetsAKeepaliveEveryTenSecondsWhileItsClientReads() {
+        var reading = gateway.readOverGrpc(ALWAYS_READY);
+        var stalled = gateway.readOverGrpc(3);
+        var http = gateway.read(ReadRequest.newBuilder(), ALWAYS_READY);
+        gateway.pass(65_000);
+
+        assertThat(reading.responses).hasSize(http.responses.size() + 6).endsWith(ReadResponse.getDefaultInstance());
+        assertThat(http.responses).doesNotContain(ReadResponse.getDefaultInstance());
+        assertThat(stalled.responses).hasSize(3);
+    }
+
+    @Test
     void aBrokerThatReachesNeitherControllerNorLeaderEndsTheReadEarly() {
         var tail = gateway.read(ReadRequest.newBuilder(), ALWAYS_READY);
         gateway.controllerLost = true;
