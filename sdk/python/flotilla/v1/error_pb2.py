@@ -14,14 +14,14 @@ _sym_db = _symbol_database.Default()
 from google.protobuf import duration_pb2 as google_dot_protobuf_dot_duration__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17\x66lotilla/v1/error.proto\x12\x0b\x66lotilla.v1\x1a\x1egoogle/protobuf/duration.proto\"\xc9\x01\n\x05\x45rror\x12\x0c\n\x04\x63ode\x18\x01 \x01(\x05\x12\x0e\n\x06reason\x18\x02 \x01(\t\x12\x0f\n\x07message\x18\x03 \x01(\t\x12%\n\x07outcome\x18\x04 \x01(\x0e\x32\x14.flotilla.v1.Outcome\x12\'\n\x06leader\x18\x05 \x01(\x0b\x32\x17.flotilla.v1.LeaderHint\x12.\n\x0bretry_after\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x11\n\tretriable\x18\x07 \x01(\x08\"G\n\nLeaderHint\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\x10\n\x08\x65ndpoint\x18\x02 \x01(\t\x12\x14\n\x0cleader_epoch\x18\x03 \x01(\x05*P\n\x07Outcome\x12\x17\n\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x17\n\x13OUTCOME_NOT_APPLIED\x10\x01\x12\x13\n\x0fOUTCOME_UNKNOWN\x10\x02\x42\x18\n\x14io.flotilla.proto.v1P\x01\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17\x66lotilla/v1/error.proto\x12\x0b\x66lotilla.v1\x1a\x1egoogle/protobuf/duration.proto\"\xc9\x01\n\x05\x45rror\x12\x0c\n\x04\x63ode\x18\x01 \x01(\x05\x12\x0e\n\x06reason\x18\x02 \x01(\t\x12\x0f\n\x07message\x18\x03 \x01(\t\x12%\n\x07outcome\x18\x04 \x01(\x0e\x32\x14.flotilla.v1.Outcome\x12\'\n\x06leader\x18\x05 \x01(\x0b\x32\x17.flotilla.v1.LeaderHint\x12.\n\x0bretry_after\x18\x06 \x01(\x0b\x32\x19.google.protobuf.Duration\x12\x11\n\tretriable\x18\x07 \x01(\x08\"G\n\nLeaderHint\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\x10\n\x08\x65ndpoint\x18\x02 \x01(\t\x12\x14\n\x0cleader_epoch\x18\x03 \x01(\x05*P\n\x07Outcome\x12\x17\n\x13OUTCOME_UNSPECIFIED\x10\x00\x12\x17\n\x13OUTCOME_NOT_APPLIED\x10\x01\x12\x13\n\x0fOUTCOME_UNKNOWN\x10\x02\x42\x30\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'flotilla.v1.error_pb2', globals())
 if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
-  DESCRIPTOR._serialized_options = b'\n\024io.flotilla.proto.v1P\001'
+  DESCRIPTOR._serialized_options = b'\n\024io.flotilla.proto.v1P\001Z\026flotilla/v1;flotillav1'
   _OUTCOME._serialized_start=349
   _OUTCOME._serialized_end=429
   _ERROR._serialized_start=73

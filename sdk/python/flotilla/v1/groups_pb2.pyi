@@ -162,7 +162,7 @@ class GroupCoordinator(_message.Message):
     def __init__(self, group: _Optional[str] = ..., broker_id: _Optional[int] = ..., endpoint: _Optional[str] = ..., error: _Optional[_Union[_error_pb2.Error, _Mapping]] = ...) -> None: ...
 
 class GroupDescription(_message.Message):
-    __slots__ = ["assignment_epoch", "assignor", "coordinator_endpoint", "coordinator_id", "error", "group", "group_epoch", "members", "offsets", "state"]
+    __slots__ = ["assignment_epoch", "assignor", "coordinator_endpoint", "coordinator_id", "error", "group", "group_epoch", "members", "offsets", "state", "uncommitted"]
     ASSIGNMENT_EPOCH_FIELD_NUMBER: _ClassVar[int]
     ASSIGNOR_FIELD_NUMBER: _ClassVar[int]
     COORDINATOR_ENDPOINT_FIELD_NUMBER: _ClassVar[int]
@@ -173,6 +173,7 @@ class GroupDescription(_message.Message):
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
     OFFSETS_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
+    UNCOMMITTED_FIELD_NUMBER: _ClassVar[int]
     assignment_epoch: int
     assignor: str
     coordinator_endpoint: str
@@ -183,7 +184,8 @@ class GroupDescription(_message.Message):
     members: _containers.RepeatedCompositeFieldContainer[MemberDescription]
     offsets: _containers.RepeatedCompositeFieldContainer[CommittedOffset]
     state: GroupState
-    def __init__(self, group: _Optional[str] = ..., state: _Optional[_Union[GroupState, str]] = ..., group_epoch: _Optional[int] = ..., assignment_epoch: _Optional[int] = ..., assignor: _Optional[str] = ..., coordinator_id: _Optional[int] = ..., coordinator_endpoint: _Optional[str] = ..., members: _Optional[_Iterable[_Union[MemberDescription, _Mapping]]] = ..., offsets: _Optional[_Iterable[_Union[CommittedOffset, _Mapping]]] = ..., error: _Optional[_Union[_error_pb2.Error, _Mapping]] = ...) -> None: ...
+    uncommitted: _containers.RepeatedCompositeFieldContainer[UncommittedPartition]
+    def __init__(self, group: _Optional[str] = ..., state: _Optional[_Union[GroupState, str]] = ..., group_epoch: _Optional[int] = ..., assignment_epoch: _Optional[int] = ..., assignor: _Optional[str] = ..., coordinator_id: _Optional[int] = ..., coordinator_endpoint: _Optional[str] = ..., members: _Optional[_Iterable[_Union[MemberDescription, _Mapping]]] = ..., offsets: _Optional[_Iterable[_Union[CommittedOffset, _Mapping]]] = ..., error: _Optional[_Union[_error_pb2.Error, _Mapping]] = ..., uncommitted: _Optional[_Iterable[_Union[UncommittedPartition, _Mapping]]] = ...) -> None: ...
 
 class GroupHeartbeat(_message.Message):
     __slots__ = ["member_epoch"]
@@ -374,6 +376,16 @@ class Subscription(_message.Message):
     regex: str
     topics: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, topics: _Optional[_Iterable[str]] = ..., regex: _Optional[str] = ...) -> None: ...
+
+class UncommittedPartition(_message.Message):
+    __slots__ = ["lag", "partition", "topic"]
+    LAG_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
+    lag: PartitionLag
+    partition: int
+    topic: _log_pb2.TopicRef
+    def __init__(self, topic: _Optional[_Union[_log_pb2.TopicRef, _Mapping]] = ..., partition: _Optional[int] = ..., lag: _Optional[_Union[PartitionLag, _Mapping]] = ...) -> None: ...
 
 class GroupState(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
