@@ -18,7 +18,7 @@ clients=testing/system-tests/src/test/clients
 
 # readme_command PREFIX: prints the README's command that starts with PREFIX, on one line.
 readme_command() {
-  sed -z 's/\\\n//g' examples/README.md | grep "^$1 " || die "examples/README.md has no '$1' command"
+  sed -z 's/\\\n//g' examples/README.md | grep -E "^$1( |$)" || die "examples/README.md has no '$1' command"
 }
 
 run_readme_command() {
@@ -89,6 +89,18 @@ check_node() {
   "$bin/tsc" --project examples/node
 }
 
+check_go() {
+  local install packages
+  install=$(readme_command 'sudo apt install')
+  read -ra packages <<<"${install#*recommends}"
+  if (ensure_debian_packages "${packages[@]}"); then
+    run_readme_command examples/go/build.sh
+    [ -z "$(gofmt -l examples/go)" ] || die "run: gofmt -w examples/go"
+  else
+    skip "the Go examples" "Debian packages are missing"
+  fi
+}
+
 install_grpcurl() {
   if command -v grpcurl >/dev/null || [ -x target/grpcurl/bin/grpcurl ]; then return; fi
   if command -v micromamba >/dev/null; then
@@ -123,6 +135,7 @@ install_grpcio() {
 
 check_python
 check_node
+check_go
 install_grpcio
 install_kafka_clients
 install_grpcurl

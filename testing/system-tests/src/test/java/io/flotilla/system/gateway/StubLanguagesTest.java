@@ -59,6 +59,8 @@ class StubLanguagesTest {
             "node -e 'require.resolve(\"@grpc/grpc-js\")'",
             "java",
             "java -version",
+            "go",
+            "test -x target/go/consumer",
             "grpcurl",
             "grpcurl -version",
             "curl",
@@ -97,7 +99,7 @@ class StubLanguagesTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"python, order-1, billing", "node, order-2, shipping", "java, order-3, audit"})
+    @CsvSource({"python, order-1, billing", "node, order-2, shipping", "java, order-3, audit", "go, order-4, packing"})
     void examplesProduceConsumeAndCommit(String language, String key, String group) throws IOException {
         require(language);
         List<String> commands = readmeCommands(language).stream()
@@ -357,7 +359,7 @@ class StubLanguagesTest {
     /** The README's commands for a directory of examples, with this cluster's ports and a topic named after it. */
     private static List<String> readmeCommands(String directory) throws IOException {
         return Files.readAllLines(Repository.ROOT.resolve("examples/README.md")).stream()
-                .filter(line -> line.contains("examples/" + directory + "/"))
+                .filter(line -> line.matches(".*(examples|target)/" + directory + "/.* 127.0.0.1.*"))
                 .map(line -> line.replace("127.0.0.1:9092 orders", CLUSTER.client(1) + " " + directory)
                         .replace("127.0.0.1:9095 orders", CLUSTER.http(1) + " " + directory))
                 .toList();
