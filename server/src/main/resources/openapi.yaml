@@ -988,6 +988,9 @@ components:
         name: {type: string}
         id: {type: string, format: uuid}
         partition_count: {type: integer}
+        queue: {type: boolean, description: "Whether it holds a queue's jobs, or its dead letters."}
+        compacted: {type: boolean}
+        internal: {type: boolean}
         replication_factor: {type: integer, description: Of partition 0.}
         offline_partitions: {type: integer}
         under_replicated_partitions: {type: integer}
@@ -1170,6 +1173,15 @@ components:
         coordinator_endpoint: {type: string}
         members: {type: array, items: {$ref: "#/components/schemas/Member"}}
         offsets: {type: array, items: {$ref: "#/components/schemas/CommittedOffset"}}
+        uncommitted: {type: array, items: {$ref: "#/components/schemas/UncommittedPartition"}}
+    UncommittedPartition:
+      type: object
+      description: A partition that is assigned to a member, but has no committed offset.
+      required: [topic, partition]
+      properties:
+        topic: {type: string}
+        partition: {type: integer}
+        lag: {$ref: "#/components/schemas/Lag", description: Counted from its first record. Absent if its leader did not respond.}
     Member:
       type: object
       required: [member_id, client_id, host, member_epoch, assigned, target, connected]

@@ -1,6 +1,6 @@
 import { get, request, url } from "./api.js";
 import { Chart } from "./chart.js";
-import { button, card, confirmByName, div, fill, link, stat } from "./dom.js";
+import { button, card, confirmByName, div, fill, link, muted, stat } from "./dom.js";
 import { compact, duration, known } from "./format.js";
 import { stateBadge, totalLag } from "./groups.js";
 import { resetOffsets } from "./reset.js";
@@ -26,12 +26,12 @@ export function showGroup(page, name) {
     "The group has no members.",
     10,
   );
-  /** @type {Table<Commit>} */
+  /** @type {Table<Omit<Commit, "offset"> & {offset?: number}>} */
   const offsets = new Table(
     [
       ["Topic", (commit) => link("topics", commit.topic)],
       ["Partition", (commit) => commit.partition, "number"],
-      ["Committed offset", (commit) => commit.offset, "number"],
+      ["Committed offset", (commit) => commit.offset ?? muted("none"), "number"],
       ["End offset", ({ lag }) => lag?.log_end_offset, "number"],
       ["Lag, records", ({ lag }) => known(lag?.records), "number"],
       ["Oldest unread", ({ lag }) => (lag?.records ? duration(lag.age_ms) : ""), "number"],
@@ -54,7 +54,7 @@ export function showGroup(page, name) {
     );
     if (lag !== undefined) chart.add([lag]);
     members.show(group.members);
-    offsets.show(group.offsets);
+    offsets.show([...group.offsets, ...group.uncommitted].sort((a, b) => a.topic.localeCompare(b.topic) || a.partition - b.partition));
   });
 }
 

@@ -9,7 +9,7 @@ import { showGroupList } from "./group-list.js";
 export const stateBadge = (state) => badge(state === "STABLE" ? "good" : state === "EMPTY" ? "muted" : "warn", words(state));
 
 /** @param {Group} group */
-export const totalLag = ({ offsets }) => total(offsets.map(({ lag }) => lag?.records));
+export const totalLag = ({ offsets, uncommitted }) => total([...offsets, ...uncommitted].map(({ lag }) => lag?.records));
 
 /** @param {import("./page.js").Page} page */
 export function showGroups(page) {

@@ -3,11 +3,12 @@ import { get } from "./api.js";
 import { Chart } from "./chart.js";
 import { Decoding } from "./decoding.js";
 import { Alert, button, card, div, fill, muted } from "./dom.js";
-import { compact, duration, time, total } from "./format.js";
+import { duration, time } from "./format.js";
 import { preview } from "./payload.js";
 import { deleteLetter, deleteQueue, editQueue, purgeQueue, redriveQueue, retryLetter } from "./queue-dialogs.js";
+import { perSecond, RateMeter } from "./queue-rates.js";
 import { failureReason, publish, showRecord } from "./record.js";
-import { Progress, sum } from "./share-group.js";
+import { Progress } from "./share-group.js";
 import { Table } from "./table.js";
 
 /** @import {Page} from "./page.js" */
@@ -16,9 +17,6 @@ import { Table } from "./table.js";
 /** @typedef {{protocol: string, client_id: string, host: string, last_request_age_ms: number}} Worker */
 /** @typedef {{partition: number, offset: number}} LetterId */
 /** @typedef {Summary & {name: string, partitions: number, configs: Record<string, string>, share_partitions: SharePartition[], workers: Worker[], oldest_dead_letters: LetterId[]}} Queue */
-
-/** A refresh can follow a poll at once, and would show a spike. */
-const SAMPLE_MIN_MS = 1000;
 
 /** Returns the function that loads the page. @param {Page} page @param {string} name @param {HTMLElement} actions */
 export function showQueue(page, name, actions) {
@@ -42,7 +40,7 @@ export function showQueue(page, name, actions) {
   );
   actions.onclick = () => outcome.show(null);
   const letters = oldestLetters(page, name, () => latest?.oldest_dead_letters ?? [], report);
-  const charts = rates();
+  const charts = rateCharts();
   /** @type {Table<Worker>} */
   const workers = new Table(
     [
@@ -69,22 +67,15 @@ export function showQueue(page, name, actions) {
   };
 }
 
-/** A chart of the differences between successive descriptions. */
-function rates() {
-  const chart = new Chart(["Published", "Finished"], (rate) => `${compact(rate)}/s`);
-  const failures = new Chart(["Retried", "Dead-lettered"], (rate) => `${compact(rate)}/s`);
-  /** @type {{atMs: number, counts: number[]} | undefined} */
-  let last;
+function rateCharts() {
+  const chart = new Chart(["Published", "Finished"], perSecond);
+  const failures = new Chart(["Retried", "Dead-lettered"], perSecond);
+  const meter = new RateMeter();
   /** @param {Queue} queue */
-  function add({ depth, share_partitions: partitions }) {
-    const [before, atMs] = [last, performance.now()];
-    const published = total(partitions.map((partition) => partition.end_offset));
-    if (depth === undefined || published === undefined || (before && atMs - before.atMs < SAMPLE_MIN_MS)) return;
-    last = { atMs, counts: [published, published - depth, sum(partitions, "redelivered"), sum(partitions, "dead_lettered")] };
-    if (!before) return;
-    const perSecond = last.counts.map((now, i) => (Math.max(0, now - before.counts[i]) * 1000) / (atMs - before.atMs));
-    chart.add(perSecond.slice(0, 2));
-    failures.add(perSecond.slice(2));
+  function add(queue) {
+    if (!meter.sample(queue)) return;
+    chart.add(meter.rates.slice(0, 2));
+    failures.add(meter.rates.slice(2));
   }
   return { element: div("columns", card("Jobs", chart.element), card("Failures", failures.element)), add };
 }

@@ -4,11 +4,12 @@ import { badge, button, div } from "./dom.js";
 import { known } from "./format.js";
 import { showGroupList } from "./group-list.js";
 import { createQueue } from "./queue-dialogs.js";
+import { perSecond, RateMeter } from "./queue-rates.js";
 import { showQueue } from "./queue.js";
 import { age, showShareGroup, summarize } from "./share-group.js";
 
 /** @import {Page} from "./page.js" */
-/** @typedef {{group: string, isQueue: boolean} & Partial<import("./share-group.js").Summary>} Row */
+/** @typedef {{group: string, isQueue: boolean, rates?: number[], workers?: object[]} & Partial<import("./share-group.js").Summary>} Row */
 
 async function queueNames() {
   /** @type {{queues: {name: string}[]}} */
@@ -34,7 +35,20 @@ export function showQueues(page) {
     ["Oldest record", (row) => age(row.depth, row.oldest_age_ms), "number"],
     ["In progress", (row) => known(row.locked), "number"],
     ["Dead letters", (row) => known(row.dead_letters) + (!row.isQueue && row.dead_letters ? " in total" : ""), "number"],
+    ["Published", (row) => perSecond(row.rates?.[0]), "number"],
+    ["Finished", (row) => perSecond(row.rates?.[1]), "number"],
+    ["Workers", (row) => known(row.workers?.length), "number"],
   ];
+  /** @type {Map<string, RateMeter>} */
+  const meters = new Map();
+  /** @param {string} name */
+  async function describeQueue(name) {
+    const queue = await get(["queues", name]);
+    const meter = meters.get(name) ?? new RateMeter();
+    meters.set(name, meter);
+    meter.sample(queue);
+    return { ...queue, rates: meter.rates };
+  }
   showGroupList(page, {
     title: "Queues",
     section: "queues",
@@ -42,7 +56,7 @@ export function showQueues(page) {
     empty: "There are no queues yet. Create one to start.",
     columns,
     list,
-    describe: ({ group, isQueue }) => (isQueue ? get(["queues", group]) : get(["share-groups", group]).then(summarize)),
+    describe: ({ group, isQueue }) => (isQueue ? describeQueue(group) : get(["share-groups", group]).then(summarize)),
   });
 }
 

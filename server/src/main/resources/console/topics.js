@@ -1,5 +1,5 @@
 import { get, request, url } from "./api.js";
-import { Alert, badge, button, card, dialog, field, h, href, link } from "./dom.js";
+import { Alert, badge, button, card, dialog, div, field, h, href, link } from "./dom.js";
 import { bytes, count } from "./format.js";
 import { Table } from "./table.js";
 
@@ -27,7 +27,7 @@ export function showTopics(page) {
   /** @type {Table<ListedTopic & {size?: TopicSize}>} */
   const table = new Table(
     [
-      ["Name", (topic) => link("topics", topic.name)],
+      ["Name", (topic) => div("row", link("topics", topic.name), ...kinds(topic))],
       ["Health", health],
       ["Records", (topic) => sizeText(topic.size, (size) => count(size.records)), "number"],
       ["Size", (topic) => sizeText(topic.size, storedBytes), "number"],
@@ -65,6 +65,15 @@ export function showTopics(page) {
     new Alert(),
     SIZES_POLL_MS,
   );
+}
+
+/** @param {ListedTopic} topic */
+function kinds({ name, queue, compacted, internal }) {
+  return [
+    queue && badge("muted", name.endsWith(".dlq") ? "dead letters" : "queue"),
+    compacted && badge("muted", "compacted"),
+    internal && badge("muted", "internal"),
+  ];
 }
 
 /** @param {ListedTopic} topic */

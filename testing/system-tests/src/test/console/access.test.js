@@ -189,7 +189,7 @@ test("a user who may only look sees a queue's counts, but cannot read its dead l
   await asAdmin("queues", { name: "jobs", partitions: 1 });
   await asAdmin("topics/jobs.dlq/records", { records: [{ value: "secret" }] });
   await logIn(token("viewer"), "queues");
-  await row(/^jobsqueue0none01$/).waitFor();
+  await row(/^jobsqueue0none01(–|0\/s){2}\d$/).waitFor();
   await click("Create queue");
   await field("Name").fill("mine");
   await refused("Create", "TOPIC");

@@ -111,9 +111,11 @@ test("a queue is created after errors that keep the form, and is listed without 
   await stat("Depth, records", "0");
   await publish("images", "resize-0", "resize-1", "resize-2", "resize-3", "resize-4");
   await open("queues");
-  await row(/^imagesqueue5\d+ (s|min)00$/).waitFor();
+  await row(/^imagesqueue5\d+ (s|min)000\/s0\/s0$/).waitFor();
   assert.deepEqual(await rows().getByRole("link").allTextContents(), ["images", MARKUP]);
   await shoot("queues");
+  await open("topics");
+  for (const marked of [/^imagesqueuehealthy/, /^images.dlqdead lettershealthy/, /^__\w+compactedinternal/]) await row(marked).first().waitFor();
 });
 
 test("editing a queue sets and restores configs, adds partitions, and keeps a concurrent change", async () => {

@@ -4,6 +4,9 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.flotilla.broker.request.api.metadata.MetadataApi;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.image.InternalTopic;
+import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.internal.v1.GetTrafficResponse;
@@ -53,11 +56,20 @@ final class DescribeRoutes {
                         json.writeStringField("name", topic.getName());
                         ProtoJson.writeField(json, "id", topic.getId());
                         json.writeNumberField("partition_count", topic.getPartitionsCount());
+                        writeKind(json, topic);
                         writeHealth(json, topic);
                         json.writeEndObject();
                     }
                     json.writeEndArray();
                 }));
+    }
+
+    private static void writeKind(JsonGenerator json, Topic topic) throws IOException {
+        Map<String, String> configs = topic.getConfigsMap();
+        json.writeBooleanField("queue", Queues.retainingGroups(configs).contains(topic.getName()));
+        json.writeBooleanField(
+                "compacted", TopicConfigKey.CLEANUP_POLICY.valueIn(configs).contains("compact"));
+        json.writeBooleanField("internal", InternalTopic.named(topic.getName()).isPresent());
     }
 
     private static void writeHealth(JsonGenerator json, Topic topic) throws IOException {

@@ -121,18 +121,19 @@ final class TopicConsumersRoute {
                     long members = group.getMembersList().stream()
                             .filter(this::readsTopic)
                             .count();
-                    return reader(
-                            name,
-                            "CONSUMER",
-                            members,
-                            group.getOffsetsList().stream()
-                                    .filter(offset ->
-                                            offset.getTopic().getName().equals(call.resource()))
-                                    .map(offset ->
-                                            offset.hasLag() ? offset.getLag().getRecords() : -1)
-                                    .toList());
+                    return reader(name, "CONSUMER", members, lags(group));
                 })
                 .toCompletableFuture();
+    }
+
+    private List<Long> lags(GroupDescription group) {
+        Stream<Long> committed = group.getOffsetsList().stream()
+                .filter(offset -> offset.getTopic().getName().equals(call.resource()))
+                .map(offset -> offset.hasLag() ? offset.getLag().getRecords() : -1);
+        Stream<Long> uncommitted = group.getUncommittedList().stream()
+                .filter(partition -> partition.getTopic().getName().equals(call.resource()))
+                .map(partition -> partition.hasLag() ? partition.getLag().getRecords() : -1);
+        return Stream.concat(committed, uncommitted).toList();
     }
 
     private boolean readsTopic(MemberDescription member) {

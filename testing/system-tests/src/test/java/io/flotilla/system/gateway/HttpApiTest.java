@@ -458,10 +458,24 @@ class HttpApiTest {
         try (StubMembers stubs = new StubMembers(List.of(CLUSTER.client(2)), "described")) {
             StubMember member = stubs.join(name, "m");
             Await.until("an assignment", TIMEOUT, () -> member.partitions().contains(0));
+            CLUSTER.admin().deleteRecords(Map.of(new TopicPartition("described", 0), 3L));
+            assertThat(get(2, "/v1/groups/a%2Fb%20c+%25%3F%23%C3%A9%22%0A")
+                            .at("/uncommitted/0/lag/records")
+                            .asInt())
+                    .isEqualTo(7);
+            assertThat(get(2, "/v1/topics/described/consumers")
+                            .at("/groups/0/lag")
+                            .asInt())
+                    .isEqualTo(7);
+            assertThat(get(2, "/v1/topics").get("topics"))
+                    .filteredOn(topic -> topic.get("internal").asBoolean()
+                            && topic.get("compacted").asBoolean())
+                    .anyMatch(topic -> topic.get("name").asText().equals("__consumer_offsets"));
             member.commit(0, 4);
             JsonNode group = get(2, "/v1/groups/a%2Fb%20c+%25%3F%23%C3%A9%22%0A");
             assertThat(group.at("/members/0/assigned/0/topic").asText()).isEqualTo("described");
             assertThat(group.at("/offsets/0/lag/records").asInt()).isEqualTo(6);
+            assertThat(group.get("uncommitted")).isEmpty();
             Awaitility.await()
                     .untilAsserted(() -> assertThat(get(3, "/v1/groups").findValuesAsText("group"))
                             .containsOnlyOnce(name));

@@ -6,13 +6,10 @@ import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.wire.Errors;
-import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.CoordinateRequest;
 import io.flotilla.proto.internal.v1.CoordinateResponse;
-import io.flotilla.proto.v1.CommittedOffsetOrBuilder;
 import io.flotilla.proto.v1.DeleteGroupsRequest;
 import io.flotilla.proto.v1.DeleteGroupsResponse;
 import io.flotilla.proto.v1.DescribeGroupsRequest;
@@ -21,7 +18,6 @@ import io.flotilla.proto.v1.GroupDescription;
 import io.flotilla.proto.v1.GroupResult;
 import io.flotilla.proto.v1.ListGroupsRequest;
 import io.flotilla.proto.v1.ListGroupsResponse;
-import io.flotilla.proto.v1.PartitionLag;
 import io.flotilla.proto.v1.ResetOffsetsRequest;
 import io.flotilla.proto.v1.ResetOffsetsResponse;
 import java.util.LinkedHashMap;
@@ -77,34 +73,10 @@ public final class GroupAdminClient {
                                 .toList(),
                         LocalGroupHandler::failed,
                         GroupDescription::getGroup)
-                .thenCompose(all -> request.getWithLag() ? withLag(all) : CompletableFuture.completedFuture(all))
+                .thenCompose(all ->
+                        request.getWithLag() ? DescribedLag.add(all, lags) : CompletableFuture.completedFuture(all))
                 .thenApply(all ->
                         DescribeGroupsResponse.newBuilder().addAllGroups(all).build());
-    }
-
-    private CompletableFuture<List<GroupDescription>> withLag(List<GroupDescription> groups) {
-        List<PartitionLagClient.PartitionOffset> places = groups.stream()
-                .flatMap(group -> group.getOffsetsList().stream())
-                .map(GroupAdminClient::place)
-                .toList();
-        return lags.of(places)
-                .thenApply(found -> groups.stream()
-                        .map(group -> {
-                            GroupDescription.Builder described = group.toBuilder();
-                            described.getOffsetsBuilderList().forEach(offset -> {
-                                PartitionLag lag = found.get(place(offset));
-                                if (lag != null) {
-                                    offset.setLag(lag);
-                                }
-                            });
-                            return described.build();
-                        })
-                        .toList());
-    }
-
-    private static PartitionLagClient.PartitionOffset place(CommittedOffsetOrBuilder offset) {
-        return new PartitionLagClient.PartitionOffset(
-                new PartitionId(Ids.topic(offset.getTopic().getId()), offset.getPartition()), offset.getOffset());
     }
 
     CompletableFuture<DeleteGroupsResponse> delete(DeleteGroupsRequest request, CallContext caller) {

@@ -90,6 +90,10 @@ record GroupAuthorizer(Authorizer acls) {
                 .clearOffsets()
                 .addAllOffsets(group.getOffsetsList().stream()
                         .filter(offset -> topics.test(offset.getTopic().getName()))
+                        .toList())
+                .clearUncommitted()
+                .addAllUncommitted(group.getUncommittedList().stream()
+                        .filter(partition -> topics.test(partition.getTopic().getName()))
                         .toList());
         for (MemberDescription.Builder member : shown.getMembersBuilderList()) {
             MemberDescription all = member.build();

@@ -51,15 +51,17 @@ public final class PartitionLagClient {
     public CompletableFuture<Map<PartitionOffset, PartitionLag>> of(Collection<PartitionOffset> offsets) {
         return measure(offsets).thenApply(results -> {
             Map<PartitionOffset, PartitionLag> found = new TreeMap<>();
-            results.forEach((at, result) -> found.put(
-                    at,
-                    PartitionLag.newBuilder()
-                            .setLogEndOffset(result.getLogEndOffset())
-                            .setRecords(Math.max(0, result.getLogEndOffset() - at.offset()))
-                            .setAgeMs(result.getAgeMs())
-                            .build()));
+            results.forEach((at, result) -> found.put(at, lag(result, at.offset())));
             return found;
         });
+    }
+
+    static PartitionLag lag(LagResult result, long offset) {
+        return PartitionLag.newBuilder()
+                .setLogEndOffset(result.getLogEndOffset())
+                .setRecords(Math.max(0, result.getLogEndOffset() - offset))
+                .setAgeMs(result.getAgeMs())
+                .build();
     }
 
     /** Never fails: partitions without a responsive leader are omitted. Asks again if a leader moves. */
