@@ -115,6 +115,9 @@ class ClusterOperationsTest {
                     cluster.runOnEachNode(cluster.command("offline-backup.md#restore-the-cluster", "backup restore"));
             check.printedLossSince(Instant.parse(find("backup of (\\S+) are lost", output)));
             cluster.run("scripts/start-cluster.sh");
+            RemoteFixture.expireHeartbeats(folder.resolve("bucket"));
+            assertThat(cluster.run(cluster.command("backup.md#restore-a-checkpoint", "backup adopt")))
+                    .contains("Expiry has resumed");
 
             assertNoDifferences(check);
         }
@@ -131,8 +134,6 @@ class ClusterOperationsTest {
     void checkpointRestoresTheClusterWithoutAnyDiskOrConfigurationFile() throws Exception {
         Path bucket = folder.resolve("bucket");
         String adopt = cluster.command("backup.md#restore-a-checkpoint", "backup adopt");
-        RemoteFixture.expireHeartbeats(bucket);
-        cluster.run(adopt); // the last step of the offline restore
         try (var check = InventoryCheck.begin(cluster.bootstrap(), folder)) {
             RemoteFixture.awaitCheckpoint(bucket);
             cluster.run("scripts/stop-cluster.sh --kill");
