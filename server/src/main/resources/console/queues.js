@@ -37,7 +37,7 @@ export function showQueues(page) {
     ["Dead letters", (row) => known(row.dead_letters) + (!row.isQueue && row.dead_letters ? " in total" : ""), "number"],
     ["Published", (row) => perSecond(row.rates?.[0]), "number"],
     ["Finished", (row) => perSecond(row.rates?.[1]), "number"],
-    ["Workers", (row) => known(row.workers?.length), "number"],
+    ["Workers", (row) => (row.isQueue ? known(row.workers?.length) : "–"), "number"],
   ];
   /** @type {Map<string, RateMeter>} */
   const meters = new Map();

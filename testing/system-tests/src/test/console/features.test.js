@@ -58,7 +58,7 @@ test("a share group shows its depth and dead letters, which are redriven after a
   await open("topics/emails/consumers");
   await row("queue").waitFor();
   await open("queues");
-  await row(/7\d+ (s|min)03 in total$/).waitFor();
+  await row(/7\d+ (s|min)03 in total–––$/).waitFor();
   await page.getByRole("link", { name: MARKUP }).click();
   await stat("Depth, records", "7");
   await stat("Dead-lettered", "3");
