@@ -2,26 +2,41 @@
 # Issues a TLS certificate (EC P-256) for a client or a node, and prints the path of the PEM file with its key and
 # certificate. An existing file is replaced, which rotates the certificate; the old one stays valid until it expires.
 #
-# Usage: make-certificate.sh --secrets DIR (--client NAME | --node ID --host HOST) [--days N] [--new-ca]
+# Usage: make-certificate.sh --secrets DIR (--client NAME | --node ID --host HOST [--alias HOST]...) [--days N] [--new-ca]
 #
 #   --secrets DIR  directory of the certificate authority (ca.key, ca.pem), which is created if there is none. For a cluster,
 #                  the folder that start-cluster.sh prints as "secrets"
 #   --client NAME  write DIR/NAME.pem for the principal User:CN=NAME, and DIR/NAME.properties for --command-config
 #   --node ID      write DIR/node-ID.pem; to use it, copy it to node.pem in the node's directory
 #   --host HOST    the name or IP address at which clients and other nodes reach the node
+#   --alias HOST   a further name or IP address of the node, such as that of a load balancer
 #   --days N       validity in days (default 365); a negative number gives an expired certificate
 #   --new-ca       create a CA in a local cluster's default folder even though a cluster of --hosts has one on this machine
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-secrets='' client='' node='' host='' days=365 new_ca=false
+# subject_name OPTION HOST
+subject_name() {
+  if [ "$2" = 127.0.0.1 ] || [ "$2" = localhost ]; then
+    printf IP:127.0.0.1,DNS:localhost
+  elif [[ $2 =~ ^([0-9]+(\.[0-9]+){3}|[0-9A-Fa-f:]*:[0-9A-Fa-f:.]*)$ ]]; then
+    printf IP:%s "$2"
+  elif [[ $2 =~ ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$ ]]; then
+    printf DNS:%s "$2"
+  else
+    die "$1 $2: must be a host name or an IP address"
+  fi
+}
+
+secrets='' client='' node='' host='' aliases=() days=365 new_ca=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --secrets) secrets=${2:?--secrets needs a directory}; shift 2 ;;
     --client) client=${2:?--client needs a name}; shift 2 ;;
     --node) node=${2:?--node needs a number}; shift 2 ;;
     --host) host=${2:?--host needs a name or an address}; shift 2 ;;
+    --alias) aliases+=("${2:?--alias needs a name or an address}"); shift 2 ;;
     --days) days=${2:?--days needs a number}; shift 2 ;;
     --new-ca) new_ca=true; shift ;;
     -h | --help) usage_of "$0"; exit 0 ;;
@@ -30,22 +45,15 @@ while [ $# -gt 0 ]; do
 done
 [ -n "$secrets" ] || die "--secrets DIR is required; see --help"
 [[ $days =~ ^-?[1-9][0-9]{0,4}$ ]] || die "--days $days: must be a number of days, other than 0 and of at most 5 digits"
-if [ -n "$client" ] && [ -z "$node$host" ]; then
+if [ -n "$client" ] && [ -z "$node$host${aliases[*]}" ]; then
   [[ $client =~ ^[A-Za-z0-9][A-Za-z0-9._@-]{0,63}$ ]] ||
     die "--client $client: must be at most 64 letters, digits and . _ @ -, and begin with a letter or digit"
   [[ ! ${client,,} =~ ^(ca|client|node-[0-9]+)$ ]] || die "--client $client: reserved for the cluster's files; choose another name"
   name=$client subject=/CN=$client extensions=extendedKeyUsage=clientAuth
 elif [ -z "$client" ] && [ -n "$node" ] && [ -n "$host" ]; then
   [[ $node =~ ^(0|[1-9][0-9]{0,9})$ ]] || die "--node $node: must be a node id"
-  if [ "$host" = 127.0.0.1 ] || [ "$host" = localhost ]; then
-    names=IP:127.0.0.1,DNS:localhost
-  elif [[ $host =~ ^([0-9]+(\.[0-9]+){3}|[0-9A-Fa-f:]*:[0-9A-Fa-f:.]*)$ ]]; then
-    names=IP:$host
-  elif [[ $host =~ ^[A-Za-z0-9]([A-Za-z0-9._-]*[A-Za-z0-9])?$ ]]; then
-    names=DNS:$host
-  else
-    die "--host $host: must be a host name or an IP address"
-  fi
+  names=$(subject_name --host "$host")
+  for alias in "${aliases[@]}"; do names+=,$(subject_name --alias "$alias"); done
   name=node-$node subject=/OU=flotilla-node/CN=node-$node
   extensions=extendedKeyUsage=serverAuth,clientAuth$'\n'subjectAltName=$names
 else

@@ -286,6 +286,18 @@ class NodeFoldersTest {
                 .isZero();
     }
 
+    @Test
+    void certificateHasTheAliasesOfItsNode() throws Exception {
+        String make =
+                Shell.SCRIPTS + "/make-certificate.sh --new-ca --secrets " + folder + " --node 1 --host a --alias ";
+
+        Shell.Run issued = Shell.run(
+                Map.of(), "openssl x509 -noout -ext subjectAltName -in $(" + make + "balancer --alias 127.0.0.2)");
+
+        assertThat(issued.output()).contains("DNS:a, DNS:balancer, IP Address:127.0.0.2");
+        assertThat(Shell.run(Map.of(), make + "b,c").output()).contains("--alias b,c: must be a host name");
+    }
+
     /** Starts a process that has a node's arguments. */
     private Process startByHand(Path node) throws IOException {
         Path launcher = Files.writeString(Files.createTempFile(folder, "flotilla", ""), "#!/bin/bash\nread -r\n");
