@@ -141,14 +141,23 @@ fetch_flink() {
     dependency:copy-dependencies -DoutputDirectory="$PWD/target/flink"
 }
 
-# Unpacked, not installed: the packages' own scripts would look up a realm in DNS, and start system services.
-fetch_kdc() (
-  [ ! -d target/kdc ] || return 0
-  rm -rf target/kdc.tmp && mkdir -p target/kdc.tmp && cd target/kdc.tmp &&
-    apt-get download -qq krb5-kdc krb5-admin-server krb5-user || return
+# unpack_debian FOLDER PACKAGE...: into target/FOLDER. Not installed, because the packages' own scripts would start system services,
+# and those of Kerberos would look up a realm in DNS.
+unpack_debian() (
+  local folder=$1 package
+  shift
+  [ ! -d "target/$folder" ] || return 0
+  rm -rf "target/$folder.tmp" && mkdir -p "target/$folder.tmp" && cd "target/$folder.tmp" && apt-get download -qq "$@" || return
   for package in *.deb; do dpkg-deb -x "$package" . || return; done
-  mv ../kdc.tmp ../kdc
+  mv "../$folder.tmp" "../$folder"
 )
+
+fetch_kdc() { unpack_debian kdc krb5-kdc krb5-admin-server krb5-user; }
+
+fetch_proxies() {
+  runs_class LibraryNetworkTest || runs_class LibraryBalancerTest || runs_class LibraryFaultsBehind || return 0
+  unpack_debian proxies nginx haproxy liblua5.3-0 libopentracing-c-wrapper0 libopentracing1
+}
 
 install_tools() {
   local packages=(shellcheck libc-l10n)
@@ -160,6 +169,7 @@ install_tools() {
     if $containers; then packages+=(curl debootstrap debian-archive-keyring e2fsprogs iptables libfaketime xfsprogs); fi
     (ensure_debian_packages "${packages[@]}") || say "could not install ${packages[*]}"
     if $full; then fetch_kdc || say "could not download the Kerberos KDC"; fi
+    if $full; then fetch_proxies || say "could not download nginx and HAProxy"; fi
   fi
   ! $full || fetch_seaweedfs || say "could not install SeaweedFS with micromamba"
   ! $full || fetch_minio || say "could not install MinIO with micromamba"

@@ -1,28 +1,21 @@
-import { X509Certificate, createPrivateKey, randomBytes, randomInt } from "node:crypto";
+import { X509Certificate, createPrivateKey, randomInt } from "node:crypto";
 import { readFileSync } from "node:fs";
 import * as grpc from "@grpc/grpc-js";
-import { CONNECTION_FAILED, FlotillaError, checkOptions, closed, fromStatus, known } from "./errors.js";
-import { newStop, onAbort, sleep } from "./timing.js";
-import { method, type Method } from "./wire.js";
+import { Addresses } from "./addresses.js";
+import { Broker, CONNECT_MS, PROBE_MS, Patience, Silence, type Send } from "./broker.js";
+import { CONNECTION_FAILED, FlotillaError, checkOptions, closed, isUnanswered, known } from "./errors.js";
+import { newStop, sleep } from "./timing.js";
+import type { Method } from "./wire.js";
 
 export const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
 
-/** Longer than a broker retries by itself. */
-const ATTEMPT_MS = 35_000;
-const CONNECT_MS = 5_000;
+/** With the patience of a connection, longer than a broker retries by itself. */
+const ATTEMPT_MS = 25_000;
 const WARNING_INTERVAL_MS = 10_000;
-const CHANNEL_OPTIONS = {
-  "grpc.max_receive_message_length": -1,
-  "grpc-node.flow_control_window": 4 << 20,
-  // These detect a frozen broker.
-  "grpc.keepalive_time_ms": 2_000,
-  "grpc.keepalive_timeout_ms": 5_000,
-  // A new channel must not inherit the backoff of the one that it replaces.
-  "grpc.use_local_subchannel_pool": 1,
-  "grpc.enable_retries": 0,
-  "grpc.enable_channelz": 0,
-  "grpc.service_config_disable_resolution": 1,
-};
+/** Limits the handshakes that a cluster gets while it responds with errors. */
+const CONNECTION_MS_MIN = 500;
+/** A connection carries 128 calls through nginx, and further ones would wait for these to end. */
+const LASTING_CALLS_MAX = 100;
 
 export interface ConnectOptions {
   user?: string;
@@ -51,12 +44,7 @@ export interface Activity {
   drain(timeoutMs: number): Promise<boolean>;
 }
 
-export interface Broker {
-  address: string;
-  client: grpc.Client;
-}
-
-/** Sends every call to one broker, and moves to the next address after a failure. */
+/** Sends every call to one broker, and opens a connection to the next address after a failure. */
 export class Connection {
   readonly closed = newStop();
   readonly activities = new Set<Activity>();
@@ -64,16 +52,19 @@ export class Connection {
   grantsLeases = true;
   readonly retryTimeoutMs: number;
   readonly credentials: grpc.ChannelCredentials;
-  readonly #addresses: string[];
+  readonly #addresses: Addresses;
   readonly #options: ConnectOptions;
-  readonly #brokers = new Map<string, Broker>();
-  #index: number;
+  /** Every open channel. One that is no longer current stays open until its calls have ended. */
+  readonly #brokers = new Set<Broker>();
+  readonly #patience = new Patience();
+  #current?: Broker;
+  #turn: number;
   #warnedAt = -Infinity;
 
   constructor(addresses: string | string[], options: ConnectOptions) {
     checkOptions(options, OPTIONS.split(" "));
-    this.#addresses = parse(addresses);
-    this.#index = randomInt(this.#addresses.length);
+    this.#addresses = new Addresses(addresses);
+    this.#turn = randomInt(this.#addresses.length);
     this.#options = options;
     this.credentials = credentials(options);
     this.retryTimeoutMs = Number(options.retryTimeoutMs) || Infinity;
@@ -83,32 +74,68 @@ export class Connection {
   async verify(): Promise<void> {
     const deadline = performance.now() + (Number(this.#options.connectTimeoutMs) || CONNECT_MS);
     const failures = new Map<string, string>();
+    let proxied = false;
     for (let attempts = 0; attempts < this.#addresses.length || performance.now() < deadline; attempts++) {
       await sleep(attempts < this.#addresses.length ? 0 : 500);
       const broker = this.broker();
       try {
-        // Without a topic, the response would list all.
-        await this.attempt(method("MetadataService", "Describe"), { topics: [{ id: randomBytes(16) }] }, 10_000);
+        await broker.describe(await this.metadata(), 10_000);
         return;
       } catch (error) {
         if (!known(error).retriable) throw error;
+        this.#leave(broker);
         failures.set(broker.address, known(error).message);
+        proxied ||= broker.target.proxied;
       }
     }
-    const advice = usesTls(this.#options) ? "the certificates of both sides" : "whether it needs TLS (the option ca)";
+    let advice = usesTls(this.#options) ? "the certificates of both sides" : "whether it needs TLS (the option ca)";
+    if (proxied) advice = "whether the proxy can reach them; to bypass it, add their hosts to no_proxy";
     const message = `cannot connect; check the cluster's addresses, and ${advice}. `;
     throw new FlotillaError(CONNECTION_FAILED, message + [...failures.values()].join("; "), true);
   }
 
   broker(): Broker {
+    if (this.#current && this.#current.lasting < LASTING_CALLS_MAX) return this.#current;
+    return this.#use(this.#connect(this.#turn));
+  }
+
+  #connect(turn: number): Broker {
     if (this.closed.signal.aborted) throw closed();
-    const address = this.#addresses[this.#index];
-    let broker = this.#brokers.get(address);
-    if (!broker) {
-      broker = { address, client: new grpc.Client(`dns:${address}`, this.credentials, CHANNEL_OPTIONS) };
-      this.#brokers.set(address, broker);
-    }
+    const broker = new Broker(this.#addresses.target(turn), turn, this.credentials);
+    this.#brokers.add(broker);
+    broker.closed.addEventListener("abort", () => this.#brokers.delete(broker));
     return broker;
+  }
+
+  #use(broker: Broker): Broker {
+    [this.#current, this.#turn] = [broker, broker.turn];
+    void this.#watch(broker).catch(known);
+    return broker;
+  }
+
+  /** Later calls use a new connection, which a load balancer can send to another broker. */
+  #leave(broker: Broker): void {
+    if (this.#current === broker) [this.#current, this.#turn] = [undefined, broker.turn + 1];
+  }
+
+  async #watch(broker: Broker): Promise<void> {
+    while (await sleep(broker.heardAt + PROBE_MS - performance.now(), broker.closed, false)) {
+      if (performance.now() < broker.heardAt + PROBE_MS) continue;
+      if (broker.calls.size > 0) await this.#examine(broker);
+      else if (broker === this.#current) broker.heardAt = performance.now();
+      else broker.close();
+    }
+  }
+
+  async #examine(broker: Broker): Promise<void> {
+    const silence = new Silence(broker, (turn) => this.#connect(turn), () => this.metadata(), this.#patience);
+    let kept: Broker | undefined;
+    if (await silence.isFatal()) {
+      if (silence.witness && (this.#current ?? broker) === broker) kept = this.#use(silence.witness);
+      this.#leave(broker);
+      broker.close(`no response for ${(silence.ms / 1_000).toFixed(1)} s`);
+    }
+    silence.close(kept);
   }
 
   async metadata(): Promise<grpc.Metadata> {
@@ -127,39 +154,21 @@ export class Connection {
     return metadata;
   }
 
-  /** Cancels a call if the client closes, or if its broker does not complete the handshake, as a frozen one. */
-  supervise(broker: Broker, call: grpc.ClientUnaryCall, stop?: AbortSignal): void {
-    const isReady = () => broker.client.getChannel().getConnectivityState(false) === grpc.connectivityState.READY;
-    const timer = isReady() ? undefined : setTimeout(() => isReady() || call.cancel(), CONNECT_MS);
-    const listeners = [this.closed.signal, stop].map((signal) => onAbort(signal, () => call.cancel()));
-    call.once("status", () => {
-      clearTimeout(timer);
-      listeners.forEach((remove) => remove());
-    });
-  }
-
+  /** The broker's other calls go on: a proxy may have cut only this one. */
   onFailure(broker: Broker, error: FlotillaError): FlotillaError {
-    if (error.retriable && this.#brokers.get(broker.address) === broker) {
-      if (this.#addresses[this.#index] === broker.address) this.#index = (this.#index + 1) % this.#addresses.length;
-      if (error.reason === CONNECTION_FAILED) {
-        this.#brokers.delete(broker.address);
-        broker.client.close();
-      }
-    }
+    const ageMs = performance.now() - broker.openedAt;
+    if (error.retriable && (isUnanswered(error) || ageMs >= CONNECTION_MS_MIN)) this.#leave(broker);
     return error;
   }
 
-  async attempt<Q, R>(rpc: Method<Q, R>, request: Q, timeoutMs: number, options: CallOptions<R> = {}): Promise<R> {
+  async attempt<Q, R>(rpc: Method<Q, R>, request: Q, limit: number | Retry, options: CallOptions<R> = {}): Promise<R> {
     const metadata = await this.metadata();
     const broker = this.broker();
-    const { path, requestSerialize: encode, responseDeserialize: decode } = rpc;
-    const limit = { deadline: Date.now() + Math.ceil(timeoutMs) };
+    const timeoutMs = (bytes: number) => typeof limit === "number"
+      ? limit
+      : Math.min(options.attemptMs ?? ATTEMPT_MS + this.#patience.ms(broker, bytes), limit.leftMs());
     try {
-      const response = await new Promise<R>((resolve, reject) => {
-        const call = broker.client.makeUnaryRequest(path, encode, decode, request, metadata, limit, (error, value) =>
-          error ? reject(fromStatus(error, broker.address)) : resolve(value as R));
-        this.supervise(broker, call, options.cancel);
-      });
+      const response = await broker.send(rpc, request, metadata, timeoutMs, options);
       options.check?.(response);
       return response;
     } catch (error) {
@@ -172,7 +181,7 @@ export class Connection {
     const retry = options.retry ?? new Retry(this, this.retryTimeoutMs);
     for (;;) {
       try {
-        return await this.attempt(rpc, request, Math.min(options.attemptMs ?? ATTEMPT_MS, retry.leftMs()), options);
+        return await this.attempt(rpc, request, retry, options);
       } catch (error) {
         await retry.backOff(known(error));
       }
@@ -192,15 +201,14 @@ export class Connection {
 
   close(): void {
     this.closed.abort();
-    this.#brokers.forEach((broker) => broker.client.close());
-    this.#brokers.clear();
+    this.#current = undefined;
+    this.#brokers.forEach((broker) => broker.close());
   }
 }
 
-interface CallOptions<R> {
+interface CallOptions<R> extends Send {
   retry?: Retry;
   attemptMs?: number;
-  cancel?: AbortSignal;
   /** Throws the error that a response holds. */
   check?: (response: R) => void;
 }
@@ -231,17 +239,6 @@ export class Retry {
     if (!error.retriable || delayMs >= this.leftMs() || !(await sleep(delayMs, this.stop))) throw error;
     this.connection.warnOfRetry(error);
   }
-}
-
-function parse(addresses: string | string[]): string[] {
-  const parsed = String(addresses).replace(/[,\s]+$/, "").split(",").map((address) => address.trim());
-  for (const address of parsed) {
-    const port = Number(/^(?:[\w.-]+|\[[\w:.%]+\]):(\d+)$/.exec(address)?.[1]);
-    if (!(port > 0 && port < 65536)) {
-      throw new FlotillaError("INVALID_CONFIG", `address '${address}' is not HOST:PORT, such as localhost:9092`);
-    }
-  }
-  return [...new Set(parsed)];
 }
 
 function usesTls({ tls, ca, cert, user, token }: ConnectOptions): boolean {

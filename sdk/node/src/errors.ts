@@ -2,9 +2,24 @@ import { status, type ServiceError } from "@grpc/grpc-js";
 import type { ErrorMessage } from "./wire.js";
 
 export const CONNECTION_FAILED = "NETWORK_EXCEPTION";
+export const REFUSED = "REQUEST_REFUSED";
 
 /** Without the broker's trailers, these statuses mean that the connection has failed. */
 const BROKEN = [status.UNAVAILABLE, status.CANCELLED, status.INTERNAL, status.UNKNOWN];
+/** What grpc-js reports if a peer closes a connection or a stream with ENHANCE_YOUR_CALM. */
+const CALMED = "Bandwidth exhausted";
+
+/** gRPC maps most HTTP statuses to UNKNOWN, so only its text tells them apart. */
+const HTTP_STATUS = /HTTP status code (\d{3})/;
+const TRANSIENT_HTTP_STATUSES = [408, 421, 425, 429, 499];
+const REFUSALS: Record<number, [string, string]> = {
+  400: [REFUSED, "see the proxy's log"],
+  401: ["UNAUTHENTICATED", "the proxy needs another login"],
+  403: ["PERMISSION_DENIED", "see the proxy's rules"],
+  404: ["UNIMPLEMENTED", "the proxy must route /flotilla.v1.* to the brokers"],
+  413: ["MESSAGE_TOO_LARGE", "raise the proxy's limit for a request body, such as nginx's client_max_body_size"],
+  431: [REFUSED, "its headers are too large; shorten the token or the client id, or raise the proxy's limit"],
+};
 
 /** A failed request. */
 export class FlotillaError extends Error {
@@ -48,8 +63,17 @@ export function fromStatus({ code, details, metadata }: ServiceError, address: s
   } else if (code === status.DEADLINE_EXCEEDED) {
     return new FlotillaError("REQUEST_TIMED_OUT", `${address}: ${details}`, true, true);
   }
-  const broken = BROKEN.includes(code);
+  const http = Number(HTTP_STATUS.exec(details)?.[1]);
+  if (((http >= 300 && http < 500) || http === 501 || http === 505) && !TRANSIENT_HTTP_STATUSES.includes(http)) {
+    const [refusal, remedy] = REFUSALS[http] ?? REFUSALS[400];
+    return new FlotillaError(refusal, `${address} refused the request with HTTP ${http}: ${remedy}`);
+  }
+  const broken = BROKEN.includes(code) || details.startsWith(CALMED);
   return new FlotillaError(broken ? CONNECTION_FAILED : status[code], `${address}: ${details}`, broken, true);
+}
+
+export function isUnanswered(error: FlotillaError): boolean {
+  return error.reason === CONNECTION_FAILED || error.reason === "REQUEST_TIMED_OUT";
 }
 
 /** JavaScript would ignore a misspelt option, and protobuf would wrap or round a number. */

@@ -118,7 +118,8 @@ export class Lock {
         const waitMs = timeoutMs === Infinity ? undefined : leftMs();
         const request = { name, lease: String(lease.id), value, waitMs, requestId: randomUUID() };
         const retry = new Retry(connection, leftMs() + ttlMs, lease.lost);
-        const { lock } = await connection.call(kv.Lock, request, { retry, attemptMs: Infinity, cancel: lease.lost });
+        const waiting = { retry, attemptMs: Infinity, cancel: lease.lost, lasting: true };
+        const { lock } = await connection.call(kv.Lock, request, waiting);
         if (lock && lease.held) return new Lock(name, BigInt(lock.token), lease);
       } catch (error) {
         if (!known(error).retriable && known(error).reason !== "LEASE_NOT_FOUND") throw error;

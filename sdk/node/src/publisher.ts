@@ -10,7 +10,7 @@ const REQUEST_BYTES = 1 << 20;
 const RECORD_OVERHEAD_BYTES = 200;
 const SEQUENCE_MAX = 2 ** 32 - 1;
 /** One such record makes the broker reject its whole request. */
-const RECORD_ERRORS = ["INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE"];
+const RECORD_ERRORS = ["INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE", "REQUEST_REFUSED"];
 
 type Response = ResponseOf<typeof streams.Publish>;
 type Result = Response["results"][number];
@@ -141,7 +141,8 @@ export class Publisher {
       const error = known(thrown);
       // The topic was created again, or its max.message.bytes was lowered.
       const outdated = reusesToken && error.message.includes("producer_token");
-      if (outdated) topic.token = "";
+      // If a proxy refuses every request, asking for a new token ends the splitting.
+      if (outdated || error.reason === "REQUEST_REFUSED") topic.token = "";
       if (error.maybeApplied) return outcomes.results(error, true);
       if (outdated) return this.#send(topic, records, deadline);
       if (records.length === 1 || !(RECORD_ERRORS.includes(error.reason) || /has no partition/.test(error.message))) {

@@ -1,11 +1,12 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { status, type ClientDuplexStream, type Metadata, type ServiceError } from "@grpc/grpc-js";
 import { Retry, type Activity, type Connection } from "./connection.js";
-import { FlotillaError, fromStatus, known } from "./errors.js";
+import { FlotillaError, known } from "./errors.js";
 import { Deferred, newStop, onAbort, settles } from "./timing.js";
 import type { Method } from "./wire.js";
 
 const READ_AHEAD_RESPONSES = 8;
+const KEEPALIVE_MS = 5_000;
 const LEAVE_MS = 10_000;
 const PROGRESS_MS = 500;
 
@@ -25,6 +26,8 @@ export class Stream<Q, R> {
   #changed = new Deferred();
   #ended = false;
   #cancelled = false;
+  #sentAt = performance.now();
+  #deliveredAt?: number;
 
   /** @param isDelivery is set for a stream whose responses are acknowledged; the others are dropped */
   constructor(
@@ -37,9 +40,11 @@ export class Stream<Q, R> {
     const broker = connection.broker();
     const call = broker.client.makeBidiStreamRequest(rpc.path, rpc.requestSerialize, rpc.responseDeserialize, metadata);
     this.#call = call;
-    connection.supervise(broker, call);
+    broker.track(call, 0, true);
     call.on("data", (response: R) => {
       this.established = true;
+      broker.heardAt = performance.now();
+      if (isDelivery) this.#keepAlive(response as { records: unknown[] });
       if (this.#ended || isDelivery?.(response) === false) return;
       if (this.#responses.push(response) >= READ_AHEAD_RESPONSES) call.pause();
       this.#changed.resolve();
@@ -47,7 +52,7 @@ export class Stream<Q, R> {
     call.on("error", () => {}); // The status follows.
     call.on("status", (result) => {
       if (result.code !== status.OK && !this.#cancelled) {
-        this.error = connection.onFailure(broker, fromStatus(result as ServiceError, broker.address));
+        this.error = connection.onFailure(broker, broker.toError(result as ServiceError));
         this.interrupt();
       }
       this.#status.resolve();
@@ -57,7 +62,16 @@ export class Stream<Q, R> {
     if (!isDelivery) call.end();
   }
 
+  /** Answers the broker's keepalives, since a proxy also ends a call whose client is silent. */
+  #keepAlive({ records }: { records: unknown[] }): void {
+    if (records.length > 0) this.#deliveredAt ??= performance.now();
+    // Before the first acknowledgement, an empty one would ask the broker for more records.
+    const acknowledged = (this.#deliveredAt ?? 0) <= this.#sentAt;
+    if (acknowledged && performance.now() - this.#sentAt > KEEPALIVE_MS) this.send({ ack: 0 } as Q);
+  }
+
   send(request: Q): void {
+    this.#sentAt = performance.now();
     if (this.#call.writable) this.#call.write(request);
   }
 

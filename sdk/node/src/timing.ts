@@ -22,9 +22,9 @@ export function onAbort(signal: AbortSignal | undefined, listener: () => void): 
   return () => signal?.removeEventListener("abort", listener);
 }
 
-/** Resolves to false if the signal is aborted first. */
-export function sleep(ms: number, signal?: AbortSignal): Promise<boolean> {
-  return delay(Math.max(0, Math.min(ms, TIMER_MS_MAX)), true, { signal }).catch(() => false);
+/** Resolves to false if the signal is aborted first. Without `ref`, it does not keep the process running. */
+export function sleep(ms: number, signal?: AbortSignal, ref = true): Promise<boolean> {
+  return delay(Math.max(0, Math.min(ms, TIMER_MS_MAX)), true, { signal, ref }).catch(() => false);
 }
 
 /** Resolves to whether the promise has settled in time. */

@@ -1,4 +1,4 @@
-"""Sends every call to one broker, and moves to the next address after a failure."""
+"""Sends every call to one broker, and opens a connection to the next address after a failure."""
 
 import base64
 import itertools
@@ -6,46 +6,34 @@ import logging
 import math
 import os
 import random
-import re
 import ssl
 import threading
 import time
 from collections.abc import Callable, Sequence
+from concurrent.futures import Future, wait
+from contextlib import suppress
 from pathlib import Path
 from typing import Any, ClassVar, TypedDict, TypeVar
 
 import grpc
 
 from . import _errors
+from ._addresses import Addresses
+from ._broker import MESSAGE_BYTES_MAX as MESSAGE_BYTES_MAX
+from ._broker import PROBE_SECONDS, Broker, Patience, Silence
 from ._errors import Error
-from .v1.admin_pb2_grpc import AdminServiceStub
-from .v1.kv_pb2_grpc import KvServiceStub
-from .v1.log_pb2 import TopicRef
-from .v1.metadata_pb2 import MetadataServiceDescribeRequest
-from .v1.metadata_pb2_grpc import MetadataServiceStub
-from .v1.queues_pb2_grpc import QueuesServiceStub
-from .v1.stream_pb2_grpc import StreamServiceStub
+from ._threads import spawn
 
 T = TypeVar("T")
 log = logging.getLogger("flotilla")
 
-MESSAGE_BYTES_MAX = 2**31 - 1
-# Longer than a broker retries by itself.
-_ATTEMPT_SECONDS = 35.0
+# With the patience of a connection, longer than a broker retries by itself.
+_ATTEMPT_SECONDS = 25.0
 _WARNING_INTERVAL_SECONDS = 10
-_SERVICES: list[Any] = [AdminServiceStub, KvServiceStub, MetadataServiceStub, QueuesServiceStub, StreamServiceStub]
-_CHANNEL_OPTIONS = [
-    ("grpc.max_receive_message_length", MESSAGE_BYTES_MAX),
-    # These detect a frozen broker. Despite its name, the last one is the timeout for connecting.
-    ("grpc.keepalive_time_ms", 2_000),
-    ("grpc.keepalive_timeout_ms", 5_000),
-    ("grpc.http2.ping_timeout_ms", 5_000),
-    ("grpc.http2.max_pings_without_data", 0),
-    ("grpc.min_reconnect_backoff_ms", 5_000),
-    # A new channel must not inherit the backoff of the one that it replaces.
-    ("grpc.use_local_subchannel_pool", 1),
-    ("grpc.enable_retries", 0),
-]
+# Limits the handshakes that a cluster gets while it responds with errors.
+_CONNECTION_SECONDS_MIN = 0.5
+# A connection carries 128 calls through nginx, and further ones would wait for these to end.
+_LASTING_CALLS_MAX = 100
 
 
 class Options(TypedDict, total=False):
@@ -64,19 +52,6 @@ class Options(TypedDict, total=False):
     buffer_bytes: int | None
 
 
-class Broker:
-    """The channel to one address."""
-
-    def __init__(self, address: str, credentials: Any) -> None:
-        self.address = address
-        self.channel = (
-            grpc.secure_channel(f"dns:///{address}", credentials, _CHANNEL_OPTIONS)
-            if credentials
-            else grpc.insecure_channel(f"dns:///{address}", _CHANNEL_OPTIONS)
-        )
-        self.methods = {name: call for stub in _SERVICES for name, call in vars(stub(self.channel)).items()}
-
-
 class Connection:
     """Thread-safe."""
 
@@ -85,12 +60,16 @@ class Connection:
     def __init__(self, addresses: str | Sequence[str], options: Options) -> None:
         if unknown := options.keys() - Options.__optional_keys__:
             raise TypeError(f"unknown option {min(unknown)!r}; use one of {sorted(Options.__optional_keys__)}")
-        self._addresses = _parse(addresses)
+        self._addresses = Addresses(addresses)
         self._options = options
         self._credentials = _credentials(options)
-        self._brokers: dict[str, Broker] = {}
-        self._index = random.randrange(len(self._addresses))
-        self._lock = threading.Lock()
+        self._current: Broker | None = None
+        # Every open channel. One that is no longer current stays open until its calls have ended.
+        self._brokers: set[Broker] = set()
+        self._watchdogs: set[Future[None]] = set()
+        self._turn = random.randrange(len(self._addresses))
+        self._patience = Patience()
+        self._lock = threading.RLock()  # A signal handler may close the client.
         self._warned_at = -math.inf
         self.pid = os.getpid()
         self.retry_timeout = options.get("retry_timeout") or math.inf
@@ -105,22 +84,25 @@ class Connection:
         """Tries every address at least once. Later calls retry for much longer, which would hide a wrong address."""
         deadline = time.monotonic() + (self._options.get("connect_timeout") or 5)
         failures: dict[str, str] = {}
-        # Without a topic, the response would list all.
-        request = MetadataServiceDescribeRequest(topics=[TopicRef(id=os.urandom(16))])
+        proxied = False
         for attempts in itertools.count():
             if attempts >= len(self._addresses):
                 if time.monotonic() >= deadline:
                     break
                 time.sleep(0.5)
-            address = self._addresses[self._index]
+            broker = self.broker()
             try:
-                self.attempt("Describe", request, 10)
+                broker.describe(self.metadata(), 10)
                 return
             except Error as error:
                 if not error.retriable:
                     raise
-                failures[address] = error.message
+                self._leave(broker)
+                failures[broker.target.address] = error.message
+                proxied |= bool(broker.target.proxy)
         advice = "the certificates of both sides" if self._credentials else "whether it needs TLS (ca=...)"
+        if proxied:
+            advice = "whether the proxy can reach them; to bypass it, add their hosts to no_proxy"
         message = f"cannot connect; check the cluster's addresses, and {advice}. " + "; ".join(failures.values())
         raise Error(_errors.CONNECTION_FAILED, message, retriable=True)
 
@@ -134,10 +116,55 @@ class Connection:
         with self._lock:
             if self.closed.is_set():
                 raise _errors.closed()
-            address = self._addresses[self._index]
-            if address not in self._brokers:
-                self._brokers[address] = Broker(address, self._credentials)
-            return self._brokers[address]
+            if self._current and len(self._current.lasting) < _LASTING_CALLS_MAX:
+                return self._current
+            return self._use(self._connect(self._turn))
+
+    def _connect(self, turn: int) -> Broker:
+        with self._lock:
+            if self.closed.is_set():
+                raise _errors.closed()
+            broker = Broker(self._addresses.target(turn), turn, self._credentials)
+            self._brokers = {broker, *(other for other in self._brokers if not other.closed.is_set())}
+            return broker
+
+    def _use(self, broker: Broker) -> Broker:
+        self._current, self._turn = broker, broker.turn
+        with suppress(RuntimeError):  # The interpreter is exiting.
+            watchdog = spawn(lambda: self._watch(broker))
+            self._watchdogs.add(watchdog)
+            watchdog.add_done_callback(self._watchdogs.discard)
+        return broker
+
+    def _leave(self, broker: Broker) -> None:
+        """Later calls use a new connection, which a load balancer can send to another broker."""
+        with self._lock:
+            if self._current is broker:
+                self._current, self._turn = None, broker.turn + 1
+
+    def _watch(self, broker: Broker) -> None:
+        while not broker.closed.wait(broker.heard_at + PROBE_SECONDS - time.monotonic()):
+            if time.monotonic() < broker.heard_at + PROBE_SECONDS:
+                continue
+            if broker.calls:
+                self._examine(broker)
+            elif broker is self._current:
+                broker.heard_at = time.monotonic()
+            else:
+                broker.close()
+
+    def _examine(self, broker: Broker) -> None:
+        silence = Silence(broker, self._connect, self.metadata, self._patience)
+        kept = None
+        try:
+            if silence.is_fatal():
+                with self._lock:
+                    if (witness := silence.witness) and self._current in (broker, None):
+                        kept = self._use(witness)
+                    self._leave(broker)
+                broker.close(f"no response for {silence.seconds:.1f} s")
+        finally:
+            silence.close(kept)
 
     def metadata(self) -> list[tuple[str, str | bytes]]:
         options = self._options
@@ -154,35 +181,29 @@ class Connection:
             metadata.append(("authorization", f"Basic {login.decode()}"))
         return metadata
 
-    def guard(self, broker: Broker, call: Callable[[], T]) -> T:
-        """Runs a call on the broker's channel, and converts its failure."""
+    def guard(self, broker: Broker, call: Callable[[], T], size: int = 0, lasting: bool = False) -> T:
+        """Runs a call on the broker's channel, and converts its failure. `size` is that of its request."""
         try:
-            return call()
-        except grpc.RpcError as failure:
-            error = _errors.from_call(failure, broker.address)
-        except ValueError:
-            if self._brokers.get(broker.address) is broker:
-                raise
-            error = Error(_errors.CONNECTION_FAILED, f"{broker.address}: the connection was closed", retriable=True)
-        self.on_failure(broker, error)
-        raise error
+            result: T = broker.run(call, size, lasting)
+            return result
+        except Error as error:
+            self.on_failure(broker, error)
+            raise
 
     def on_failure(self, broker: Broker, error: Error) -> None:
-        with self._lock:
-            if not error.retriable or self._brokers.get(broker.address) is not broker:
-                return
-            if self._addresses[self._index] == broker.address:
-                self._index = (self._index + 1) % len(self._addresses)
-            if error.reason != _errors.CONNECTION_FAILED:
-                return
-            # gRPC reconnects only while a thread waits on the channel, so a new one is faster.
-            del self._brokers[broker.address]
-        broker.channel.close()
+        """The broker's other calls go on: a proxy may have cut only this one."""
+        age = time.monotonic() - broker.opened_at
+        if error.retriable and (_errors.is_unanswered(error) or age >= _CONNECTION_SECONDS_MIN):
+            self._leave(broker)
 
-    def attempt(self, method: str, request: object, timeout: float, broker: Broker | None = None) -> Any:
-        target = broker or self.broker()
-        limit = None if timeout == math.inf else timeout
-        return self.guard(target, lambda: target.methods[method](request, timeout=limit, metadata=self.metadata()))
+    def attempt(self, method: str, request: Any, timeout: "float | Retry", broker: Broker | None = None) -> Any:
+        target, size = broker or self.broker(), request.ByteSize()
+        if isinstance(timeout, Retry):
+            timeout = timeout.attempt_seconds(self._patience.seconds(target, size))
+        limit, metadata, send = None if timeout == math.inf else timeout, self.metadata(), target.methods[method]
+        response = self.guard(target, lambda: send(request, timeout=limit, metadata=metadata), size, method == "Lock")
+        target.heard_at = time.monotonic()
+        return response
 
     def call(
         self,
@@ -197,7 +218,7 @@ class Connection:
             broker = None
             try:
                 broker = self.broker()
-                response = self.attempt(method, request, retry.attempt_seconds(), broker)
+                response = self.attempt(method, request, retry, broker)
                 check(response)
                 return response
             except Error as error:
@@ -213,9 +234,10 @@ class Connection:
     def close(self) -> None:
         with self._lock:
             self.closed.set()
-            brokers, self._brokers = self._brokers, {}
-        for broker in brokers.values():
-            broker.channel.close()
+            brokers, self._brokers = self._brokers, set()
+        for broker in brokers:
+            broker.close()
+        wait(self._watchdogs.copy(), 1)  # A process may fork only while no thread uses gRPC.
         self._open.discard(self)
 
 
@@ -227,7 +249,7 @@ class Retry:
         connection: Connection,
         timeout: float = math.inf,
         stop: threading.Event | None = None,
-        attempt: float = _ATTEMPT_SECONDS,
+        attempt: float | None = None,
     ) -> None:
         self._connection = connection
         self._deadline = time.monotonic() + timeout
@@ -236,8 +258,8 @@ class Retry:
         self._delay = 0.02
         self.maybe_applied = False
 
-    def attempt_seconds(self) -> float:
-        return min(self._attempt, self._deadline - time.monotonic())
+    def attempt_seconds(self, patience: float) -> float:
+        return min(self._attempt or _ATTEMPT_SECONDS + patience, self._deadline - time.monotonic())
 
     def back_off(self, error: Error) -> None:
         """Waits for the next attempt, or raises the error if there is none."""
@@ -257,24 +279,18 @@ class StubChannel:
 
     def __getattr__(self, kind: str) -> Callable[..., Any]:
         def bind(path: str, **serializers: Any) -> Callable[..., Any]:
-            def call(request: object, timeout: float | None = None) -> Any:
+            def call(request: Any, timeout: float | None = None) -> Any:
                 broker, metadata = self._connection.broker(), self._connection.metadata()
                 method = getattr(broker.channel, kind)(path, **serializers)
-                return self._connection.guard(broker, lambda: method(request, timeout=timeout, metadata=metadata))
+                size = request.ByteSize() if kind.startswith("unary") else 0
+                result = self._connection.guard(broker, lambda: method(request, timeout, metadata), size)
+                if kind.endswith("stream"):
+                    broker.hold(result)
+                return result
 
             return call
 
         return bind
-
-
-def _parse(addresses: str | Sequence[str]) -> list[str]:
-    text = addresses if isinstance(addresses, str) else ",".join(addresses)
-    parsed = [address.strip() for address in text.strip(", \r\n").split(",")]
-    for address in parsed:
-        match = re.fullmatch(r"(?:[\w.-]+|\[[\w:.%]+\]):(\d+)", address)
-        if not match or not 0 < int(match[1]) < 65536:
-            raise Error("INVALID_CONFIG", f"address {address!r} is not HOST:PORT, such as localhost:9092")
-    return list(dict.fromkeys(parsed))
 
 
 def _credentials(options: Options) -> Any:

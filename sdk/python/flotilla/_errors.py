@@ -1,5 +1,6 @@
 """The library's only exception, and its conversion from gRPC's and the broker's errors."""
 
+import re
 from typing import Any
 
 from .v1 import error_pb2
@@ -7,6 +8,21 @@ from .v1 import error_pb2
 # Without the broker's trailers, these statuses mean that the connection has failed.
 _TRANSPORT_STATUSES = {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "INTERNAL", "UNKNOWN"}
 CONNECTION_FAILED = "NETWORK_EXCEPTION"
+REFUSED = "REQUEST_REFUSED"
+
+# gRPC maps most HTTP statuses to UNKNOWN, so only its text tells them apart.
+_HTTP_STATUS = re.compile(r"http2 header with status: (\d{3})")
+_TRANSIENT_HTTP_STATUSES = {408, 421, 425, 429, 499}
+_REFUSALS = {
+    400: (REFUSED, "see the proxy's log"),
+    401: ("UNAUTHENTICATED", "the proxy needs another login"),
+    403: ("PERMISSION_DENIED", "see the proxy's rules"),
+    404: ("UNIMPLEMENTED", "the proxy must route /flotilla.v1.* to the brokers"),
+    413: ("MESSAGE_TOO_LARGE", "raise the proxy's limit for a request body, such as nginx's client_max_body_size"),
+    431: (REFUSED, "its headers are too large; shorten the token or the client id, or raise the proxy's limit"),
+}
+# A peer that closes a connection or a stream with ENHANCE_YOUR_CALM.
+_CALMED = re.compile(r"GOAWAY|RST_STREAM")
 
 
 class Error(Exception):
@@ -40,7 +56,16 @@ def from_call(call: Any, address: str) -> Error:
     if "flotilla-reason" in trailers:
         retriable, outcome = trailers["flotilla-retriable"], trailers["flotilla-outcome"]
         return Error(trailers["flotilla-reason"], call.details(), retriable == "true", outcome != "NOT_APPLIED")
-    status = call.code().name
-    broken = status in _TRANSPORT_STATUSES
+    status, details = call.code().name, call.details() or ""
+    if http := _HTTP_STATUS.search(details):
+        code = int(http[1])
+        if (300 <= code < 500 or code in (501, 505)) and code not in _TRANSIENT_HTTP_STATUSES:
+            reason, remedy = _REFUSALS.get(code, _REFUSALS[400])
+            return Error(reason, f"{address} refused the request with HTTP {code}: {remedy}")
+    broken = status in _TRANSPORT_STATUSES or (status == "RESOURCE_EXHAUSTED" and bool(_CALMED.search(details)))
     reason = "REQUEST_TIMED_OUT" if status == "DEADLINE_EXCEEDED" else CONNECTION_FAILED if broken else status
-    return Error(reason, f"{address}: {call.details()}", broken, maybe_applied=True)
+    return Error(reason, f"{address}: {details}", broken, maybe_applied=True)
+
+
+def is_unanswered(error: Error) -> bool:
+    return error.reason in (CONNECTION_FAILED, "REQUEST_TIMED_OUT")

@@ -21,7 +21,7 @@ _RECORD_OVERHEAD_BYTES = 200
 _SEQUENCE_MAX = 2**32 - 1
 _IDLE_SECONDS = 1
 # One such record makes the broker reject its whole request.
-_RECORD_ERRORS = {"INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE"}
+_RECORD_ERRORS = {"INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE", "REQUEST_REFUSED"}
 
 _Results = list[PublishResult | Error]
 
@@ -195,7 +195,8 @@ class Publisher:
         except Error as error:
             # The topic was created again, or its max.message.bytes was lowered.
             outdated = reuses_token and "producer_token" in error.message
-            topic.token = "" if outdated else topic.token
+            # If a proxy refuses every request, asking for a new token ends the splitting.
+            topic.token = "" if outdated or error.reason == _errors.REFUSED else topic.token
             if error.maybe_applied:
                 return outcomes.results(error, retry.maybe_applied)
             if outdated:

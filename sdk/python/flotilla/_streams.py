@@ -15,10 +15,12 @@ import grpc
 from ._connection import Connection, Retry
 from ._errors import Error
 from ._threads import in_thread, spawn
+from .v1.stream_pb2 import ConsumeRequest
 
 T = TypeVar("T")
 
 _READ_AHEAD_RESPONSES = 8
+_KEEPALIVE_SECONDS = 5
 _LEAVE_SECONDS = 10
 _PROGRESS_SECONDS = 0.5
 
@@ -33,16 +35,18 @@ class Stream:
         self._changed = threading.Condition()
         self._ended = False
         self._cancelled = False
+        self._delivered_at: float | None = None
         self.established = False
         self.error: Error | None = None
         self.send(request)
         broker, metadata = connection.broker(), connection.metadata()
+        self._broker = broker
         requests = iter(self._requests.get, None) if bidirectional else request
         self._call = connection.guard(broker, lambda: broker.methods[method](requests, metadata=metadata))
 
         def run() -> None:
             try:
-                connection.guard(broker, self._read)
+                connection.guard(broker, self._read, lasting=True)
             except Error as error:
                 self.error = error
             finally:
@@ -55,6 +59,9 @@ class Stream:
         try:
             for response in self._call:
                 self.established = True
+                self._broker.heard_at = time.monotonic()
+                if self._bidirectional:
+                    self._keep_alive(response)
                 if self._bidirectional and not response.records:
                     continue
                 with self._changed:
@@ -66,7 +73,16 @@ class Stream:
             if not self._cancelled:
                 raise
 
+    def _keep_alive(self, response: Any) -> None:
+        """Answers the broker's keepalives, since a proxy also ends a call whose client is silent."""
+        if response.records and self._delivered_at is None:
+            self._delivered_at = time.monotonic()
+        # Before the first acknowledgement, an empty one would ask the broker for more records.
+        if (self._delivered_at or 0) <= self._sent_at < time.monotonic() - _KEEPALIVE_SECONDS:
+            self.send(ConsumeRequest(ack=0))
+
     def send(self, request: object) -> None:
+        self._sent_at = time.monotonic()
         self._requests.put(request)
 
     def receive(self) -> Any:
