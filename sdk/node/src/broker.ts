@@ -50,7 +50,7 @@ export class Broker {
   readonly client: grpc.Client;
   readonly openedAt = performance.now();
   heardAt = this.openedAt;
-  /** Of the fastest probe, and at most 1 s; 0 before the first. */
+  /** Of the fastest call, and at most 1 s; 0 before the first. */
   roundTripMs = 0;
   /** The running calls, the bytes of their requests, and how many of them may never end. */
   readonly calls = new Set<grpc.ClientUnaryCall>();
@@ -87,6 +87,11 @@ export class Broker {
     });
   }
 
+  #onResponse(started: number): void {
+    this.heardAt = performance.now();
+    this.roundTripMs = Math.min(this.roundTripMs || 1_000, this.heardAt - started);
+  }
+
   toError(failure: grpc.ServiceError): FlotillaError {
     if (!this.closed.aborted || failure.code !== grpc.status.CANCELLED) return fromStatus(failure, this.target.label);
     return new FlotillaError(CONNECTION_FAILED, `${this.target.label}: ${this.closed.reason}`, true, true);
@@ -103,10 +108,11 @@ export class Broker {
     return new Promise((resolve, reject) => {
       if (this.closed.aborted) throw this.toError({ code: grpc.status.CANCELLED } as grpc.ServiceError);
       const bytes = serialize(requestSerialize, request);
+      const started = performance.now();
       const limit = { deadline: Date.now() + Math.ceil(timeoutMs(bytes.length)) };
       const onDone = (error: grpc.ServiceError | null, response?: R) => {
         if (error) return reject(this.toError(error));
-        this.heardAt = performance.now();
+        this.#onResponse(started);
         resolve(response as R);
       };
       const call = this.client.makeUnaryRequest(path, unchanged, responseDeserialize, bytes, metadata, limit, onDone);
@@ -126,10 +132,7 @@ export class Broker {
   probe(onDone: () => void): grpc.ClientUnaryCall {
     const started = performance.now();
     return this.client.makeUnaryRequest(HEALTH_CHECK, unchanged, unchanged, Buffer.alloc(0), (error) => {
-      if (!error || !isUnanswered(this.toError(error))) {
-        this.heardAt = performance.now();
-        this.roundTripMs = Math.min(this.roundTripMs || 1_000, this.heardAt - started);
-      }
+      if (!error || !isUnanswered(this.toError(error))) this.#onResponse(started);
       onDone();
     });
   }

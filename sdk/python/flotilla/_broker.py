@@ -62,7 +62,7 @@ class Broker:
         self.target = target
         self.turn = turn
         self.opened_at = self.heard_at = time.monotonic()
-        # Of the fastest probe, and at most 1 s; 0 before the first.
+        # Of the fastest call, and at most 1 s; 0 before the first.
         self.round_trip = 0.0
         # The running calls with the bytes of their requests, and those among them that may never end.
         self.calls: dict[object, int] = {}
@@ -93,6 +93,10 @@ class Broker:
             error = Error(error.reason, f"{self.target.label}: {self._cause}", True, error.maybe_applied)
         raise error
 
+    def on_response(self, started: float) -> None:
+        self.heard_at = time.monotonic()
+        self.round_trip = min(self.round_trip or 1, self.heard_at - started)
+
     def hold(self, stream: Any) -> None:
         """Counts a stream that the application reads among the calls. Keeps no reference, which would keep it open."""
         key = object()
@@ -119,8 +123,7 @@ class Broker:
 
         def on_done(call: Any) -> None:
             if not call.cancelled() and not (call.exception() and _errors.is_unanswered(_errors.from_call(call, ""))):
-                self.heard_at = time.monotonic()
-                self.round_trip = min(self.round_trip or 1, self.heard_at - started)
+                self.on_response(started)
 
         call = self.channel.unary_unary("/grpc.health.v1.Health/Check").future(b"")
         call.add_done_callback(on_done)

@@ -201,8 +201,9 @@ class Connection:
         if isinstance(timeout, Retry):
             timeout = timeout.attempt_seconds(self._patience.seconds(target, size))
         limit, metadata, send = None if timeout == math.inf else timeout, self.metadata(), target.methods[method]
+        started = time.monotonic()
         response = self.guard(target, lambda: send(request, timeout=limit, metadata=metadata), size, method == "Lock")
-        target.heard_at = time.monotonic()
+        target.on_response(started)
         return response
 
     def call(
