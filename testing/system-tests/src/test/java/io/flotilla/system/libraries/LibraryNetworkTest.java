@@ -148,7 +148,7 @@ class LibraryNetworkTest {
         link.proxy().filter((toTarget, bytes, length) -> {
             if (!toTarget && length >= 17 && !sent.getAndSet(true)) {
                 // A GOAWAY frame with error 11 replaces the broker's frames.
-                ByteBuffer frame = ByteBuffer.wrap(bytes).putInt((length - 9) << 8 | 7);
+                ByteBuffer frame = ByteBuffer.wrap(bytes).putInt(((length - 9) << 8) | 7);
                 frame.put((byte) 0).putInt(0).putInt(Integer.MAX_VALUE).putInt(11);
             } else if (sent.get()) {
                 link.proxy().filter(TcpProxy.Filter.NONE);

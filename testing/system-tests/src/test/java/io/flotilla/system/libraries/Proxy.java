@@ -28,7 +28,7 @@ final class Proxy implements AutoCloseable {
             http {
                 access_log off;
                 client_body_temp_path .; proxy_temp_path .; fastcgi_temp_path .; uwsgi_temp_path .; scgi_temp_path .;
-            %s}
+            SITE}
             """;
 
     enum Kind {
@@ -72,12 +72,13 @@ final class Proxy implements AutoCloseable {
     private final int port = FreePorts.take(1).get(0);
     private final ClientProcess process;
 
-    /** @param config listens on ADDRESS, or elsewhere on PORT too */
+    /** @param config listens on ADDRESS */
     Proxy(Kind kind, String config, Path folder) throws IOException {
         requirePackages();
         Path home = Files.createTempDirectory(folder, "proxy");
-        String text = config.replace("ADDRESS", address()).replace("PORT", String.valueOf(port));
-        Path file = Files.writeString(home.resolve(kind.file), kind == Kind.NGINX ? NGINX_MAIN.formatted(text) : text);
+        String text = config.replace("ADDRESS", address());
+        String whole = kind == Kind.NGINX ? NGINX_MAIN.replace("SITE", text) : text;
+        Path file = Files.writeString(home.resolve(kind.file), whole);
         String command = kind == Kind.NGINX ? "nginx -p " + home + " -c " : "haproxy -db -n 1024 -f ";
         process = new ClientProcess(
                 "env LD_LIBRARY_PATH=$(echo %s/usr/lib/*-linux-*) %s/usr/sbin/%s%s"
@@ -99,10 +100,6 @@ final class Proxy implements AutoCloseable {
         } catch (IOException e) {
             return false;
         }
-    }
-
-    int port() {
-        return port;
     }
 
     String address() {
