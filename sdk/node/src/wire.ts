@@ -1,9 +1,8 @@
 /** The methods of flotilla.v1, and the types of their messages. */
-import { readdirSync } from "node:fs";
-import { fileURLToPath } from "node:url";
-import { loadSync, type MethodDefinition, type PackageDefinition, type ServiceDefinition } from "@grpc/proto-loader";
+import { fromJSON, type MethodDefinition, type ServiceDefinition } from "@grpc/proto-loader";
 import type { KvServiceDefinition } from "./generated/exact/flotilla/v1/KvService.js";
 import type { StreamServiceDefinition } from "./generated/records/flotilla/v1/StreamService.js";
+import { streamSchema, wholeSchema } from "./generated/schemas.js";
 
 export type { KeyOperation } from "./generated/exact/flotilla/v1/KeyOperation.js";
 export type { Acknowledgement } from "./generated/records/flotilla/v1/Acknowledgement.js";
@@ -21,15 +20,9 @@ export interface Method<Q, R> {
 export type RequestOf<M> = M extends Method<infer Q, unknown> ? Q : never;
 export type ResponseOf<M> = M extends Method<never, infer R> ? R : never;
 
-const directory = fileURLToPath(new URL("proto", import.meta.url));
-
-function load(files: string[], longs: NumberConstructor | StringConstructor): PackageDefinition {
-  return loadSync(files.map((file) => `flotilla/v1/${file}`), { includeDirs: [directory], longs, defaults: true });
-}
-
 // Offsets and timestamps fit a number, which is faster to decode. Revisions and counters do not.
-const records = load(["stream.proto"], Number);
-const exact = load(readdirSync(`${directory}/flotilla/v1`), String);
+const records = fromJSON(streamSchema, { longs: Number, defaults: true });
+const exact = fromJSON(wholeSchema, { longs: String, defaults: true });
 
 export const streams = records["flotilla.v1.StreamService"] as unknown as StreamServiceDefinition;
 export const kv = exact["flotilla.v1.KvService"] as unknown as KvServiceDefinition;
