@@ -7,7 +7,8 @@ import { FlotillaError, checkOptions, checkRange, fromMessage } from "./errors.j
 import { Keys } from "./keys.js";
 import { Lease, Lock, type LeaseOptions, type LockOptions } from "./locks.js";
 import { Publisher } from "./publisher.js";
-import { entriesOf, newRecord, type ConsumedRecord, type Data, type Published, type RecordOptions } from "./records.js";
+import { entriesOf, newRecord } from "./records.js";
+import type { ConsumedRecord, Data, OnError, Published, RecordOptions } from "./records.js";
 import type { Source } from "./streams.js";
 import { Committer, type Transaction, type TransactionOptions } from "./transactions.js";
 import { method, service, type ErrorMessage } from "./wire.js";
@@ -23,7 +24,9 @@ export interface TopicOptions {
 /** Connects to any of "HOST:PORT,HOST:PORT". Fails if none responds, or if the login is refused. */
 export async function connect(addresses: string | string[], options: ConnectOptions = {}): Promise<Client> {
   const connection = new Connection(addresses, options);
-  const client = new Client(connection, checkRange("bufferBytes", options.bufferBytes ?? 32 << 20, 1));
+  const { bufferBytes, onError } = options;
+  if (onError && typeof onError !== "function") throw new TypeError(`onError is ${typeof onError}, not a function`);
+  const client = new Client(connection, checkRange("bufferBytes", bufferBytes ?? 32 << 20, 1), onError);
   try {
     await connection.verify();
     return client;
@@ -41,9 +44,9 @@ export class Client {
   readonly #committer: Committer;
   #closed?: Promise<void>;
 
-  constructor(connection: Connection, bufferBytes: number) {
+  constructor(connection: Connection, bufferBytes: number, onError?: OnError) {
     this.#connection = connection;
-    this.#publisher = new Publisher(connection, bufferBytes);
+    this.#publisher = new Publisher(connection, bufferBytes, onError);
     this.#committer = new Committer(connection);
     this.keys = new Keys(connection);
   }
@@ -171,6 +174,7 @@ export class Client {
       this.#connection.grantsLeases = false;
       await Promise.all([...this.#connection.leases].map((lease) => lease.revoke()));
       this.#connection.close();
+      await this.#publisher.onClosed();
     }
   }
 

@@ -4,6 +4,7 @@ import * as grpc from "@grpc/grpc-js";
 import { Addresses } from "./addresses.js";
 import { Broker, CONNECT_MS, PROBE_MS, Patience, Silence, type Send } from "./broker.js";
 import { CONNECTION_FAILED, FlotillaError, checkOptions, closed, isUnanswered, known } from "./errors.js";
+import type { OnError } from "./records.js";
 import { newStop, sleep } from "./timing.js";
 import type { Method } from "./wire.js";
 
@@ -33,10 +34,12 @@ export interface ConnectOptions {
   /** How long a request is retried; by default, without a limit. */
   retryTimeoutMs?: number;
   bufferBytes?: number;
+  onError?: OnError;
   logger?: { warn(message: string): void };
 }
 
-const OPTIONS = "user password token ca cert key tls clientId connectTimeoutMs retryTimeoutMs bufferBytes logger";
+const OPTIONS =
+  "user password token ca cert key tls clientId connectTimeoutMs retryTimeoutMs bufferBytes onError logger";
 
 /** A worker or a loop. Closing the client stops it, and waits for it. */
 export interface Activity {

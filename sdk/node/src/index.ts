@@ -6,7 +6,7 @@ export type { ConnectOptions } from "./connection.js";
 export type { ConsumeOptions, ReadOptions, TransformOptions } from "./consumer.js";
 export type { Change, Entry, Keys } from "./keys.js";
 export type { Lease, LeaseOptions, Lock, LockOptions } from "./locks.js";
-export type { ConsumedRecord, Data, Published, RecordOptions } from "./records.js";
+export type { ConsumedRecord, Data, OnError, Published, RecordOptions } from "./records.js";
 export type { Source } from "./streams.js";
 export type { Transaction, TransactionOptions } from "./transactions.js";
 export type { Job, WorkOptions } from "./worker.js";

@@ -1,4 +1,5 @@
-import { checkOptions, checkRange } from "./errors.js";
+import { inspect } from "node:util";
+import { checkOptions, checkRange, type FlotillaError } from "./errors.js";
 import type { Consumed, PublishRecord } from "./wire.js";
 
 /** A string is stored as UTF-8. */
@@ -6,7 +7,7 @@ export type Data = Uint8Array | string;
 
 export interface RecordOptions {
   key?: Data | null;
-  headers?: Record<string, Data | null>;
+  headers?: Record<string, Data | null> | Iterable<readonly [string, Data | null]>;
   partition?: number;
   timestampMs?: number;
   /** Applies to queues. */
@@ -56,9 +57,28 @@ export function toBytes(data: Data): Buffer {
   throw new TypeError(`expected a Buffer or a string, not ${typeof data}; encode it first, such as by JSON.stringify`);
 }
 
-/** Object.entries would find nothing in a Map. */
-export function entriesOf<T>(map: Record<string, T> | Iterable<[string, T]>): [string, T][] {
-  return Symbol.iterator in map ? [...map] : Object.entries(map);
+/** Gets a record of `send` that has failed. What the broker would have chosen, such as its offset, is -1. */
+export type OnError = (error: FlotillaError, record: ConsumedRecord) => unknown;
+
+export function unstored(topic: string, record: PublishRecord): ConsumedRecord {
+  const { key, value, headers = [], partition = -1, timestampMs = -1 } = record;
+  return new ConsumedRecord({ topic, partition, offset: -1, timestampMs, key, value, headers } as Consumed);
+}
+
+/** Object.entries would find nothing in a Map, and destructuring would take a string for a pair. */
+export function entriesOf<T>(map: Record<string, T> | Iterable<readonly [string, T]>): (readonly [string, T])[] {
+  if (typeof map === "object" && !(Symbol.iterator in map)) return Object.entries(map);
+  const entries = typeof map === "object" ? [...(map as Iterable<readonly [string, T]>)] : [map];
+  for (const entry of entries) {
+    if (!Array.isArray(entry) || entry.length !== 2 || !isName(entry[0])) {
+      throw new TypeError(`expected an object, a Map or a list of [name, value] pairs, but found ${inspect(entry)}`);
+    }
+  }
+  return entries;
+}
+
+function isName(name: unknown): boolean {
+  return typeof name === "string" || typeof name === "number" || Buffer.isBuffer(name);
 }
 
 export function newRecord(value: Data | null, options: RecordOptions = {}): PublishRecord {

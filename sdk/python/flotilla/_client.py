@@ -1,11 +1,13 @@
 """The blocking client."""
 
+import inspect
 import math
 import os
 import threading
 import time
 import uuid
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime
 from multiprocessing.util import Finalize
 from typing import Any, Self, TypeVar, Unpack
@@ -15,8 +17,9 @@ from ._connection import Connection, Options, StubChannel, log
 from ._consumer import Consumer, Position, Reader, Transformer, subscription
 from ._keys import Keys
 from ._locks import Lease, Lock
+from ._process import adapt_to_gevent, fail_exit
 from ._publisher import Delivery, Publisher
-from ._records import Data, Fields, Published, new_record, to_bytes, to_list
+from ._records import Data, Fields, OnError, Published, new_record, to_bytes, to_list, to_pairs
 from ._streams import Source
 from ._transactions import Committer, Transaction
 from ._worker import Job, Worker, check_handler, handling, stop_on_signal
@@ -29,26 +32,31 @@ Configs = Mapping[str, str | int | bool]
 
 def connect(addresses: str | Sequence[str], **options: Unpack[Options]) -> "Client":
     """Connects to any of "HOST:PORT,HOST:PORT". Raises if none responds, or if the login is refused."""
+    on_error = options.get("on_error")
+    if on_error is not None and (not callable(on_error) or inspect.iscoroutinefunction(on_error)):
+        raise TypeError(f"on_error is {on_error!r}; pass a function, which only flotilla.aio allows to be async")
+    adapt_to_gevent()
     connection = Connection(addresses, options)
     try:
         connection.verify()
     except BaseException:
         connection.close()
         raise
-    return Client(connection, max(1, options.get("buffer_bytes") or 32 << 20))
+    return Client(connection, max(1, options.get("buffer_bytes") or 32 << 20), on_error)
 
 
 class Client:
     """A connection to a cluster. Thread-safe. Close it, or use it in a `with` block. Times are in seconds."""
 
-    def __init__(self, connection: Connection, buffer_bytes: int) -> None:
+    def __init__(self, connection: Connection, buffer_bytes: int, on_error: OnError | None = None) -> None:
         self._connection = connection
-        self._publisher = Publisher(connection, buffer_bytes)
+        self._publisher = Publisher(connection, buffer_bytes, on_error)
         self._committer = Committer(connection)
         self._closing = threading.RLock()
+        self._close_began = False
         self.keys = Keys(connection)
         # Unlike atexit, this also runs at the end of a multiprocessing.Process.
-        self._at_exit = Finalize(None, self.close, exitpriority=0)
+        self._at_exit = Finalize(None, self._close_at_exit, exitpriority=0)
 
     def create_topic(
         self, name: str, *, partitions: int = 0, replication_factor: int = 0, configs: Configs | None = None
@@ -77,14 +85,11 @@ class Client:
 
     def publish(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Published:
         """Stores a record once, and returns when every in-sync replica has it."""
-        return self.send(topic, value, **fields).result()
+        return self._publisher.put(topic, new_record(value, **fields), True).result()
 
     def send(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Delivery:
         """Like `publish`, but waits only while the buffer is full. Records with the same key stay in order."""
-        record = new_record(value, **fields)
-        while not isinstance(offered := self._publisher.offer(topic, record), Delivery):
-            offered.result()
-        return offered
+        return self._publisher.put(topic, new_record(value, **fields), False)
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits for the records that were sent so far. Raises if one has failed, unless its `result` has raised."""
@@ -176,10 +181,12 @@ class Client:
     def _close(self, timeout: float, closer: object) -> None:
         if os.getpid() != self._connection.pid:
             return
+        if self._close_began and self._publisher.is_reporting():  # The other call waits for `on_error`.
+            return
+        self._close_began = True
         with self._closing:
             if self._connection.closed.is_set():
                 return
-            self._at_exit.cancel()
             deadline = time.monotonic() + timeout
             try:
                 self.stop()
@@ -187,11 +194,24 @@ class Client:
                     if isinstance(resource, (Worker, Source)):
                         resource._drain(closer, deadline)
                 self._publisher.flush(timeout, close=True)
+                self._at_exit.cancel()
+            except _errors.Error:  # After another exception, such as a signal's, the exit still reports the records.
+                self._at_exit.cancel()
+                raise
             finally:
                 for resource in self._connection.resources.copy():
                     if isinstance(resource, (Lock, Lease)):
                         resource.close()
                 self._connection.close()
+                self._publisher.on_closed()
+
+    def _close_at_exit(self) -> None:
+        try:
+            with suppress(KeyboardInterrupt, SystemExit):
+                self.close()
+            self._publisher.flush(0, close=True)
+        except _errors.Error as error:
+            fail_exit(f"flotilla: {error}")
 
     def __enter__(self) -> Self:
         return self
@@ -201,4 +221,5 @@ class Client:
 
 
 def _strings(configs: Configs | None) -> dict[str, str]:
-    return {key: value if isinstance(value, str) else str(value).lower() for key, value in (configs or {}).items()}
+    pairs = to_pairs("configs", configs or {})
+    return {key: value if isinstance(value, str) else str(value).lower() for key, value in pairs}

@@ -22,7 +22,9 @@ from ._addresses import Addresses
 from ._broker import MESSAGE_BYTES_MAX as MESSAGE_BYTES_MAX
 from ._broker import PROBE_SECONDS, Broker, Patience, Silence
 from ._errors import Error
-from ._threads import spawn
+from ._process import Forks
+from ._records import OnError
+from ._threads import Flag, spawn
 
 T = TypeVar("T")
 log = logging.getLogger("flotilla")
@@ -50,6 +52,7 @@ class Options(TypedDict, total=False):
     connect_timeout: float | None
     retry_timeout: float | None
     buffer_bytes: int | None
+    on_error: OnError | None
 
 
 class Connection:
@@ -73,11 +76,13 @@ class Connection:
         self._warned_at = -math.inf
         self.pid = os.getpid()
         self.retry_timeout = options.get("retry_timeout") or math.inf
-        self.closed = threading.Event()
+        self.closed = Flag()
         # The workers, loops, locks and leases that closing the client must end.
         self.resources: set[object] = set()
-        for other in self._open.copy():  # gRPC can hang in the child of a process that was using it.
-            other.check_process()
+        if any(other.pid != self.pid for other in self._open.copy()):  # gRPC would hang.
+            cause = "the parent process was using gRPC when it forked, as for a loop, a worker or a lock"
+            advice = "end those first, drop gunicorn's --preload, or use multiprocessing's start method 'spawn'"
+            raise Error("CLOSED", f"{cause}; {advice}")
         self._open.add(self)
 
     def verify(self) -> None:
@@ -108,11 +113,35 @@ class Connection:
 
     def check_process(self) -> None:
         if os.getpid() != self.pid:
-            advice = "close it before the fork, or use multiprocessing's start method 'spawn'"
-            raise Error("CLOSED", f"the parent process had a client open when it forked; {advice}")
+            raise Error("CLOSED", "the client belongs to the parent process; connect again after the fork")
+
+    def suspend(self, deadline: float) -> bool:
+        """Closes the channels, unless a call could not simply be retried. After True, calls wait for `resume`."""
+        if self.pid != os.getpid() or self.resources or any(broker.lasting for broker in self._brokers):
+            return False
+        self._lock.acquire()
+        self._current = None
+        while any(broker.calls for broker in self._brokers) and time.monotonic() < deadline:
+            time.sleep(0.005)
+        for broker in self._brokers:
+            broker.close()
+        return True
+
+    def resume(self) -> None:
+        self._lock.release()
 
     def broker(self) -> Broker:
         self.check_process()
+        current = self._current
+        if current and len(current.lasting) < _LASTING_CALLS_MAX:
+            return current
+        if threading.current_thread() is threading.main_thread():
+            # A signal handler that flushes must not find the lock held by the code that it has interrupted.
+            with suppress(RuntimeError):  # The interpreter is exiting.
+                return spawn(self._next_broker).result()
+        return self._next_broker()
+
+    def _next_broker(self) -> Broker:
         with self._lock:
             if self.closed.is_set():
                 raise _errors.closed()
@@ -124,6 +153,7 @@ class Connection:
         with self._lock:
             if self.closed.is_set():
                 raise _errors.closed()
+            _forks.may_run = True
             broker = Broker(self._addresses.target(turn), turn, self._credentials)
             self._brokers = {broker, *(other for other in self._brokers if not other.closed.is_set())}
             return broker
@@ -138,9 +168,8 @@ class Connection:
 
     def _leave(self, broker: Broker) -> None:
         """Later calls use a new connection, which a load balancer can send to another broker."""
-        with self._lock:
-            if self._current is broker:
-                self._current, self._turn = None, broker.turn + 1
+        if self._current is broker:
+            self._current, self._turn = None, broker.turn + 1
 
     def _watch(self, broker: Broker) -> None:
         while not broker.closed.wait(broker.heard_at + PROBE_SECONDS - time.monotonic()):
@@ -235,11 +264,15 @@ class Connection:
     def close(self) -> None:
         with self._lock:
             self.closed.set()
+            self._current = None
             brokers, self._brokers = self._brokers, set()
         for broker in brokers:
             broker.close()
         wait(self._watchdogs.copy(), 1)  # A process may fork only while no thread uses gRPC.
         self._open.discard(self)
+
+
+_forks = Forks(Connection._open)
 
 
 class Retry:
@@ -284,7 +317,7 @@ class StubChannel:
                 broker, metadata = self._connection.broker(), self._connection.metadata()
                 method = getattr(broker.channel, kind)(path, **serializers)
                 size = request.ByteSize() if kind.startswith("unary") else 0
-                result = self._connection.guard(broker, lambda: method(request, timeout, metadata), size)
+                result = self._connection.guard(broker, lambda: method(request, timeout, metadata), size, True)
                 if kind.endswith("stream"):
                     broker.hold(result)
                 return result

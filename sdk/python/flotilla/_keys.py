@@ -10,7 +10,7 @@ from typing import NamedTuple
 from ._connection import Connection
 from ._errors import Error
 from ._locks import Lease, Lock
-from ._records import Data, to_bytes
+from ._records import Data, to_bytes, to_pairs
 from ._streams import Source, Stream
 from .v1 import kv_pb2
 from .v1.kv_pb2 import KeyOperation, TxnRequest, TxnResponse, WatchKeysRequest, WatchKeysResponse
@@ -87,7 +87,7 @@ class Keys:
             KeyOperation(delete=kv_pb2.DeleteRequest(key=key))
             if value is None
             else KeyOperation(put=kv_pb2.PutRequest(key=key, value=to_bytes(value), lease=lease.id if lease else 0))
-            for key, value in values.items()
+            for key, value in to_pairs("values", values)
         ]
         return self._commit(operations, lock, if_revisions).succeeded
 
@@ -101,7 +101,7 @@ class Keys:
         request = TxnRequest(operations=operations, request_id=uuid.uuid4().hex)
         if lock:
             request.conditions.add(holds=lock._proof())
-        for key, revision in (revisions or {}).items():
+        for key, revision in to_pairs("if_revisions", revisions or {}):
             request.conditions.add(key=key, mod_revision=revision)
         request.known_revision, seen_at = self._known
         if time.monotonic() - seen_at > _REVISION_AGE_SECONDS:

@@ -1,247 +1,250 @@
-"""Publishes each record once. A topic has one request in flight, and later records share the next."""
+"""Buffers records, and reports their outcomes.
 
-import asyncio
+A signal handler can interrupt a call here and then flush or close, so the application's threads take no lock. They
+rely on the GIL, under which a list operation and `+=` on an attribute are atomic.
+"""
+
+import math
+import os
 import threading
 import time
-from collections import deque
-from collections.abc import Generator
-from concurrent.futures import Future, wait
+from collections import Counter
+from collections.abc import Generator, Sequence
+from contextlib import suppress
+from contextvars import ContextVar
 from typing import Any
 
 from . import _errors
-from ._connection import Connection, Retry, log
+from ._connection import Connection, log
 from ._errors import Error
-from ._records import Published
-from ._threads import pending, spawn
-from .v1.stream_pb2 import CreateProducerTokenRequest, PublishRecord, PublishRequest, PublishResponse, PublishResult
+from ._lanes import RECORD_OVERHEAD_BYTES, Lane, Outgoing, Result, Topic
+from ._records import OnError, Published, unstored
+from ._threads import Runner, Waiters, spawn
+from .v1.stream_pb2 import PublishRecord
 
-_REQUEST_BYTES = 1 << 20
-# Estimates a record's heap, and keeps a request below the broker's limit of 10,000 records.
-_RECORD_OVERHEAD_BYTES = 200
-_SEQUENCE_MAX = 2**32 - 1
-_IDLE_SECONDS = 1
-# One such record makes the broker reject its whole request.
-_RECORD_ERRORS = {"INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE", "REQUEST_REFUSED"}
+_LOG_INTERVAL_SECONDS = 1
+_LAST_REPORTS_SECONDS = 5
 
-_Results = list[PublishResult | Error]
-
-
-class _Batch:
-    def __init__(self, topic: str, deadline: float) -> None:
-        self.topic = topic
-        self.deadline = deadline
-        self.request = PublishRequest(topic=topic)
-        self.records = self.request.records
-        self.count = 0
-        self.bytes = 0
-        self.sealed = False
-        self.results: Future[_Results] = pending()
+# Set in `on_error` and while a failure is logged. Those must not wait for the buffer, or for themselves.
+_reporting: ContextVar[bool] = ContextVar("reporting", default=False)
 
 
 class _Failures:
-    """Counts the failed records whose `result` has not raised. Thread-safe.
+    """Logs the failed records, and counts those whose `result` has not raised.
 
     A flush does not clear them: another thread may have sent the record, and would then see its own flush succeed.
     """
 
     def __init__(self) -> None:
         self._lock = threading.Lock()
-        self._count = 0
+        self._unlogged: Counter[tuple[str, str]] = Counter()
+        self._examples: dict[tuple[str, str], Error] = {}
+        self._logging = False
         self._last: Error | None = None
         self._maybe_applied = False
+        self.count = 0
         self.reported = False
 
-    def add(self, topic: str, errors: list[Error]) -> None:
+    def add(self, errors: list[Error]) -> None:
         with self._lock:
-            if not self._count:
-                log.warning("Failed to publish to %s: %s", topic, errors[0])
-                self._maybe_applied = False
-            self._count += len(errors)
             self._last = errors[0]
-            self._maybe_applied |= any(error.maybe_applied for error in errors)
+            self._maybe_applied = (self._maybe_applied and self.count > 0) or any(e.maybe_applied for e in errors)
+            added = len(errors)
+            self.count += added
             self.reported = False
 
-    def on_seen(self) -> None:
+    def error(self) -> Error | None:
+        if not (self.count and self._last):
+            return None
+        message = f"{self.count} records have failed in this client; the last failure: {self._last.message}"
+        return Error(self._last.reason, message, maybe_applied=self._maybe_applied)
+
+    def log(self, topic: str, errors: list[Error]) -> None:
+        """The failures that follow within the interval share a line for each topic and reason."""
         with self._lock:
-            self._count -= 1
+            self._unlogged.update((topic, error.reason) for error in errors)
+            self._examples.update(((topic, error.reason), error) for error in errors)
+            waits, self._logging = self._logging, True
+        if not waits:
+            self._write()
+            with suppress(RuntimeError):  # The interpreter is exiting.
+                spawn(self._write_later)
 
-    def report(self) -> None:
+    def _write_later(self) -> None:
+        time.sleep(_LOG_INTERVAL_SECONDS)
+        while self._write():
+            time.sleep(_LOG_INTERVAL_SECONDS)
+
+    def _write(self) -> bool:
         with self._lock:
-            self.reported = True
-            if self._count and self._last:
-                message = f"{self._count} records have failed in this client; the last failure: {self._last.message}"
-                raise Error(self._last.reason, message, maybe_applied=self._maybe_applied)
+            counts, examples, self._unlogged, self._examples = self._unlogged, self._examples, Counter(), {}
+            self._logging = bool(counts)
+        _reporting.set(True)
+        for (topic, reason), count in counts.items():
+            several = f" ({count} records)" if count > 1 else ""
+            log.warning("Failed to publish to %s: %s%s", topic, examples[topic, reason], several)
+        return bool(counts)
 
 
-class _Topic:
-    def __init__(self, lock: threading.Lock) -> None:
-        self.batches: deque[_Batch] = deque()
-        self.appended = threading.Condition(lock)
-        self.has_thread = False
-        self.token = ""
-        self.sequence = 0
+class _Topic(Topic):
+    def __init__(self, connection: Connection, name: str, publisher: "Publisher") -> None:
+        super().__init__(connection, name)
+        self.publisher = publisher
+        self.lane = Lane(self)
+        self.finished = Waiters()
+
+    def finish(self, records: list[Outgoing], results: Sequence[Result]) -> None:
+        self.publisher.finish(self, records, results)
 
 
-class Delivery:
+class Delivery(Outgoing):
     """The outcome of `send`: call `result`, or await it."""
 
-    __slots__ = ("_batch", "_failures", "_index")
+    __slots__ = ("_seen", "_topic")
 
-    def __init__(self, batch: _Batch, index: int, failures: _Failures) -> None:
-        self._batch = batch
-        self._index = index
-        self._failures: _Failures | None = failures
+    def __init__(self, topic: _Topic, data: bytes, deadline: float, awaited: bool) -> None:
+        self._topic = topic
+        self._data = data
+        self._size = len(data) + RECORD_OVERHEAD_BYTES
+        self._deadline = deadline
+        self._awaited = awaited
+        self._result = None
+        self._seen = False
 
     def done(self) -> bool:
-        return self._batch.results.done()
+        return self._has_result()
 
     def result(self, timeout: float | None = None) -> Published:
         """Waits until the record is stored. After a timeout, the client keeps sending it."""
-        try:
-            result = self._batch.results.result(timeout)[self._index]
-        except TimeoutError:
-            raise Error("REQUEST_TIMED_OUT", "the record is still being sent", True, True) from None
+        self._topic.finished.wait(self.done, timeout)
+        result = self._result
+        if result is None:
+            raise Error("REQUEST_TIMED_OUT", "the record is still being sent", True, True)
         if not isinstance(result, Error):
-            return Published(self._batch.topic, result.partition, result.offset)
-        failures, self._failures = self._failures, None
-        if failures:
-            failures.on_seen()
+            return Published(self._topic.name, result.partition, result.offset)
+        if not self._seen:
+            self._seen = True
+            self._topic.publisher.failures.count -= 1
         raise Error(result.reason, result.message, result.retriable, result.maybe_applied)
 
     def __await__(self) -> Generator[Any, None, Published]:
-        if not self.done():
-            yield from asyncio.wrap_future(self._batch.results).__await__()
+        yield from self._topic.finished.wait_async(self.done).__await__()
         return self.result()
 
 
 class Publisher:
-    """Thread-safe. Each topic with records to send has a thread."""
+    """Thread-safe, and re-entrant for signal handlers."""
 
-    def __init__(self, connection: Connection, buffer_bytes: int) -> None:
+    def __init__(self, connection: Connection, buffer_bytes: int, on_error: OnError | None) -> None:
         self._connection = connection
         self._free_bytes = buffer_bytes
-        self._lock = threading.Lock()
         self._topics: dict[str, _Topic] = {}
-        self._room: Future[None] = pending()
-        self._failures = _Failures()
         self._closed = False
+        self._on_error = on_error
+        # The failed records that `on_error` has yet to return from. They count as buffered.
+        self._reports: list[tuple[str, bytes, int, Error]] = []
+        self._reporter = Runner(self._reports, self._report)
+        self._reports_added = self._reports_done = 0
+        self.room = Waiters()
+        self.failures = _Failures()
 
-    def offer(self, name: str, record: PublishRecord) -> Delivery | Future[None]:
-        """Buffers the record, or returns a future that completes when the buffer may have room."""
-        size = record.ByteSize() + _RECORD_OVERHEAD_BYTES
-        self._connection.check_process()
-        with self._lock:
-            if self._closed:
-                raise _errors.closed()
-            if self._free_bytes <= 0:
-                return self._room
-            topic = self._topics.get(name) or self._topics.setdefault(name, _Topic(self._lock))
-            batch = topic.batches[-1] if topic.batches else None
-            if batch is None or batch.sealed or batch.bytes + size > _REQUEST_BYTES:
-                batch = _Batch(name, time.monotonic() + self._connection.retry_timeout)
-                topic.batches.append(batch)
-                topic.appended.notify()
-                if not topic.has_thread:
-                    spawn(lambda: self._run(topic))
-                    topic.has_thread = True
-            batch.records.append(record)
-            batch.count += 1
-            batch.bytes += size
-            self._free_bytes -= size
-            return Delivery(batch, batch.count - 1, self._failures)
+    def has_room(self) -> bool:
+        return self._free_bytes > 0 or self._closed
 
-    def _run(self, topic: _Topic) -> None:
-        while True:
-            with self._lock:
-                if not topic.appended.wait_for(lambda: topic.batches, _IDLE_SECONDS):
-                    topic.has_thread = False
-                    return
-                batch = topic.batches[0]
-                batch.sealed = True
+    is_reporting = staticmethod(_reporting.get)
+
+    def put(self, name: str, record: PublishRecord, awaited: bool) -> Delivery:
+        while (delivery := self.offer(name, record, awaited)) is None:
+            for topic in self._topics.copy().values():  # In a signal handler, the interrupted call has yet to do that.
+                topic.lane.runner.wake()
+            self.room.wait(self.has_room)
+        return delivery
+
+    def offer(self, name: str, record: PublishRecord, awaited: bool) -> Delivery | None:
+        """Returns None if the buffer is full. The failure of an `awaited` record is not passed to `on_error`."""
+        connection = self._connection
+        connection.check_process()
+        if self._closed:
+            raise _errors.closed()
+        if self._free_bytes <= 0 and not _reporting.get():
+            return None
+        topic = self._topics.get(name) or self._topics.setdefault(name, _Topic(connection, name, self))
+        delivery = Delivery(topic, record.SerializeToString(), time.monotonic() + connection.retry_timeout, awaited)
+        lane = topic.lane
+        lane.queue.append(delivery)
+        self._free_bytes -= delivery._size
+        if not lane.runner.busy:
+            lane.runner.wake()
+        if self._closed:  # The last flush may have missed it.
+            delivery.result()
+        return delivery
+
+    def finish(self, topic: _Topic, records: list[Outgoing], results: Sequence[Result]) -> None:
+        size = sum([record._size for record in records])
+        errors = [result for result in results if isinstance(result, Error)]
+        if errors and os.getpid() == self._connection.pid:  # Unlike a thread, a greenlet also runs in a forked child.
+            self.failures.add(errors)
+            if not self._connection.closed.is_set():  # Closing has reported them.
+                self.failures.log(topic.name, errors)
+            for record, result in zip(records, results, strict=True):
+                if self._on_error and isinstance(result, Error) and not record._awaited:
+                    size -= record._size
+                    self._reports_added += 1
+                    self._reports.append((topic.name, record._data, record._size, result))
+        for record, result in zip(records, results, strict=True):
+            record._result = result
+            record._data = b""  # The application may keep its deliveries.
+        self._free_bytes += size
+        topic.finished.notify()
+        self.room.notify()
+        if self._reports:
+            self._reporter.wake()
+
+    def _report(self) -> None:
+        _reporting.set(True)
+        reports = self._reports.copy()
+        for name, data, size, error in reports:
             try:
-                results = self._send(topic, batch.request, batch.deadline)
-            except Exception as unexpected:
-                results = [Error("UNKNOWN_SERVER_ERROR", repr(unexpected), maybe_applied=True)] * batch.count
-            if errors := [result for result in results if isinstance(result, Error)]:
-                self._failures.add(batch.topic, errors)
-            del batch.request, batch.records  # The application may keep its deliveries.
-            with self._lock:
-                topic.batches.popleft()
-                self._free_bytes += batch.bytes
-                room, self._room = self._room, pending()
-            batch.results.set_result(results)
-            room.set_result(None)
+                if self._on_error:
+                    self._on_error(error, unstored(name, data))
+            except BaseException:
+                log.exception("on_error failed")
+            self._free_bytes += size
+            self._reports_done += 1
+            self.room.notify()
+        del self._reports[: len(reports)]
 
-    def _send(self, topic: _Topic, request: PublishRequest, deadline: float) -> _Results:
-        count = len(request.records)
-        reuses_token = bool(topic.token) and topic.sequence < _SEQUENCE_MAX
-        try:
-            if time.monotonic() >= deadline:
-                raise Error("REQUEST_TIMED_OUT", "the record was not sent within retry_timeout", retriable=True)
-            if not reuses_token:
-                retry = Retry(self._connection, deadline - time.monotonic())
-                create = CreateProducerTokenRequest(topic=request.topic)
-                topic.token = self._connection.call("CreateProducerToken", create, retry).producer_token
-                topic.sequence = 0
-        except Error as error:
-            return [Error(error.reason, error.message, error.retriable)] * count
+    def wait(self, timeout: float | None) -> int:
+        """Waits for the records so far and their calls of `on_error`. Returns how many have no outcome."""
+        deadline = time.monotonic() + (math.inf if timeout is None else timeout)
+        pending = [(topic, topic.lane.unfinished()) for topic in self._topics.copy().values()]
+        for topic, records in pending:
+            if records:
+                self._connection.check_process()
+            for record in reversed(records):
+                if record._result is None and not topic.finished.wait(record._has_result, deadline - time.monotonic()):
+                    break
+        if not _reporting.get():
+            added = self._reports_added
+            self.room.wait(lambda: self._reports_done >= added, deadline - time.monotonic())
+        return len({record for _, records in pending for record in records if record._result is None})
 
-        topic.sequence += 1
-        request.producer_token, request.sequence = topic.token, topic.sequence
-        outcomes = _Outcomes(count)
-        retry = Retry(self._connection, deadline - time.monotonic())
-        try:
-            response: PublishResponse = self._connection.call("Publish", request, retry, outcomes.check)
-        except Error as error:
-            # The topic was created again, or its max.message.bytes was lowered.
-            outdated = reuses_token and "producer_token" in error.message
-            # If a proxy refuses every request, asking for a new token ends the splitting.
-            topic.token = "" if outdated or error.reason == _errors.REFUSED else topic.token
-            if error.maybe_applied:
-                return outcomes.results(error, retry.maybe_applied)
-            if outdated:
-                return self._send(topic, request, deadline)
-            if count == 1 or not (error.reason in _RECORD_ERRORS or "has no partition" in error.message):
-                return [error] * count
-            first = PublishRequest(topic=request.topic, records=request.records[: count // 2])
-            second = PublishRequest(topic=request.topic, records=request.records[count // 2 :])
-            return self._send(topic, first, deadline) + self._send(topic, second, deadline)
-        topic.token = response.next_producer_token or topic.token
-        if response.HasField("error"):
-            return outcomes.results(_errors.from_message(response.error), retry.maybe_applied)
-        return list(response.results)
+    def on_closed(self) -> None:
+        """The records that closing has given up fail now. Waits for as long as `on_error` makes progress."""
+        done = -1
+        while self._on_error and done < self._reports_done:
+            done = self._reports_done
+            self.wait(_LAST_REPORTS_SECONDS)
 
     def flush(self, timeout: float | None, close: bool = False) -> None:
-        with self._lock:
-            self._closed |= close
-            batches = [batch for topic in self._topics.values() for batch in topic.batches]
-        wait([batch.results for batch in batches], timeout)
-        if unsent := sum(batch.count for batch in batches if not batch.results.done()):
-            raise Error("REQUEST_TIMED_OUT", f"{unsent} records are not acknowledged, and may be lost", True, True)
-        if not (close and self._failures.reported):
-            self._failures.report()
-
-
-class _Outcomes:
-    """What the attempts of a partly failed request have reported for each record."""
-
-    def __init__(self, count: int) -> None:
-        self._known: list[PublishResult | None] = [None] * count
-
-    def check(self, response: PublishResponse) -> None:
-        if response.HasField("error"):
-            for index, (known, result) in enumerate(zip(self._known, response.results, strict=True)):
-                if known is None or known.HasField("error"):
-                    self._known[index] = result
-            for result in response.results:
-                if result.error.retriable:
-                    raise Error(result.error.reason, response.error.message, retriable=True, maybe_applied=True)
-
-    def results(self, error: Error, retried: bool) -> _Results:
-        def outcome(result: PublishResult) -> PublishResult | Error:
-            if not result.HasField("error"):
-                return result
-            own = _errors.from_message(result.error)
-            return Error(own.reason, own.message or error.message, own.retriable, own.maybe_applied or retried)
-
-        return [error if result is None else outcome(result) for result in self._known]
+        if close:
+            self._closed = True
+            self.room.notify()
+        unsent = self.wait(timeout)
+        failure = None if close and self.failures.reported else self.failures.error()
+        if unsent:
+            message = f"{unsent} records are not acknowledged, and may be lost"
+            raise Error("REQUEST_TIMED_OUT", f"{message}; {failure.message}" if failure else message, True, True)
+        if failure:
+            self.failures.reported = True
+            raise failure

@@ -1,18 +1,21 @@
 """Records, as applications write and read them."""
 
-from collections.abc import Iterable, Mapping
-from typing import NamedTuple, TypedDict
+from collections.abc import Callable, Iterable, Mapping
+from typing import Any, NamedTuple, TypedDict, TypeVar
 
+from ._errors import Error
 from .v1.stream_pb2 import ConsumedRecord, PublishRecord
 
+T = TypeVar("T")
 Data = bytes | str
+Headers = Mapping[str, Data | None] | Iterable[tuple[str, Data | None]]
 
 
 class Fields(TypedDict, total=False):
     """The optional parts of a new record. `delay` is in seconds, and applies to queues."""
 
     key: Data | None
-    headers: Mapping[str, Data | None] | None
+    headers: Headers | None
     partition: int | None
     timestamp_ms: int | None
     delay: float | None
@@ -73,6 +76,9 @@ class Record:
         return f"<{type(self).__name__} {self.topic}-{self.partition}@{self.offset} {self.key!r}: {self.value!r:.200}>"
 
 
+OnError = Callable[[Error, Record], object]
+
+
 def to_bytes(data: Data) -> bytes:
     if isinstance(data, bytes):
         return data
@@ -91,10 +97,30 @@ def to_list(names: str | Iterable[str]) -> list[str]:
     return [names] if isinstance(names, str) else list(names)
 
 
+def to_pairs(what: str, pairs: Mapping[str, T] | Iterable[tuple[str, T]]) -> Iterable[tuple[str, T]]:
+    if hasattr(pairs, "items"):
+        return pairs.items()
+    found: list[Any] = [pairs] if isinstance(pairs, (str, bytes)) or not isinstance(pairs, Iterable) else list(pairs)
+    for pair in found:
+        if not (isinstance(pair, (tuple, list)) and len(pair) == 2 and isinstance(pair[0], (str, bytes))):
+            raise TypeError(f"{what} must be a dict or a list of (name, value) pairs, but has {pair!r:.100}")
+    return found
+
+
+def unstored(topic: str, data: bytes) -> Record:
+    """A serialized PublishRecord. What the broker would have chosen is -1."""
+    sent = PublishRecord.FromString(data)
+    message = ConsumedRecord(topic=topic, partition=-1, offset=-1, timestamp_ms=-1, headers=sent.headers)
+    for name in ("key", "value", "partition", "timestamp_ms"):
+        if sent.HasField(name):
+            setattr(message, name, getattr(sent, name))
+    return Record(message)
+
+
 def new_record(
     value: Data | None,
     key: Data | None = None,
-    headers: Mapping[str, Data | None] | None = None,
+    headers: Headers | None = None,
     partition: int | None = None,
     timestamp_ms: int | None = None,
     delay: float | None = None,
@@ -105,7 +131,7 @@ def new_record(
     if key is not None:
         record.key = to_bytes(key)
     if headers:
-        for name, data in headers.items():
+        for name, data in to_pairs("headers", headers):
             record.headers.add(key=name, value=None if data is None else to_bytes(data))
     if partition is not None:
         record.partition = partition

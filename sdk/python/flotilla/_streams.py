@@ -1,13 +1,13 @@
 """Iteration over a gRPC stream that is opened again after a failure."""
 
 import asyncio
+import queue
 import threading
 import time
 from abc import ABC, abstractmethod
 from collections import deque
 from collections.abc import AsyncIterator, Iterator, Sequence
 from concurrent.futures import wait
-from queue import SimpleQueue
 from typing import Any, Generic, TypeVar
 
 import grpc
@@ -30,7 +30,7 @@ class Stream:
 
     def __init__(self, connection: Connection, method: str, request: object, bidirectional: bool = False) -> None:
         self._bidirectional = bidirectional
-        self._requests: SimpleQueue[object] = SimpleQueue()
+        self._requests: queue.SimpleQueue[object] = queue.SimpleQueue()  # gevent may replace it after the import.
         self._responses: deque[Any] = deque()
         self._changed = threading.Condition()
         self._ended = False

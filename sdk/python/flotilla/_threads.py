@@ -1,8 +1,10 @@
 """The library runs on threads, so a busy event loop cannot cost a lock. These functions connect asyncio to them."""
 
 import asyncio
+import contextvars
+import functools
 import threading
-from collections.abc import Callable, Generator
+from collections.abc import Callable, Generator, Sized
 from concurrent.futures import Future
 from contextlib import suppress
 from typing import Any, TypeVar
@@ -31,22 +33,81 @@ def spawn(function: Callable[[], T]) -> Future[T]:
     return future
 
 
+def with_context(function: Callable[[], T]) -> Callable[[], T]:
+    return functools.partial(contextvars.copy_context().run, function)
+
+
 async def in_thread(function: Callable[[], T]) -> T:
-    return await asyncio.wrap_future(spawn(function))
+    return await asyncio.wrap_future(spawn(with_context(function)))
 
 
-class Event(threading.Event):
-    """A task awaits the event itself, instead of calling `wait`."""
+class Waiters:
+    """Threads and tasks that wait for conditions.
+
+    Unlike a Condition it has no shared lock, which a signal handler could find held by the code that it interrupted.
+    """
+
+    def __init__(self) -> None:
+        self._waiting: dict[Callable[[], None], Callable[[], bool]] = {}
+
+    def notify(self) -> None:
+        """Wakes those whose condition holds."""
+        for wake, is_ready in self._waiting.copy().items():
+            if is_ready() and self._waiting.pop(wake, None) is not None:
+                wake()
+
+    def wait(self, is_ready: Callable[[], bool], timeout: float | None = None) -> bool:
+        if is_ready():
+            return True
+        gate = threading.Lock()
+        gate.acquire()
+        wake = gate.release
+        try:
+            self._waiting[wake] = is_ready
+            seconds = -1 if timeout is None or timeout > threading.TIMEOUT_MAX else max(0, timeout)
+            return is_ready() or gate.acquire(timeout=seconds)
+        finally:
+            self._waiting.pop(wake, None)
+
+    async def wait_async(self, is_ready: Callable[[], bool]) -> None:
+        gate, loop = asyncio.Event(), asyncio.get_running_loop()
+
+        def wake() -> None:
+            with suppress(RuntimeError):  # The loop is closed.
+                loop.call_soon_threadsafe(gate.set)
+
+        try:
+            self._waiting[wake] = is_ready
+            if not is_ready():
+                await gate.wait()
+        finally:
+            self._waiting.pop(wake, None)
+
+
+class Flag(threading.Event):
+    """An event that a signal handler may set."""
 
     def __init__(self) -> None:
         super().__init__()
-        self._waiters: dict[asyncio.Event, asyncio.AbstractEventLoop] = {}
+        self._is_set = False
+        self._waiters = Waiters()
+
+    def is_set(self) -> bool:
+        return self._is_set
 
     def set(self) -> None:
-        super().set()
-        for waiter, loop in self._waiters.copy().items():
-            with suppress(RuntimeError):  # The loop is closed.
-                loop.call_soon_threadsafe(waiter.set)
+        self._is_set = True
+        self._waiters.notify()
+
+    def clear(self) -> None:
+        self._is_set = False
+
+    def wait(self, timeout: float | None = None) -> bool:
+        return self._waiters.wait(self.is_set, timeout)
+
+
+class Event(Flag):
+    """A task awaits the event itself, instead of calling `wait`."""
 
     def wait(self, timeout: float | None = None) -> bool:
         if timeout is None and asyncio._get_running_loop():
@@ -54,10 +115,36 @@ class Event(threading.Event):
         return super().wait(timeout)
 
     def __await__(self) -> Generator[Any, None, None]:
-        waiter = asyncio.Event()
-        self._waiters[waiter] = asyncio.get_running_loop()
-        try:
-            if not self.is_set():
-                yield from waiter.wait().__await__()
-        finally:
-            del self._waiters[waiter]
+        return self._waiters.wait_async(self.is_set).__await__()
+
+
+class Runner:
+    """Calls `step` on one thread while `work` is not empty. The thread ends when it has been idle for a second."""
+
+    def __init__(self, work: Sized, step: Callable[[], None]) -> None:
+        self._work = work
+        self._step = step
+        self._running = threading.Lock()
+        self._wakeup = threading.Lock()
+        # While this is set, new work needs no call of `wake`.
+        self.busy = False
+
+    def wake(self) -> None:
+        """Never blocks. A signal handler may repeat a call that it has interrupted."""
+        if self._wakeup.locked():
+            with suppress(RuntimeError):  # Another thread has released it.
+                self._wakeup.release()
+        if self._work and not self._running.locked():
+            threading.Thread(target=self._run, name="flotilla", daemon=True).start()
+
+    def _run(self) -> None:
+        while self._work and self._running.acquire(blocking=False):
+            try:
+                while self._work or self._wakeup.acquire(timeout=1):
+                    self.busy = True
+                    while self._work:
+                        self._step()
+                    self.busy = False
+            finally:
+                self.busy = False
+                self._running.release()

@@ -8,10 +8,12 @@ from typing import Any, ParamSpec, Self, TypeVar, Unpack
 
 from . import _client, _keys
 from ._connection import Options
+from ._errors import Error
 from ._publisher import Delivery
-from ._records import Data, Fields, Published, new_record, to_list
-from ._threads import in_thread, spawn
+from ._records import Data, Fields, OnError, Published, Record, new_record, to_list
+from ._threads import in_thread, spawn, with_context
 from ._worker import Job, Worker, check_handler, handling, stop_on_signal
+from .v1.stream_pb2 import PublishRecord
 
 __all__ = ["Client", "Keys", "connect"]
 
@@ -31,7 +33,7 @@ def _awaitable(function: Callable[P, T], threads: asyncio.Semaphore) -> Callable
     @functools.wraps(function)
     async def call(*args: P.args, **kwargs: P.kwargs) -> T:
         await threads.acquire()
-        result = asyncio.wrap_future(spawn(lambda: function(*args, **kwargs)))
+        result = asyncio.wrap_future(spawn(with_context(lambda: function(*args, **kwargs))))
         result.add_done_callback(on_done)
         return await asyncio.shield(result)
 
@@ -75,15 +77,20 @@ class Client:
 
     async def publish(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Published:
         """Stores a record once. Cancelling the call does not withdraw a record that is in the buffer."""
-        return await (await self.send(topic, value, **fields))
+        return await (await self._put(topic, new_record(value, **fields), True))
 
     async def send(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Delivery:
         """Waits only while the buffer is full. Await the delivery for the outcome."""
-        record = new_record(value, **fields)
+        return await self._put(topic, new_record(value, **fields), False)
+
+    async def _put(self, topic: str, record: PublishRecord, awaited: bool) -> Delivery:
+        publisher = self.blocking._publisher
+        if publisher.is_reporting():  # A task that waits for the buffer holds the lock, and waits for `on_error`.
+            return publisher.put(topic, record, awaited)
         async with self._sending:
-            while not isinstance(offered := self.blocking._publisher.offer(topic, record), Delivery):
-                await asyncio.wrap_future(offered)
-        return offered
+            while (delivery := publisher.offer(topic, record, awaited)) is None:
+                await publisher.room.wait_async(publisher.has_room)
+        return delivery
 
     async def work(
         self,
@@ -127,17 +134,37 @@ class Client:
         await self.close()
 
 
+def _on_this_loop(on_error: OnError) -> OnError:
+    loop = asyncio.get_running_loop()
+
+    async def call(error: Error, record: Record) -> None:
+        if inspect.isawaitable(result := on_error(error, record)):
+            await result
+
+    def report(error: Error, record: Record) -> None:
+        if loop.is_running():
+            asyncio.run_coroutine_threadsafe(call(error, record), loop).result()
+        else:  # The client is closed at the exit.
+            asyncio.run(call(error, record))
+
+    return report
+
+
 class connect:
     """Like `flotilla.connect`. Await it, or use it in an `async with` block."""
 
     def __init__(self, addresses: str | Sequence[str], **options: Unpack[Options]) -> None:
-        self._connect = lambda: _client.connect(addresses, **options)
+        self._addresses = addresses
+        self._options = options
 
     def __await__(self) -> Generator[Any, None, Client]:
         return self.__aenter__().__await__()
 
     async def __aenter__(self) -> Client:
-        self._client = Client(await in_thread(self._connect))
+        options = self._options.copy()
+        if callable(on_error := options.get("on_error")):
+            options["on_error"] = _on_this_loop(on_error)
+        self._client = Client(await in_thread(lambda: _client.connect(self._addresses, **options)))
         return self._client
 
     async def __aexit__(self, *exception: object) -> None:

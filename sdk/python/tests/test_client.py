@@ -244,19 +244,28 @@ class ClientTest(unittest.TestCase):
             client.work(self.name, handle, lock_duration=1)
         self.assertEqual(lost, [True])
 
-    def test_child_process_flushes_at_its_exit_and_cannot_connect_beside_an_inherited_client(self) -> None:
+    def test_child_process_flushes_at_its_exit_and_connects_unless_its_parent_is_busy(self) -> None:
         self.fill(0)
         program = f"""if True:
             import flotilla, multiprocessing
-            def send():
-                flotilla.connect({SERVERS!r}).send({self.name!r}, "child")
-            for _ in range(2):
+            def run(send):
                 child = multiprocessing.get_context("fork").Process(target=send, daemon=True)
                 child.start()
-                child.join(20)
-                inherited = flotilla.connect({SERVERS!r})"""
-        self.assertIn(b"'spawn'", subprocess.run([sys.executable, "-c", program], capture_output=True).stderr)
-        self.assertEqual(self.stored(), ["child"])
+                child.join(60)
+                print(child.exitcode)
+            def send(topic={self.name!r}):
+                flotilla.connect({SERVERS!r}).send(topic, "child")
+            run(send)
+            parent = flotilla.connect({SERVERS!r})
+            run(send)
+            run(lambda: send("missing"))
+            run(lambda: parent.send("missing", ""))
+            with parent.lease():
+                run(send)"""
+        result = subprocess.run([sys.executable, "-c", program], capture_output=True, text=True)
+        self.assertEqual(result.stdout.split(), ["0", "0", "1", "1", "1"], result.stderr)
+        self.assertRegex(result.stderr, "(?s)1 records have failed.*connect again after the fork.*'spawn'")
+        self.assertEqual(self.stored(), ["child", "child"])
 
     def test_keys_and_their_watch(self) -> None:
         keys, a, b = self.client.keys, f"/{self.name}/a", f"/{self.name}/b"

@@ -12,7 +12,8 @@ import java.util.UUID;
 
 /**
  * The parameters that let any broker split a retried request into the same batches as the original. The checksum
- * detects truncated or edited tokens; a token is not a credential.
+ * detects truncated or edited tokens; a token is not a credential. The Python and Node libraries predict partitions
+ * from version 1, so another layout or another choice of partitions needs a new version.
  *
  * @param partitions the topic's partition count when the token was issued
  * @param batchBytesMax the size at which the records of a partition are split
