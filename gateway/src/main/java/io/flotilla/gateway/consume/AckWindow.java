@@ -105,6 +105,14 @@ final class AckWindow {
         updateCharge();
     }
 
+    /** Forgets the unacknowledged records, without reporting any offset. */
+    void dropUnacked() {
+        unacked.clear();
+        partitions.values().forEach(delivered -> delivered.unacked.clear());
+        unackedRecords = 0;
+        updateCharge();
+    }
+
     private void ackBefore(Range range, long offset, long now) {
         progressNanos = now;
         unackedRecords -= offset - range.start;
@@ -139,6 +147,10 @@ final class AckWindow {
     /** All records up to this delivery are acknowledged. */
     long ackedDeliveryId() {
         return unacked.isEmpty() ? lastDeliveryId : unacked.values().iterator().next() - 1;
+    }
+
+    long lastDeliveryId() {
+        return lastDeliveryId;
     }
 
     long unackedRecords() {

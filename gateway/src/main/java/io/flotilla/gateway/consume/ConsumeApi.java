@@ -64,9 +64,10 @@ public final class ConsumeApi {
         return session;
     }
 
+    /** @param serial see "Serial clients" in docs/design/gateway.md */
     public ConsumeSession<ConsumeRequest> consume(
-            CallContext caller, ResponseSink<RecordsResponse<ConsumeResponse>> sink) {
-        GroupSession session = new GroupSession(context, memory, nextLoop(), caller, sink);
+            CallContext caller, boolean serial, ResponseSink<RecordsResponse<ConsumeResponse>> sink) {
+        GroupSession session = new GroupSession(context, memory, nextLoop(), caller, serial, sink);
         session.wake();
         return session;
     }

@@ -29,6 +29,9 @@ final class DeliveryPacer {
     /** A client that is busy while it is silent, and has acknowledged this many deliveries, never waits for more. */
     private static final int SAMPLES_OF_A_SERIAL_CLIENT = 3;
 
+    /** The libraries read this many deliveries ahead, and must also see what follows them: a recall or an error. */
+    private static final int SERIAL_DELIVERIES_MAX = 16;
+
     private final SubscribeSettings settings;
     private final DeliverySizer sizer;
     private final long timeoutNanos;
@@ -77,7 +80,7 @@ final class DeliveryPacer {
     void onAck(long records, long deliveries, long elapsedNanos) {
         waitedAtStart |= !started && elapsedNanos >= silenceNanosMax;
         started = true;
-        collects |= deliveries > 1;
+        collects |= deliveries > 1 && !settings.serial();
         pendingRecords += records;
         pendingNanos += elapsedNanos;
         pendingGapNanos = Math.max(pendingGapNanos, elapsedNanos);
@@ -112,6 +115,8 @@ final class DeliveryPacer {
         int room = (int) Math.min(settings.batchRecordsMax(), settings.unackedRecordsMax() - unacked);
         if (!settings.paced()) {
             return room;
+        } else if (settings.serial() && window.unackedDeliveries() >= SERIAL_DELIVERIES_MAX) {
+            return 0;
         } else if (collects) {
             return Math.min(room, sizer.records());
         }
@@ -154,7 +159,8 @@ final class DeliveryPacer {
      * the pacer withheld records, nor because the pacer gave it more than it acknowledges in a sixth of its timeout.
      */
     long timeoutNanos(AckWindow window) {
-        if (!settings.paced()) {
+        // A serial client acknowledges single records, unless it commits whole deliveries in transactions.
+        if (!settings.paced() || (settings.serial() && !settings.transactional())) {
             return timeoutNanos;
         } else if (!started) {
             boolean widened = window.unackedRecords() > 2 * sizer.budget();
@@ -172,11 +178,12 @@ final class DeliveryPacer {
     }
 
     private boolean awaitsFirstAck(AckWindow window) {
-        return settings.paced() && !started && window.unackedRecords() > 0;
+        return settings.paced() && !settings.serial() && !started && window.unackedRecords() > 0;
     }
 
     private boolean mayWiden(AckWindow window) {
         return settings.paced()
+                && !settings.serial()
                 && window.unackedRecords() > 0
                 && !(isBusyWhileSilent() && samples >= SAMPLES_OF_A_SERIAL_CLIENT);
     }

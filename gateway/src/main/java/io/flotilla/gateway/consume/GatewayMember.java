@@ -1,5 +1,6 @@
 package io.flotilla.gateway.consume;
 
+import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
 import io.flotilla.client.internal.fetch.FetchSettings.ResetPolicy;
 import io.flotilla.client.internal.group.GroupCore;
@@ -63,6 +64,9 @@ final class GatewayMember implements RecordFeed.Listener {
 
     private final Map<GroupPartition, PartitionPosition> owned = new TreeMap<>();
     private final Set<GroupPartition> revoking = new TreeSet<>();
+
+    /** The partitions whose deliveries a serial client must acknowledge or give back, before any partition moves. */
+    private final Set<GroupPartition> recalled = new TreeSet<>();
 
     /** The topics that the feed follows, in the order of their first assignment. */
     private final Set<String> topics = new LinkedHashSet<>();
@@ -161,9 +165,22 @@ final class GatewayMember implements RecordFeed.Listener {
                     feed.remove(position);
                 }
             });
+            if (settings.serial() && !isRecalling() && revoking.stream().anyMatch(this::hasUnacked)) {
+                owned.keySet().stream().filter(this::hasUnacked).forEach(recalled::add);
+                recalled.forEach(partition -> feed.remove(Objects.requireNonNull(owned.get(partition))));
+            }
+        }
+        if (isRecalling()) {
+            if (window.unackedRecords() > 0 || !uncommitted.isEmpty()) {
+                return;
+            }
+            uncommittedStarts.removeAll(recalled);
+            recalled.removeAll(revoking);
+            start(List.copyOf(recalled));
+            recalled.clear();
         }
         List<GroupPartition> released = revoking.stream()
-                .filter(partition -> !window.hasUnacked(partition.name()) && !uncommitted.containsKey(partition))
+                .filter(partition -> !hasUnacked(partition) && !uncommitted.containsKey(partition))
                 .toList();
         if (!released.isEmpty()) {
             released.forEach(revoking::remove);
@@ -176,6 +193,32 @@ final class GatewayMember implements RecordFeed.Listener {
         }
     }
 
+    private boolean hasUnacked(GroupPartition partition) {
+        return window.hasUnacked(partition.name());
+    }
+
+    boolean isRecalling() {
+        return !recalled.isEmpty();
+    }
+
+    /** The delivery id of the current recall: that of the last delivery, negated. */
+    long recallId() {
+        return -window.lastDeliveryId();
+    }
+
+    /**
+     * Drops the unacknowledged records. A recall whose records were all acknowledged has ended without this answer.
+     *
+     * @throws FlotillaException if there was no such recall
+     */
+    void giveBack(long recallId) {
+        if (isRecalling() && recallId == recallId()) {
+            window.dropUnacked();
+        } else if (recallId < -window.ackedDeliveryId()) {
+            throw Limits.invalid("ack is " + recallId + ", but this stream has sent no such delivery_id");
+        }
+    }
+
     private void acquire(Set<GroupPartition> target) {
         List<GroupPartition> added = target.stream()
                 .filter(partition -> !owned.containsKey(partition))
@@ -183,9 +226,7 @@ final class GatewayMember implements RecordFeed.Listener {
         added.forEach(partition -> topics.add(partition.name().topic()));
         forgetDeletedTopics(target);
         session.reserveState(target.size(), topics);
-        for (int from = 0; from < added.size(); from += OFFSETS_PER_REQUEST_MAX) {
-            start(added.subList(from, Math.min(added.size(), from + OFFSETS_PER_REQUEST_MAX)));
-        }
+        start(added);
         if (!added.isEmpty() || (assignmentVersion == 0 && !snapshot.pending())) {
             assignmentVersion++;
         }
@@ -207,13 +248,14 @@ final class GatewayMember implements RecordFeed.Listener {
         }
     }
 
+    /** Reads the partitions from their committed offsets. */
     private void start(List<GroupPartition> partitions) {
         List<PartitionPosition> positions = partitions.stream()
                 .map(partition -> new PartitionPosition(
                         partition.name(), partition.topic().orElseThrow()))
                 .toList();
         positions.forEach(position -> owned.put(key(position), position));
-        fetchOffsets(positions);
+        Lists.partition(positions, OFFSETS_PER_REQUEST_MAX).forEach(this::fetchOffsets);
     }
 
     private void fetchOffsets(List<PartitionPosition> positions) {

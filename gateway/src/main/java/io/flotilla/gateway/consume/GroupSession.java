@@ -19,10 +19,14 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A Consume stream: its requests, responses and timeouts. Confined to the loop. */
 final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse>>
         implements ConsumeSession<ConsumeRequest> {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupSession.class);
+
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** With the LATEST reset policy, how long an assignment is held back while its start offsets are committed. */
@@ -34,6 +38,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
     private static final int OBJECT_BYTES = 128;
 
     private final AtomicLong queuedBytes = new AtomicLong();
+    private final boolean serial;
     private @Nullable GatewayMember member;
     private long subscriptionBytes;
     private boolean resolvingTopics;
@@ -47,14 +52,17 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
     private long sentNanos;
     private long sentAssignmentVersion;
     private long sentCommittedId;
+    private long sentRecallId;
 
     GroupSession(
             GatewayContext context,
             ConsumeMemory memory,
             ControlLoop loop,
             CallContext caller,
+            boolean serial,
             ResponseSink<RecordsResponse<ConsumeResponse>> sink) {
         super(context, memory, loop, caller, sink);
+        this.serial = serial;
         this.sentNanos = context.clock().nanos();
         this.deadlineNanos = sentNanos + Limits.TIMEOUT_NANOS;
     }
@@ -85,7 +93,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             if (!request.hasSubscribe()) {
                 throw Limits.invalid("the first request must set subscribe");
             }
-            SubscribeSettings settings = SubscribeSettings.of(request.getSubscribe());
+            SubscribeSettings settings = SubscribeSettings.of(request.getSubscribe(), serial);
             if (settings.transactional()) {
                 TransactionErrors.checkFeatureLevel(context.image().get().featureLevel())
                         .ifPresent(error -> {
@@ -98,6 +106,10 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             deadlineNanos = now + Limits.TIMEOUT_NANOS;
             member = new GatewayMember(this, settings);
             resolveAndJoin(member, settings.subscription().topics().iterator());
+            return;
+        }
+        if (serial && request.getAck() < 0) {
+            member.giveBack(request.getAck());
             return;
         }
         AckWindow window = member.window();
@@ -169,6 +181,12 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             throw readFailure.exception();
         }
         if (left <= 0) {
+            LOG.warn(
+                    "Removing a member of group '{}' at {}: it acknowledged none of {} records for {} ms",
+                    current.settings().group(),
+                    caller.host(),
+                    unacked,
+                    TimeUnit.NANOSECONDS.toMillis(now - current.window().progressNanos()));
             throw Limits.error(
                     ErrorCode.UNKNOWN_MEMBER_ID,
                     "the member was removed from the group because it acknowledged none of " + unacked
@@ -184,6 +202,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
         if (current.assignmentVersion() != sentAssignmentVersion
                 || current.hasUncommittedStart()
                 || current.isSuspended()
+                || current.isRecalling()
                 || current.readFailure() != null) {
             return 0;
         }
@@ -202,6 +221,11 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             return 0;
         }
         ConsumeResponse.Builder response = ConsumeResponse.newBuilder();
+        if (current.isRecalling() && sentRecallId != current.recallId()) {
+            sentRecallId = current.recallId();
+            send(current, response.setDeliveryId(sentRecallId), RegionBytes.NONE);
+            return 0;
+        }
         RegionBytes records = RegionBytes.NONE;
         boolean hasRecords = false;
         if (room(current, now) > 0) {
