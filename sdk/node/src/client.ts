@@ -1,8 +1,8 @@
 import { randomBytes } from "node:crypto";
 import { makeGenericClientConstructor, type Metadata, type ServiceClientConstructor } from "@grpc/grpc-js";
 import { Connection, type ConnectOptions } from "./connection.js";
-import { Consumer, Reader, Transformer } from "./consumer.js";
-import type { ConsumeOptions, ReadOptions, TransformOptions } from "./consumer.js";
+import { BatchConsumer, Consumer, Reader, Transformer } from "./consumer.js";
+import type { BatchOptions, ConsumeOptions, ReadOptions, TransformOptions } from "./consumer.js";
 import { FlotillaError, checkOptions, checkRange, fromMessage } from "./errors.js";
 import { Keys } from "./keys.js";
 import { Lease, Lock, type LeaseOptions, type LockOptions } from "./locks.js";
@@ -91,6 +91,11 @@ export class Client {
   /** Reads each record at least once, as a member of a group. */
   consume(topics: string | string[], options: ConsumeOptions): Source<ConsumedRecord> {
     return new Consumer(this.#connection, topics, options);
+  }
+
+  /** Like `consume`, but yields arrays of up to `maxBatch` records, which it collects for up to `maxWaitMs`. */
+  consumeBatches(topics: string | string[], options: BatchOptions): Source<ConsumedRecord[]> {
+    return new BatchConsumer(this.#connection, topics, options);
   }
 
   /** Like `consume`, but yields [record, output]. What the loop publishes to `output` is stored exactly once. */

@@ -4,7 +4,7 @@ import { FlotillaError, checkOptions, checkRange } from "./errors.js";
 import { ConsumedRecord, entriesOf } from "./records.js";
 import { Resuming, Stream } from "./streams.js";
 import { Transaction } from "./transactions.js";
-import { streams, type RequestOf, type ResponseOf, type Subscribe } from "./wire.js";
+import { streams, type Consumed, type RequestOf, type ResponseOf, type Subscribe } from "./wire.js";
 
 type ReadRequest = RequestOf<typeof streams.Read>;
 type ReadResponse = ResponseOf<typeof streams.Read>;
@@ -26,13 +26,25 @@ export interface ConsumeOptions {
   start?: "earliest" | "latest";
   /** How long one iteration may take; 60 s by default. */
   ackTimeoutMs?: number;
+  /** Ends the loop once the member's partitions have had no record for this long. */
+  idleTimeoutMs?: number;
   signal?: AbortSignal;
+}
+
+export interface BatchOptions extends ConsumeOptions {
+  /** The most records in a batch; 500 by default. */
+  maxBatch?: number;
+  /** How long a batch waits for more records after its first; 1 s by default. */
+  maxWaitMs?: number;
 }
 
 export interface TransformOptions extends ConsumeOptions {
   /** The number of input records in a transaction; by default, up to 500. */
   maxBatch?: number;
 }
+
+const MEMBER_OPTIONS = ["group", "start", "ackTimeoutMs", "idleTimeoutMs", "maxBatch", "signal"];
+const ACK_MS_MAX = 3_600_000;
 
 /** The member has lost its partitions, or its transaction was aborted. */
 const FENCED = [
@@ -88,63 +100,206 @@ export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> 
   }
 }
 
+/** A Consume call. Besides deliveries, it receives assignments and recalls; see docs/design/gateway.md. */
+class MemberStream extends Stream<Request, Delivery> {
+  assigned = false;
+  /** More than the broker leaves unacknowledged, so that a recall or an error does not wait behind records. */
+  protected override readAhead = 20;
+  #recalled = false;
+  #progressAt = performance.now();
+
+  constructor(
+    private readonly connection: Connection,
+    private readonly subscribe: Subscribe,
+    metadata: Metadata,
+    private readonly tooSlow: string,
+  ) {
+    metadata.set("flotilla-consume-mode", "serial");
+    super(connection, streams.Consume, { subscribe }, metadata, (each) => Boolean(each.deliveryId || each.assignment));
+    this.send({ ack: 0 }); // Tells a broker of version 1.0.0 that every delivery is acknowledged.
+    // With fixed limits, keepalives are harmless from the start, and a first batch can take long to fill.
+    if (subscribe.maxBatchRecords) this.deliveredAt = 0;
+  }
+
+  protected override supersedes({ deliveryId }: Delivery): boolean {
+    this.#recalled ||= deliveryId < 0;
+    return deliveryId < 0;
+  }
+
+  protected override fail(error: FlotillaError): void {
+    if (this.error) return;
+    if (error.reason === "UNKNOWN_MEMBER_ID" && error.message.includes("ack_timeout_ms")) {
+      error = new FlotillaError(error.reason, this.tooSlow);
+      this.connection.warn(`${error.reason}: ${error.message}`);
+    }
+    super.fail(error);
+  }
+
+  override async receive(timeoutMs?: number): Promise<Delivery | undefined> {
+    const response = await super.receive(timeoutMs);
+    this.#progressAt = performance.now();
+    if (response && response.deliveryId <= 0) {
+      this.assigned = response.deliveryId === 0;
+      if (!this.assigned) {
+        this.#recalled = false;
+        this.send({ ack: response.deliveryId });
+      }
+    }
+    return response;
+  }
+
+  acknowledge(records: Consumed[]): void {
+    const last = new Map(records.map((record) => [`${record.topic}-${record.partition}`, record]));
+    last.forEach(({ topic, partition, offset }) => this.send({ ackRecord: { topic, partition, offset } }));
+  }
+
+  /** Returns whether the delivered records are still this member's. A blocked event loop has not read its removal. */
+  onProgress(): boolean {
+    const before = this.#progressAt;
+    this.#progressAt = performance.now();
+    if (this.#progressAt - before > Number(this.subscribe.ackTimeoutMs)) {
+      this.fail(new FlotillaError("UNKNOWN_MEMBER_ID", "ack_timeout_ms has passed"));
+    }
+    return !this.error && !this.#recalled;
+  }
+}
+
 abstract class Member<T> extends Resuming<Request, Delivery, T> {
-  protected readonly subscribe: Subscribe;
+  declare protected stream?: MemberStream;
+  protected readonly subscribe: Subscribe & { ackTimeoutMs: number };
   protected delivery?: Delivery;
+  readonly #limit: string;
+  readonly #idleTimeoutMs?: number;
 
   constructor(connection: Connection, topics: string | string[], options: TransformOptions) {
-    checkOptions(options, ["group", "start", "ackTimeoutMs", "maxBatch", "signal"]);
+    checkOptions(options, MEMBER_OPTIONS);
     super(connection, options.signal);
     this.subscribe = {
       group: options.group,
       topics: [topics].flat(),
       position: position(options.start),
-      ackTimeoutMs: checkRange("ackTimeoutMs", options.ackTimeoutMs, 1_000, 3_600_000),
+      ackTimeoutMs: checkRange("ackTimeoutMs", options.ackTimeoutMs, 1_000, ACK_MS_MAX) ?? 60_000,
       maxBatchRecords: checkRange("maxBatch", options.maxBatch, 1, 10_000),
       maxUnackedRecords: 2 * (options.maxBatch ?? 0),
       maxMessageBytes: MESSAGE_BYTES_MAX,
     };
+    this.#limit = `longer than ackTimeoutMs=${this.subscribe.ackTimeoutMs}`;
+    this.#idleTimeoutMs = checkRange("idleTimeoutMs", options.idleTimeoutMs, 1, 24 * 3_600_000);
   }
 
-  protected open(metadata: Metadata): Stream<Request, Delivery> {
-    const first: Request = { subscribe: this.subscribe };
-    const stream = new Stream(this.connection, streams.Consume, first, metadata, (each) => each.records.length > 0);
-    stream.send({ ack: 0 }); // Tells the broker that this client acknowledges every delivery.
-    return stream;
+  /** What has exceeded the timeout, and the remedy. */
+  protected abstract advice(limit: string): string;
+  /** Tells the broker what the loop has processed. */
+  protected acknowledge?(stream: MemberStream, delivery: Delivery): void;
+
+  protected open(metadata: Metadata): MemberStream {
+    const removed = `the member was removed from group '${this.subscribe.group}', which gets its records again`;
+    return new MemberStream(this.connection, this.subscribe, metadata, `${removed}: ${this.advice(this.#limit)}`);
+  }
+
+  /** A member that is still joining, or has lost its broker, is not idle. */
+  protected override async receive(): Promise<Delivery | undefined> {
+    for (;;) {
+      const response = await this.stream?.receive(this.stream.assigned ? this.#idleTimeoutMs : undefined);
+      if (!response || response.deliveryId > 0) return response;
+    }
   }
 
   protected override canResume(error: FlotillaError): boolean {
     return FENCED.includes(error.reason);
   }
-}
-
-/** A member of a consumer group. A record is committed once the loop asks for the next one. */
-export class Consumer extends Member<ConsumedRecord> {
-  protected decode(delivery: Delivery): ConsumedRecord[] {
-    this.delivery = delivery;
-    return delivery.records.map((record) => new ConsumedRecord(record));
-  }
 
   protected override onProgress(): boolean {
-    const { stream, delivery, processed } = this;
+    const { stream, delivery } = this;
     if (!stream || !delivery || stream.error) return false;
-    if (processed === delivery.records.length) {
-      stream.send({ ack: delivery.deliveryId });
-    } else {
-      const done = delivery.records.slice(0, processed);
-      const last = new Map(done.map((record) => [`${record.topic}-${record.partition}`, record]));
-      last.forEach(({ topic, partition, offset }) => stream.send({ ackRecord: { topic, partition, offset } }));
-    }
-    return true;
+    this.acknowledge?.(stream, delivery);
+    return stream.onProgress();
   }
 
-  protected override commit(): void {
+  protected override commit(): Promise<void> | void {
     this.onProgress();
     this.delivery = undefined;
   }
 
   protected override onUnconfirmed(): void {
+    if (this.subscribe.transactional) return;
     this.connection.warn(`The last commit of group ${this.subscribe.group} is not confirmed; records may come again`);
+  }
+}
+
+/** A member of a consumer group. A record is committed once the loop asks for the next one. */
+export class Consumer extends Member<ConsumedRecord> {
+  protected advice(limit: string): string {
+    return `an iteration took ${limit}; raise that`;
+  }
+
+  protected decode(delivery: Delivery): ConsumedRecord[] {
+    this.delivery = delivery;
+    return delivery.records.map((record) => new ConsumedRecord(record));
+  }
+
+  protected override acknowledge(stream: MemberStream, { records, deliveryId }: Delivery): void {
+    if (this.processed === records.length) stream.send({ ack: deliveryId });
+    else stream.acknowledge(records.slice(0, this.processed));
+  }
+}
+
+/** A member of a consumer group. A batch is committed once the loop asks for the next one. */
+export class BatchConsumer extends Member<ConsumedRecord[]> {
+  readonly #maxBatch: number;
+  readonly #maxWaitMs: number;
+  /** The records of the last delivery that did not fit the batch. */
+  #rest: Consumed[] = [];
+  #last?: Delivery;
+
+  constructor(connection: Connection, topics: string | string[], options: BatchOptions) {
+    checkOptions(options, [...MEMBER_OPTIONS, "maxWaitMs"]);
+    const { maxBatch = 500, maxWaitMs = 1_000, ...others } = options;
+    super(connection, topics, { ...others, maxBatch });
+    this.#maxBatch = Math.floor(maxBatch);
+    this.#maxWaitMs = checkRange("maxWaitMs", maxWaitMs, 0, ACK_MS_MAX - 1_000);
+    // The broker's timeout also runs while a batch fills.
+    this.subscribe.ackTimeoutMs += maxWaitMs;
+    checkRange("ackTimeoutMs + maxWaitMs", this.subscribe.ackTimeoutMs, 1_000, ACK_MS_MAX);
+  }
+
+  protected advice(limit: string): string {
+    return `a batch took ${limit}; raise that, or lower maxBatch`;
+  }
+
+  protected override open(metadata: Metadata): MemberStream {
+    this.#rest = [];
+    return super.open(metadata);
+  }
+
+  /** Resolves to the last delivery, with all the records that were collected. */
+  protected override async receive(): Promise<Delivery | undefined> {
+    const records = this.#rest;
+    let deadline = performance.now() + this.#maxWaitMs;
+    while (records.length < this.#maxBatch) {
+      const response = await (records.length ? this.stream?.receive(deadline - performance.now()) : super.receive());
+      if (!response) break;
+      if (records.length === 0) deadline = performance.now() + this.#maxWaitMs;
+      if (response.deliveryId < 0) {
+        records.length = 0;
+      } else if (response.deliveryId > 0) {
+        records.push(...response.records);
+        this.#last = response;
+      }
+    }
+    return this.#last && records.length > 0 ? { ...this.#last, records } : undefined;
+  }
+
+  protected decode(collected: Delivery): ConsumedRecord[][] {
+    this.delivery = collected;
+    this.#rest = collected.records.splice(this.#maxBatch);
+    return [collected.records.map((record) => new ConsumedRecord(record))];
+  }
+
+  protected override acknowledge(stream: MemberStream, { records, deliveryId }: Delivery): void {
+    if (this.processed === 0) return;
+    if (this.#rest.length > 0) stream.acknowledge(records);
+    else stream.send({ ack: deliveryId });
   }
 }
 
@@ -163,8 +318,8 @@ export class Transformer extends Member<[ConsumedRecord, Transaction]> {
     return delivery.records.map((record) => [new ConsumedRecord(record), this.#output]);
   }
 
-  protected override onProgress(): boolean {
-    return this.stream !== undefined && !this.stream.error;
+  protected advice(limit: string): string {
+    return `the records of one transaction took ${limit}; raise that, or lower maxBatch`;
   }
 
   protected override async commit(): Promise<void> {

@@ -20,6 +20,10 @@ export interface Source<T> extends AsyncIterable<T> {
 export class Stream<Q, R> {
   established = false;
   error?: FlotillaError;
+  /** Set once the received responses can no longer be acknowledged. */
+  stale = false;
+  protected deliveredAt?: number;
+  protected readAhead = READ_AHEAD_RESPONSES;
   readonly #call: ClientDuplexStream<Q, R>;
   readonly #responses: R[] = [];
   readonly #status = new Deferred();
@@ -27,7 +31,6 @@ export class Stream<Q, R> {
   #ended = false;
   #cancelled = false;
   #sentAt = performance.now();
-  #deliveredAt?: number;
 
   /** @param isDelivery is set for a stream whose responses are acknowledged; the others are dropped */
   constructor(
@@ -46,14 +49,14 @@ export class Stream<Q, R> {
       broker.heardAt = performance.now();
       if (isDelivery) this.#keepAlive(response as { records: unknown[] });
       if (this.#ended || isDelivery?.(response) === false) return;
-      if (this.#responses.push(response) >= READ_AHEAD_RESPONSES) call.pause();
+      if (this.supersedes?.(response)) this.#responses.length = 0;
+      if (this.#responses.push(response) >= this.readAhead) call.pause();
       this.#changed.resolve();
     });
     call.on("error", () => {}); // The status follows.
     call.on("status", (result) => {
       if (result.code !== status.OK && !this.#cancelled) {
-        this.error = connection.onFailure(broker, broker.toError(result as ServiceError));
-        this.interrupt();
+        this.fail(connection.onFailure(broker, broker.toError(result as ServiceError)));
       }
       this.#status.resolve();
     });
@@ -64,9 +67,9 @@ export class Stream<Q, R> {
 
   /** Answers the broker's keepalives, since a proxy also ends a call whose client is silent. */
   #keepAlive({ records }: { records: unknown[] }): void {
-    if (records.length > 0) this.#deliveredAt ??= performance.now();
+    if (records.length > 0) this.deliveredAt ??= performance.now();
     // Before the first acknowledgement, an empty one would ask the broker for more records.
-    const acknowledged = (this.#deliveredAt ?? 0) <= this.#sentAt;
+    const acknowledged = (this.deliveredAt ?? 0) <= this.#sentAt;
     if (acknowledged && performance.now() - this.#sentAt > KEEPALIVE_MS) this.send({ ack: 0 } as Q);
   }
 
@@ -75,9 +78,23 @@ export class Stream<Q, R> {
     if (this.#call.writable) this.#call.write(request);
   }
 
-  /** Resolves to undefined at the end of the stream. */
-  async receive(): Promise<R | undefined> {
-    while (this.#responses.length === 0 && !this.#ended) await (this.#changed = new Deferred()).promise;
+  /** Called as a response arrives. Returns whether the earlier ones that `receive` has not returned are dropped. */
+  protected supersedes?(response: R): boolean;
+
+  protected fail(error: FlotillaError): void {
+    this.error = error;
+    this.stale = this.isDelivery !== undefined;
+    this.interrupt();
+  }
+
+  /** Resolves to undefined at the end of the stream, and after the timeout. */
+  async receive(timeoutMs?: number): Promise<R | undefined> {
+    if (this.#responses.length === 0 && !this.#ended) {
+      const changed = (this.#changed = new Deferred()).promise;
+      // After a blocked event loop, a timer fires before the responses that have arrived are read.
+      if (timeoutMs === undefined) await changed;
+      else if (timeoutMs > 0 && !(await settles(changed, timeoutMs))) await nextTurn();
+    }
     // Records that can no longer be acknowledged go to another member.
     if (this.error && (this.isDelivery || this.#responses.length === 0)) throw this.error;
     this.#call.resume();
@@ -116,6 +133,8 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
 
   protected abstract open(metadata: Metadata): Stream<Q, R>;
   protected abstract decode(response: R): T[];
+  /** Waits for what `decode` takes, in place of the stream's next response. Undefined ends the loop. */
+  protected receive?(): Promise<R | undefined>;
   /** Whether a new stream helps after an error that is not retriable. */
   protected canResume?(error: FlotillaError): boolean;
   /** Called between the items of a slow loop. Returns false to skip the rest of the response. */
@@ -133,7 +152,7 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
     try {
       let due = 0;
       for (let items; (items = await this.#fetch()).length > 0; ) {
-        while (this.#running && this.processed < items.length) {
+        while (this.#running && this.processed < items.length && !this.stream?.stale) {
           yield items[this.processed];
           this.processed++;
           if (performance.now() > due) {
@@ -157,7 +176,7 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
       try {
         await this.commit?.();
         if (this.#running) this.stream ??= this.open(await this.connection.metadata());
-        const response = this.#running ? await this.stream?.receive() : undefined;
+        const response = this.#running ? await (this.receive?.() ?? this.stream?.receive()) : undefined;
         if (!response) return [];
         this.processed = 0;
         const items = this.decode(response);

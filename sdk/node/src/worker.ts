@@ -16,6 +16,8 @@ export interface WorkOptions {
   concurrency?: number;
   /** How long a job stays locked if this process fails or blocks its event loop; 30 s by default. */
   lockDurationMs?: number;
+  /** A job that runs longer is retried, and its `lost` is aborted. The worker no longer waits for its handler. */
+  jobTimeoutMs?: number;
   /** Stops the worker, in place of SIGTERM and SIGINT. */
   signal?: AbortSignal;
 }
@@ -92,7 +94,8 @@ export class Worker implements Activity {
     if (typeof handler !== "function" || types.isGeneratorFunction(handler)) {
       throw new TypeError("the handler must be a plain or an async function");
     }
-    checkOptions(options, ["concurrency", "lockDurationMs", "signal"]);
+    checkOptions(options, ["concurrency", "lockDurationMs", "jobTimeoutMs", "signal"]);
+    checkRange("jobTimeoutMs", options.jobTimeoutMs, 1, 24 * 24 * 3_600_000);
     this.#concurrency = Math.floor(checkRange("concurrency", options.concurrency ?? 1, 1, 1_000));
     this.#lockMs = checkRange("lockDurationMs", options.lockDurationMs ?? 30_000, 1_000, DELAY_MS_MAX);
   }
@@ -155,7 +158,7 @@ export class Worker implements Activity {
     this.#renewed.set(receipt, { job, lost, lockedAt: performance.now() });
     try {
       if (this.#stopping.signal.aborted) job.postpone(0);
-      else await this.handler.call(undefined, job);
+      else await this.#limit(this.handler.call(undefined, job), lost);
     } catch (failure) {
       job.outcome = { type: "ACKNOWLEDGE_TYPE_RELEASE", reason: toReason(failure) };
       this.connection.warn(`Attempt ${attempt} of job ${idOf(job)} failed: ${inspect(failure)}`);
@@ -164,6 +167,15 @@ export class Worker implements Activity {
     await this.#acknowledge(job, receipt);
     this.#running--;
     this.#freed.resolve();
+  }
+
+  async #limit(running: unknown, lost: AbortController): Promise<unknown> {
+    const { jobTimeoutMs } = this.options;
+    const result = Promise.resolve(running);
+    if (jobTimeoutMs === undefined || (await settles(result, jobTimeoutMs))) return result;
+    const error = new Error(`the job ran longer than jobTimeoutMs=${jobTimeoutMs}`);
+    lost.abort(error);
+    throw error;
   }
 
   async #acknowledge(job: Job, receipt: string): Promise<void> {

@@ -3,7 +3,7 @@
 from . import aio
 from ._client import Client, connect
 from ._connection import Options
-from ._consumer import Consumer, Reader, Transformer
+from ._consumer import BatchConsumer, Consumer, Reader, Transformer
 from ._errors import Error
 from ._keys import Change, Entry, Keys, Watch
 from ._locks import Lease, Lock
@@ -14,6 +14,7 @@ from ._worker import Job
 
 __all__ = [
     "Batch",
+    "BatchConsumer",
     "Change",
     "Client",
     "Consumer",

@@ -14,7 +14,7 @@ from typing import Any, Self, TypeVar, Unpack
 
 from . import _errors
 from ._connection import Connection, Options, StubChannel, log
-from ._consumer import Consumer, Position, Reader, Transformer, subscription
+from ._consumer import BatchConsumer, Consumer, Position, Reader, Transformer
 from ._keys import Keys
 from ._locks import Lease, Lock
 from ._process import adapt_to_gevent, fail_exit
@@ -107,10 +107,33 @@ class Client:
         return Reader(self._connection, topic, start, partition, follow)
 
     def consume(
-        self, topics: str | Iterable[str], *, group: str, start: Position = "earliest", ack_timeout: float = 60
+        self,
+        topics: str | Iterable[str],
+        *,
+        group: str,
+        start: Position = "earliest",
+        ack_timeout: float = 60,
+        idle_timeout: float | None = None,
     ) -> Consumer:
-        """Reads each record at least once, as a member of a group. An iteration may take up to `ack_timeout`."""
-        return Consumer(self._connection, subscription(to_list(topics), group, start, ack_timeout, 0))
+        """Reads each record at least once, as a member of a group. An iteration may take up to `ack_timeout`.
+
+        The loop ends once the member's partitions have had no record for `idle_timeout`.
+        """
+        return Consumer(self._connection, topics, group, start, ack_timeout, idle_timeout)
+
+    def consume_batches(
+        self,
+        topics: str | Iterable[str],
+        *,
+        group: str,
+        start: Position = "earliest",
+        ack_timeout: float = 60,
+        idle_timeout: float | None = None,
+        max_batch: int = 500,
+        max_wait: float = 1,
+    ) -> BatchConsumer:
+        """Like `consume`, but yields lists of up to `max_batch` records, which it collects for up to `max_wait`."""
+        return BatchConsumer(self._connection, topics, group, start, ack_timeout, idle_timeout, max_batch, max_wait)
 
     def transform(
         self,
@@ -119,10 +142,11 @@ class Client:
         group: str,
         start: Position = "earliest",
         ack_timeout: float = 60,
+        idle_timeout: float | None = None,
         max_batch: int = 0,
     ) -> Transformer:
         """Like `consume`, but yields (record, output). What the loop publishes to `output` is stored exactly once."""
-        return Transformer(self._connection, subscription(to_list(topics), group, start, ack_timeout, max_batch))
+        return Transformer(self._connection, topics, group, start, ack_timeout, idle_timeout, max_batch)
 
     def transaction(self, transactional_id: str | None = None, *, lock: Lock | None = None) -> Transaction:
         """Publishes all records of a `with` block, or none."""
@@ -135,15 +159,17 @@ class Client:
         *,
         concurrency: int = 1,
         lock_duration: float = 30,
+        job_timeout: float | None = None,
     ) -> None:
         """Runs the jobs of the queues, which are in order of priority. A job whose handler raises is retried.
 
+        So is one that runs longer than `job_timeout`. With that option, each handler runs on a new thread.
         After `stop`, or SIGTERM or SIGINT on the main thread, it finishes the running jobs and returns.
         """
         check_handler(handler)
-        worker = Worker(self._connection, to_list(queues), concurrency, lock_duration)
+        worker = Worker(self._connection, to_list(queues), concurrency, lock_duration, job_timeout)
         with stop_on_signal(worker):
-            worker.run(handler)
+            worker.run(worker.limited(handler))
 
     def cancel(self, job: Published) -> bool:
         """Removes a job from its queue. Returns False if it was already finished."""

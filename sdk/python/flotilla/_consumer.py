@@ -1,19 +1,24 @@
 """Reads topics, alone or as a member of a consumer group."""
 
-from collections.abc import Mapping, Sequence
+import time
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import datetime
-from typing import Literal, TypeVar
+from typing import Any, Literal, TypeVar
 
 from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
-from ._errors import Error
-from ._records import Record, to_ms
+from ._errors import Error, check_range
+from ._records import Record, to_list, to_ms
 from ._streams import Source, Stream
 from ._transactions import Batch
 from .v1 import stream_pb2
-from .v1.stream_pb2 import ConsumeRequest, ConsumeResponse, ReadRequest, ReadResponse, RecordAck, Subscribe
+from .v1.stream_pb2 import ConsumedRecord, ConsumeRequest, ConsumeResponse, ReadRequest, ReadResponse, Subscribe
 
 T = TypeVar("T")
 Position = Literal["earliest", "latest"]
+
+_BATCH_RECORDS_MAX = 10_000
+_ACK_SECONDS_MAX = 3_600
+_IDLE_SECONDS_MAX = 24 * 3_600
 
 # The member has lost its partitions, or its transaction was aborted.
 _FENCED = {
@@ -34,18 +39,6 @@ def _position(start: object) -> stream_pb2.Position:
     if start not in ("earliest", "latest"):
         raise Error("INVALID_REQUEST", f"start is {start!r}; use 'earliest' or 'latest', or read from a datetime")
     return stream_pb2.POSITION_LATEST if start == "latest" else stream_pb2.POSITION_EARLIEST
-
-
-def subscription(topics: list[str], group: str, start: Position, ack_timeout: float, max_batch: int) -> Subscribe:
-    return Subscribe(
-        group=group,
-        topics=topics,
-        position=_position(start),
-        ack_timeout_ms=to_ms(ack_timeout),
-        max_batch_records=max_batch,
-        max_unacked_records=2 * max_batch,
-        max_message_bytes=MESSAGE_BYTES_MAX,
-    )
 
 
 class Reader(Source[Record]):
@@ -83,39 +76,119 @@ class Reader(Source[Record]):
         return list(map(Record, response.records))
 
 
+class _MemberStream(Stream):
+    """A Consume call. Besides deliveries, it receives assignments and recalls; see docs/design/gateway.md."""
+
+    # More than the broker leaves unacknowledged, so that a recall or an error does not wait behind records.
+    _read_ahead = 20
+    _headers = (("flotilla-consume-mode", "serial"),)
+
+    def __init__(self, connection: Connection, subscribe: Subscribe, too_slow: str) -> None:
+        self._ack_seconds = subscribe.ack_timeout_ms / 1000
+        self._too_slow = too_slow
+        self._progress_at = time.monotonic()
+        self.assigned = False
+        self.recalled = False
+        super().__init__(connection, "Consume", ConsumeRequest(subscribe=subscribe), bidirectional=True)
+        self.send(ConsumeRequest(ack=0))  # Tells a broker of version 1.0.0 that every delivery is acknowledged.
+        # With fixed limits, keepalives are harmless from the start, and a first batch can take long to fill.
+        if subscribe.max_batch_records:
+            self._delivered_at = 0
+
+    def _accept(self, response: ConsumeResponse) -> bool:
+        if response.delivery_id < 0:
+            with self._changed:
+                self._responses.clear()
+                self.recalled = True
+        return response.delivery_id != 0 or response.HasField("assignment")
+
+    def _fail(self, error: Error) -> None:
+        if self.error:
+            return
+        if error.reason == "UNKNOWN_MEMBER_ID" and "ack_timeout_ms" in error.message:
+            error = Error(error.reason, self._too_slow)
+            log.warning("%s", error)
+        self.error = error
+
+    def receive(self, timeout: float | None = None) -> Any:
+        response = super().receive(timeout)
+        self._progress_at = time.monotonic()
+        if response is not None and response.delivery_id <= 0:
+            self.assigned, self.recalled = response.delivery_id == 0, False
+            if response.delivery_id < 0:
+                self.send(ConsumeRequest(ack=response.delivery_id))
+        return response
+
+    def acknowledge(self, records: Sequence[ConsumedRecord]) -> None:
+        offsets = {(record.topic, record.partition): record.offset for record in records}
+        for (topic, partition), offset in offsets.items():
+            self.send(ConsumeRequest(ack_record=stream_pb2.RecordAck(topic=topic, partition=partition, offset=offset)))
+
+    def on_progress(self) -> bool:
+        """Returns whether the delivered records are still this member's. A paused process has not read its removal."""
+        before, self._progress_at = self._progress_at, time.monotonic()
+        if self._progress_at - before > self._ack_seconds:
+            self._fail(Error("UNKNOWN_MEMBER_ID", "ack_timeout_ms has passed"))
+            self.interrupt()
+        return not (self.error or self.recalled)
+
+
 class _Member(Source[T]):
-    def __init__(self, connection: Connection, subscribe: Subscribe) -> None:
+    _stream: _MemberStream | None
+    _advice: str
+
+    def __init__(
+        self,
+        connection: Connection,
+        topics: str | Iterable[str],
+        group: str,
+        start: Position,
+        ack_timeout: float,
+        idle_timeout: float | None,
+        max_batch: int = 0,
+    ) -> None:
         super().__init__(connection)
-        self._subscribe = subscribe
+        ack_timeout = check_range("ack_timeout", ack_timeout or 60, 1, _ACK_SECONDS_MAX)
+        if max_batch:
+            check_range("max_batch", max_batch, 1, _BATCH_RECORDS_MAX)
+        if idle_timeout is not None:
+            check_range("idle_timeout", idle_timeout, 0.001, _IDLE_SECONDS_MAX)
+        self._idle_timeout = idle_timeout
+        self._too_slow = f"the member was removed from group {group!r}, which gets its records again: "
+        self._too_slow += self._advice.format(f"longer than ack_timeout={ack_timeout:g} s")
+        self._subscribe = Subscribe(
+            group=group,
+            topics=to_list(topics),
+            position=_position(start),
+            ack_timeout_ms=to_ms(ack_timeout),
+            max_batch_records=max_batch,
+            max_unacked_records=2 * max_batch,
+            max_message_bytes=MESSAGE_BYTES_MAX,
+        )
         self._delivery: ConsumeResponse | None = None
 
     def _open(self) -> Stream:
-        stream = Stream(self._connection, "Consume", ConsumeRequest(subscribe=self._subscribe), bidirectional=True)
-        stream.send(ConsumeRequest(ack=0))  # Tells the broker that this client acknowledges every delivery.
-        return stream
+        return _MemberStream(self._connection, self._subscribe, self._too_slow)
+
+    def _receive(self, stream: Any) -> Any:
+        """A member that is still joining, or has lost its broker, is not idle."""
+        while True:
+            response = stream.receive(self._idle_timeout if stream.assigned else None)
+            if response is None or response.delivery_id > 0:
+                return response
 
     def _can_resume(self, error: Error) -> bool:
         return error.reason in _FENCED
 
-
-class Consumer(_Member[Record]):
-    """A member of a consumer group. A record is committed once the loop asks for the next one."""
-
-    def _decode(self, response: ConsumeResponse) -> Sequence[Record]:
-        self._delivery = response
-        return list(map(Record, response.records))
+    def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse) -> None:
+        """Tells the broker what the loop has processed."""
 
     def _on_progress(self) -> bool:
-        stream, delivery, processed = self._stream, self._delivery, self._processed
+        stream, delivery = self._stream, self._delivery
         if not stream or not delivery or stream.error:
             return False
-        if processed == len(delivery.records):
-            stream.send(ConsumeRequest(ack=delivery.delivery_id))
-        else:
-            offsets = {(record.topic, record.partition): record.offset for record in delivery.records[:processed]}
-            for (topic, partition), offset in offsets.items():
-                stream.send(ConsumeRequest(ack_record=RecordAck(topic=topic, partition=partition, offset=offset)))
-        return True
+        self._acknowledge(stream, delivery)
+        return stream.on_progress()
 
     def _commit(self) -> None:
         self._on_progress()
@@ -125,20 +198,94 @@ class Consumer(_Member[Record]):
         log.warning("The last commit of group %s is not confirmed; records may come again", self._subscribe.group)
 
 
+class Consumer(_Member[Record]):
+    """A member of a consumer group. A record is committed once the loop asks for the next one."""
+
+    _advice = "an iteration took {}; raise that"
+
+    def _decode(self, response: ConsumeResponse) -> Sequence[Record]:
+        self._delivery = response
+        return list(map(Record, response.records))
+
+    def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse) -> None:
+        if self._processed == len(delivery.records):
+            stream.send(ConsumeRequest(ack=delivery.delivery_id))
+        else:
+            stream.acknowledge(delivery.records[: self._processed])
+
+
+class BatchConsumer(_Member[list[Record]]):
+    """A member of a consumer group. A batch is committed once the loop asks for the next one."""
+
+    _advice = "a batch took {}; raise that, or lower max_batch"
+
+    def __init__(
+        self,
+        connection: Connection,
+        topics: str | Iterable[str],
+        group: str,
+        start: Position,
+        ack_timeout: float,
+        idle_timeout: float | None,
+        max_batch: int,
+        max_wait: float,
+    ) -> None:
+        self._max_batch = check_range("max_batch", max_batch, 1, _BATCH_RECORDS_MAX)
+        super().__init__(connection, topics, group, start, ack_timeout, idle_timeout, max_batch)
+        self._max_wait = check_range("max_wait", max_wait, 0, _ACK_SECONDS_MAX - 1)
+        # The broker's timeout also runs while a batch fills.
+        self._subscribe.ack_timeout_ms += to_ms(max_wait)
+        check_range("ack_timeout + max_wait", self._subscribe.ack_timeout_ms / 1000, 1, _ACK_SECONDS_MAX)
+        self._batch: list[ConsumedRecord] = []
+        # The records of the last delivery that did not fit the batch.
+        self._rest: list[ConsumedRecord] = []
+        self._last: ConsumeResponse | None = None
+
+    def _open(self) -> Stream:
+        self._rest = []
+        return super()._open()
+
+    def _receive(self, stream: Any) -> Any:
+        records, deadline = self._rest, time.monotonic() + self._max_wait
+        while len(records) < self._max_batch:
+            response = stream.receive(deadline - time.monotonic()) if records else super()._receive(stream)
+            if response is None:
+                break
+            if not records:
+                deadline = time.monotonic() + self._max_wait
+            if response.delivery_id < 0:
+                records.clear()
+            elif response.delivery_id > 0:
+                records.extend(response.records)
+                self._last = response
+        return records or None
+
+    def _decode(self, response: list[ConsumedRecord]) -> Sequence[list[Record]]:
+        self._delivery, self._batch, self._rest = self._last, response[: self._max_batch], response[self._max_batch :]
+        return [list(map(Record, self._batch))]
+
+    def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse) -> None:
+        if self._processed and self._rest:
+            stream.acknowledge(self._batch)
+        elif self._processed:
+            stream.send(ConsumeRequest(ack=delivery.delivery_id))
+
+
 class Transformer(_Member[tuple[Record, Batch]]):
     """A member of a consumer group that commits each delivery in one transaction with its output."""
 
-    def __init__(self, connection: Connection, subscribe: Subscribe) -> None:
-        subscribe.transactional = True
-        super().__init__(connection, subscribe)
-        self._output = Batch()
+    _advice = "the records of one transaction took {}; raise that, or lower max_batch"
+
+    def _open(self) -> Stream:
+        self._subscribe.transactional = True
+        return super()._open()
+
+    def _on_unconfirmed(self) -> None:
+        """Only transactions commit."""
 
     def _decode(self, response: ConsumeResponse) -> Sequence[tuple[Record, Batch]]:
         self._delivery, self._output = response, Batch()
         return [(Record(record), self._output) for record in response.records]
-
-    def _on_progress(self) -> bool:
-        return self._stream is not None and self._stream.error is None
 
     def _commit(self) -> None:
         stream, delivery, self._delivery = self._stream, self._delivery, None

@@ -1,9 +1,11 @@
 """The library's only exception, and its conversion from gRPC's and the broker's errors."""
 
 import re
-from typing import Any
+from typing import Any, TypeVar
 
 from .v1 import error_pb2
+
+N = TypeVar("N", int, float)
 
 # Without the broker's trailers, these statuses mean that the connection has failed.
 _TRANSPORT_STATUSES = {"UNAVAILABLE", "DEADLINE_EXCEEDED", "CANCELLED", "INTERNAL", "UNKNOWN"}
@@ -45,6 +47,12 @@ class Error(Exception):
 
 def closed() -> Error:
     return Error("CLOSED", "the client is closed")
+
+
+def check_range(name: str, value: N, low: float, high: float) -> N:
+    if not low <= value <= high:
+        raise Error("INVALID_REQUEST", f"{name} is {value}; use a number from {low} to {high}")
+    return value
 
 
 def from_message(error: error_pb2.Error) -> Error:

@@ -28,6 +28,9 @@ _PROGRESS_SECONDS = 0.5
 class Stream:
     """One call. A thread reads ahead, so that a failure is noticed while the application is busy."""
 
+    _read_ahead = _READ_AHEAD_RESPONSES
+    _headers: tuple[tuple[str, str], ...] = ()
+
     def __init__(self, connection: Connection, method: str, request: object, bidirectional: bool = False) -> None:
         self._bidirectional = bidirectional
         self._requests: queue.SimpleQueue[object] = queue.SimpleQueue()  # gevent may replace it after the import.
@@ -39,7 +42,7 @@ class Stream:
         self.established = False
         self.error: Error | None = None
         self.send(request)
-        broker, metadata = connection.broker(), connection.metadata()
+        broker, metadata = connection.broker(), [*connection.metadata(), *self._headers]
         self._broker = broker
         requests = iter(self._requests.get, None) if bidirectional else request
         self._call = connection.guard(broker, lambda: broker.methods[method](requests, metadata=metadata))
@@ -48,7 +51,7 @@ class Stream:
             try:
                 connection.guard(broker, self._read, lasting=True)
             except Error as error:
-                self.error = error
+                self._fail(error)
             finally:
                 self._requests.put(None)
                 self.interrupt()
@@ -62,10 +65,10 @@ class Stream:
                 self._broker.heard_at = time.monotonic()
                 if self._bidirectional:
                     self._keep_alive(response)
-                if self._bidirectional and not response.records:
+                if not self._accept(response):
                     continue
                 with self._changed:
-                    self._changed.wait_for(lambda: self._ended or len(self._responses) < _READ_AHEAD_RESPONSES)
+                    self._changed.wait_for(lambda: self._ended or len(self._responses) < self._read_ahead)
                     if not self._ended:
                         self._responses.append(response)
                         self._changed.notify_all()
@@ -85,10 +88,17 @@ class Stream:
         self._sent_at = time.monotonic()
         self._requests.put(request)
 
-    def receive(self) -> Any:
-        """Returns None at the end of the stream."""
+    def _accept(self, response: Any) -> bool:
+        """Called by the thread that reads ahead. Returns whether `receive` gets the response."""
+        return True
+
+    def _fail(self, error: Error) -> None:
+        self.error = error
+
+    def receive(self, timeout: float | None = None) -> Any:
+        """Returns None at the end of the stream, and after the timeout."""
         with self._changed:
-            self._changed.wait_for(lambda: self._responses or self._ended)
+            self._changed.wait_for(lambda: self._responses or self._ended, timeout)
             self._changed.notify_all()
             # Records that can no longer be acknowledged go to another member.
             if self.error and (self._bidirectional or not self._responses):
@@ -128,6 +138,10 @@ class Source(ABC, Generic[T]):
 
     @abstractmethod
     def _decode(self, response: Any) -> Sequence[T]: ...
+
+    def _receive(self, stream: Stream) -> Any:
+        """Waits for what `_decode` takes. None ends the loop."""
+        return stream.receive()
 
     def _is_endless(self) -> bool:
         return True
@@ -171,14 +185,16 @@ class Source(ABC, Generic[T]):
             self._connection.resources.add(self)
 
     def _track(self, items: Sequence[T]) -> Iterator[T]:
-        stopped, clock = self._stopped.is_set, time.monotonic
+        stream, stopped, clock = self._stream, self._stopped.is_set, time.monotonic
+        if not stream:
+            return
         due = clock() + _PROGRESS_SECONDS
         for item in items:
             if stopped():
                 return
             yield item
             self._processed += 1
-            if clock() > due:
+            if clock() > due or stream.error:
                 due = clock() + _PROGRESS_SECONDS
                 if not self._on_progress():
                     return
@@ -193,7 +209,7 @@ class Source(ABC, Generic[T]):
                     if self._stopped.is_set():
                         return ()
                     stream = self._stream = self._stream or self._open()
-                if self._stopped.is_set() or (response := stream.receive()) is None:
+                if self._stopped.is_set() or (response := self._receive(stream)) is None:
                     return ()
                 with self._lock:
                     self._processed = 0

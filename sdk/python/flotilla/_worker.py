@@ -7,15 +7,15 @@ import threading
 import time
 import traceback
 from collections.abc import Callable, Iterator
-from concurrent.futures import wait
+from concurrent.futures import Future, wait
 from contextlib import contextmanager, suppress
-from contextvars import ContextVar
+from contextvars import ContextVar, copy_context
 from types import FrameType
 from typing import Any
 
 from . import _errors
 from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
-from ._errors import Error
+from ._errors import Error, check_range
 from ._records import Record, to_ms
 from ._threads import Event, spawn
 from .v1 import stream_pb2
@@ -26,6 +26,7 @@ _WAIT_MS = 2_000
 _ACKNOWLEDGE_SECONDS = 20
 _CONCURRENCY_MAX = 1_000
 _DELAY_SECONDS_MAX = 12 * 3600
+_JOB_SECONDS_MAX = 24 * 24 * 3600
 
 # The connection of the worker whose handler runs in this thread or task.
 handling: ContextVar[Connection | None] = ContextVar("handling", default=None)
@@ -55,6 +56,8 @@ class Job(Record):
         self._decide(stream_pb2.ACKNOWLEDGE_TYPE_REJECT, str(reason))
 
     def _decide(self, kind: stream_pb2.AcknowledgeType, reason: str = "", delay_ms: int | None = None) -> None:
+        if self._outcome.type == stream_pb2.ACKNOWLEDGE_TYPE_RELEASE:  # The handler has outlived its time limit.
+            return
         text = reason[:1_000].encode(errors="replace").decode()
         self._outcome = Acknowledgement(receipt=self._outcome.receipt, type=kind, reason=text, delay_ms=delay_ms)
 
@@ -65,12 +68,22 @@ class Job(Record):
 class Worker:
     """Each of its threads receives a job only when it is free, so that idle workers share the jobs."""
 
-    def __init__(self, connection: Connection, queues: list[str], concurrency: int, lock_duration: float) -> None:
+    def __init__(
+        self,
+        connection: Connection,
+        queues: list[str],
+        concurrency: int,
+        lock_duration: float,
+        job_timeout: float | None,
+    ) -> None:
         if not 1 <= concurrency <= _CONCURRENCY_MAX:
             raise Error("INVALID_REQUEST", f"concurrency is {concurrency}; use 1 to {_CONCURRENCY_MAX}")
         if lock_duration < 1:
             raise Error("INVALID_REQUEST", f"lock_duration is {lock_duration}; use at least 1 s")
+        if job_timeout is not None:
+            check_range("job_timeout", job_timeout, 0.001, _JOB_SECONDS_MAX)
         self._connection = connection
+        self._job_timeout = job_timeout
         self._concurrency = concurrency
         self._renew_seconds = lock_duration / 4
         self._request = ReceiveRequest(
@@ -94,6 +107,25 @@ class Worker:
             self._connection.resources.discard(self)
         for other in others:
             other.result()
+
+    def limited(self, handler: Callable[[Job], object]) -> Callable[[Job], object]:
+        """A thread cannot be interrupted, so a handler with a time limit gets one that can be left behind."""
+
+        def call(job: Job) -> object:
+            context = copy_context()
+            return self.result(job, spawn(lambda: context.run(handler, job)))
+
+        return handler if self._job_timeout is None else call
+
+    def result(self, job: Job, running: Future[object]) -> object:
+        """Waits for a handler, within the time limit."""
+        try:
+            running.exception(self._job_timeout)
+        except TimeoutError:
+            job.lost.set()
+            left = "" if running.cancel() else "; its thread goes on until the handler returns"
+            raise TimeoutError(f"the job ran longer than job_timeout={self._job_timeout:g} s{left}") from None
+        return running.result()
 
     def stop(self) -> None:
         self._stopping.set()

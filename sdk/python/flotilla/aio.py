@@ -70,6 +70,7 @@ class Client:
         self.stop = client.stop
         self.read = client.read
         self.consume = client.consume
+        self.consume_batches = client.consume_batches
         self.transform = client.transform
         self.transaction = client.transaction
         self.lock = client.lock
@@ -99,18 +100,19 @@ class Client:
         *,
         concurrency: int = 1,
         lock_duration: float = 30,
+        job_timeout: float | None = None,
     ) -> None:
-        """Runs each job in a task. If this call is cancelled, it first finishes the running jobs."""
+        """Runs each job in a task, which `job_timeout` cancels. A cancelled call first finishes the running jobs."""
         check_handler(handler)
         loop = asyncio.get_running_loop()
-        worker = Worker(self.blocking._connection, to_list(queues), concurrency, lock_duration)
+        worker = Worker(self.blocking._connection, to_list(queues), concurrency, lock_duration, job_timeout)
 
         async def handle(job: Job) -> object:
             result = handler(job)
             return await result if inspect.isawaitable(result) else result
 
         def run() -> None:
-            worker.run(lambda job: asyncio.run_coroutine_threadsafe(handle(job), loop).result())
+            worker.run(lambda job: worker.result(job, asyncio.run_coroutine_threadsafe(handle(job), loop)))
 
         with stop_on_signal(worker):
             finished = spawn(run)

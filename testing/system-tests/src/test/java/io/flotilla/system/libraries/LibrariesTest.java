@@ -53,7 +53,7 @@ class LibrariesTest {
     @EnumSource
     void ownTestsPass(Interpreter interpreter) throws Exception {
         String tests = interpreter == NODE
-                ? " --test-reporter=tap sdk/node/test/client.test.js"
+                ? " --test --test-reporter=tap sdk/node/test/*.test.js"
                 : " -m unittest discover -s sdk/python/tests";
 
         assertThat(shell(Repository.ROOT, "PYTHONPATH=sdk/python " + interpreter.command + tests))
