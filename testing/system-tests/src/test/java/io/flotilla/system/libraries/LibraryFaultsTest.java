@@ -25,6 +25,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.Set;
 import java.util.TreeMap;
@@ -39,14 +40,44 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the snippets of the manual with every interpreter at once, on three secure nodes. They share their topics,
- * groups, queue and lock: each order becomes a job.
+ * Runs the snippets of the manual with every interpreter and with asyncio at once, on three secure nodes. They share
+ * their topics, groups, queue and lock: each order becomes a job.
  */
 @Tag("process")
 class LibraryFaultsTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final String PASSWORD = "s3cret:1";
     private static final int BUFFERED_LINES = (32 << 20) / 10_000;
+
+    private enum Library {
+        DEBIAN_PYTHON(Interpreter.DEBIAN_PYTHON),
+        CONDA_PYTHON(Interpreter.CONDA_PYTHON),
+        ASYNCIO(Interpreter.CONDA_PYTHON),
+        NODE(Interpreter.NODE);
+
+        private final Interpreter interpreter;
+
+        Library(Interpreter interpreter) {
+            this.interpreter = interpreter;
+        }
+
+        /** For asyncio, adds the keywords that the manual names. */
+        String snippet(String heading) throws IOException {
+            String source = interpreter.snippet(Interpreter.MANUAL, heading);
+            if (this != ASYNCIO) {
+                return source;
+            }
+            String body = source.replaceAll("(for .* in|with) client\\.", "async $0")
+                    .replaceAll("client\\.(publish|send|flush|work|keys\\.get|keys\\.put)\\(", "await $0");
+            return """
+                    import asyncio
+                    async def main():
+                        async with flotilla.aio.connect(servers, ca=ca, user="app", password=password) as client:
+                    %sclient.close()
+                    asyncio.run(main())
+                    """.formatted(body.indent(8));
+        }
+    }
 
     private enum Role {
         PUBLISHER("Publish"),
@@ -68,13 +99,19 @@ class LibraryFaultsTest {
     private final String servers =
             "127.0.0.1:%d,127.0.0.1:%d,127.0.0.1:%d".formatted(basePort, basePort + 10, basePort + 20);
     private final Map<String, ClientProcess> programs = new TreeMap<>();
+    private Optional<Proxy> proxy = Optional.empty();
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     private Path folder;
 
+    Optional<Proxy.Kind> proxyKind() {
+        return Optional.empty();
+    }
+
     @AfterEach
     void killEverything() throws Exception {
         programs.values().forEach(ClientProcess::close);
+        proxy.ifPresent(Proxy::close);
         Shell.run(Map.of(), Shell.SCRIPTS + "/stop-cluster.sh --kill --dir " + folder.resolve("cluster"));
     }
 
@@ -82,7 +119,9 @@ class LibraryFaultsTest {
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void noProgramExitsAndNothingIsLostOrStoredTwice() throws Exception {
         Interpreter.requireAll();
+        proxyKind().ifPresent(kind -> Proxy.requirePackages());
         startNodes();
+        startProxy();
         try (Admin admin = admin()) {
             createUser(admin);
             assertMistakesFail();
@@ -90,9 +129,9 @@ class LibraryFaultsTest {
                     .forEach(result -> result.orThrow());
             admin.queues().createQueue("emails", 3, 3, Map.of());
         }
-        for (Interpreter interpreter : Interpreter.values()) {
+        for (Library library : Library.values()) {
             for (Role role : Role.values()) {
-                start(interpreter, role);
+                start(library, role);
             }
         }
         awaitProgress("the start");
@@ -108,23 +147,38 @@ class LibraryFaultsTest {
         awaitProgress("a frozen node");
         shell("kill -CONT " + pid(3));
         stopAllNodesForAMinute();
-        for (Interpreter interpreter : Interpreter.values()) {
-            interruptWorker(interpreter);
-            pauseLockHolder(interpreter);
+        for (Library library : Library.values()) {
+            interruptWorker(library);
+            pauseLockHolder(library);
         }
 
         assertNothingLostOrStoredTwice();
     }
 
+    private void startProxy() throws IOException {
+        if (proxyKind().isPresent()) {
+            Proxy.Kind kind = proxyKind().get();
+            List<Proxy.Broker> brokers = IntStream.of(basePort, basePort + 10, basePort + 20)
+                    .mapToObj(port -> new Proxy.Broker("127.0.0.1:" + port, "127.0.0.1:" + (port + 3)))
+                    .toList();
+            String config = kind.example(brokers, Optional.of(folder.resolve("cluster/secrets")));
+            proxy = Optional.of(new Proxy(kind, config, folder));
+        }
+    }
+
+    private String addresses() {
+        return proxy.map(Proxy::address).orElse(servers);
+    }
+
     private void assertMistakesFail() throws IOException {
-        for (Interpreter interpreter : Interpreter.values()) {
-            String command = command(interpreter, Role.PUBLISHER);
+        for (Library library : Library.values()) {
+            String command = command(library, Role.PUBLISHER);
             Map<String, String> mistakes = Map.of(
                     command,
                     "topic 'orders' does not exist",
                     command.replace(PASSWORD, "wrong"),
                     "SASL_AUTHENTICATION_FAILED",
-                    command.replace(servers, "127.0.0.1:" + (basePort + 9)),
+                    command.replace(addresses(), "127.0.0.1:" + (basePort + 9)),
                     "cannot connect");
             for (var mistake : mistakes.entrySet()) {
                 try (var program = new ClientProcess(mistake.getKey(), folder.resolve("mistakes"))) {
@@ -155,24 +209,24 @@ class LibraryFaultsTest {
     }
 
     /** SIGTERM lets a worker finish its job. After SIGKILL, another worker gets it. */
-    private void interruptWorker(Interpreter interpreter) throws Exception {
+    private void interruptWorker(Library library) throws Exception {
         for (String signal : List.of("TERM", "KILL")) {
-            ClientProcess worker = programs.get(name(interpreter, Role.WORKER));
-            Path hold = hold(interpreter, Role.WORKER);
+            ClientProcess worker = programs.get(name(library, Role.WORKER));
+            Path hold = hold(library, Role.WORKER);
             shell("kill -" + signal + " " + worker.pid());
             Files.delete(hold);
             if (signal.equals("TERM")) {
                 assertThat(worker.errors()).contains("holding " + Iterables.getLast(worker.finish()));
                 assertThat(worker.errors()).doesNotContainPattern("(?s)holding.*not acknowledged");
             }
-            start(interpreter, Role.WORKER);
+            start(library, Role.WORKER);
         }
     }
 
     /** It stops between its read and its write, until another holder has counted on. */
-    private void pauseLockHolder(Interpreter interpreter) throws Exception {
-        ClientProcess holder = programs.get(name(interpreter, Role.COUNTER));
-        Files.delete(hold(interpreter, Role.COUNTER));
+    private void pauseLockHolder(Library library) throws Exception {
+        ClientProcess holder = programs.get(name(library, Role.COUNTER));
+        Files.delete(hold(library, Role.COUNTER));
         int counted = output(Role.COUNTER).size();
         Await.until(
                 "the lock has passed on", TIMEOUT, () -> output(Role.COUNTER).size() > counted + 1);
@@ -181,8 +235,8 @@ class LibraryFaultsTest {
         assertThat(holder.errors()).containsPattern("(?s)holding.*was lost");
     }
 
-    private Path hold(Interpreter interpreter, Role role) throws IOException {
-        String name = name(interpreter, role);
+    private Path hold(Library library, Role role) throws IOException {
+        String name = name(library, role);
         Path flag = Files.createFile(folder.resolve("hold-" + name));
         Await.until(name + " holds", TIMEOUT, () -> programs.get(name).errors().contains("holding"));
         return flag;
@@ -230,37 +284,37 @@ class LibraryFaultsTest {
                 "recovery: all programs ran %.1f s after %s%n", (System.nanoTime() - startNanos) / 1e9, after);
     }
 
-    private void start(Interpreter interpreter, Role role) throws IOException {
-        String name = name(interpreter, role);
-        programs.put(name, new ClientProcess(command(interpreter, role), folder.resolve(name + ".out")));
+    private void start(Library library, Role role) throws IOException {
+        String name = name(library, role);
+        programs.put(name, new ClientProcess(command(library, role), folder.resolve(name + ".out")));
     }
 
-    private String command(Interpreter interpreter, Role role) throws IOException {
-        return command(interpreter, name(interpreter, role), interpreter.snippet(Interpreter.MANUAL, role.heading));
+    private String command(Library library, Role role) throws IOException {
+        return command(library, name(library, role), library.snippet(role.heading));
     }
 
-    private String command(Interpreter interpreter, String name, String source) throws IOException {
-        String prelude = interpreter == Interpreter.NODE
+    private String command(Library library, String name, String source) throws IOException {
+        String prelude = library == Library.NODE
                 ? "import '" + Repository.ROOT.resolve("sdk/node/test/scenario.js") + "';\n"
                 : "from scenario import *\n";
         return String.join(
                 " ",
                 "env PYTHONPATH=sdk/python:sdk/python/tests",
-                interpreter.program(folder, prelude + source),
+                library.interpreter.program(folder, prelude + source),
                 name,
                 folder.toString(),
-                servers,
+                addresses(),
                 folder + "/cluster/secrets/ca.pem",
                 PASSWORD);
     }
 
-    private static String name(Interpreter interpreter, Role role) {
-        return (interpreter + "-" + role).toLowerCase(Locale.ROOT);
+    private static String name(Library library, Role role) {
+        return (library + "-" + role).toLowerCase(Locale.ROOT);
     }
 
     private List<ClientProcess> all(Role role) {
-        return Stream.of(Interpreter.values())
-                .map(interpreter -> programs.get(name(interpreter, role)))
+        return Stream.of(Library.values())
+                .map(library -> programs.get(name(library, role)))
                 .toList();
     }
 
@@ -273,8 +327,7 @@ class LibraryFaultsTest {
 
     private List<String> stored(String topic) throws IOException {
         String source = "for record in client.read('" + topic + "'): print(record.text.strip())";
-        try (var reader =
-                new ClientProcess(command(Interpreter.DEBIAN_PYTHON, "reader", source), folder.resolve(topic))) {
+        try (var reader = new ClientProcess(command(Library.DEBIAN_PYTHON, "reader", source), folder.resolve(topic))) {
             return reader.finish().stream().sorted().toList();
         }
     }

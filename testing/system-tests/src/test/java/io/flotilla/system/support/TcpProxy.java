@@ -10,6 +10,7 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /** A loopback TCP proxy that can reset its connections, and refuse new ones while the target is alive. Thread-safe. */
@@ -23,6 +24,7 @@ public final class TcpProxy implements AutoCloseable {
     private final List<Socket> open = new ArrayList<>();
     private @Nullable ServerSocket listener;
     private volatile Filter filter = Filter.NONE;
+    private volatile IntPredicate dropped = clientPort -> false;
 
     /** Sees each chunk before it is forwarded. It may change it, block, or throw to reset the connection. */
     public interface Filter {
@@ -39,6 +41,11 @@ public final class TcpProxy implements AutoCloseable {
 
     public void filter(Filter next) {
         filter = next;
+    }
+
+    /** Drops what passes on the connections from these ports, in both directions. They do not recover. */
+    public void drop(IntPredicate clientPorts) {
+        dropped = clientPorts;
     }
 
     /** Sends new connections to another port, as a changed DNS name does, and resets the open ones. */
@@ -127,7 +134,9 @@ public final class TcpProxy implements AutoCloseable {
                 OutputStream out = to.getOutputStream()) {
             for (int read = in.read(buffer); read >= 0; read = in.read(buffer)) {
                 filter.apply(toTarget, buffer, read);
-                out.write(buffer, 0, read);
+                if (!dropped.test((toTarget ? from : to).getPort())) {
+                    out.write(buffer, 0, read);
+                }
             }
         } catch (IOException e) {
             resetBoth(from, to);
