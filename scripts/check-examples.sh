@@ -38,6 +38,7 @@ check_python() {
   install=$(readme_command 'sudo apt-get install')
   read -ra packages <<<"${install#*install}"
   packages+=(protobuf-compiler protobuf-compiler-grpc libprotobuf-dev python3-pip python3-setuptools python3-wheel)
+  packages+=(python3-gunicorn python3-gevent)
   if (ensure_debian_packages "${packages[@]}"); then
     check_stubs
     lint_python
@@ -125,9 +126,10 @@ install_kafka_clients() {
 
 # Debian's grpcio and protobuf are the oldest that the library supports, and these the newest.
 install_grpcio() {
-  [ ! -x target/python-grpcio/bin/python ] || return 0
+  [ ! -x target/python-grpcio/bin/gunicorn ] || return 0
   if command -v micromamba >/dev/null; then
-    micromamba create -y -p "$PWD/target/python-grpcio" -c conda-forge grpcio protobuf pip setuptools kafka-python >/dev/null
+    micromamba create -y -p "$PWD/target/python-grpcio" -c conda-forge grpcio protobuf pip setuptools kafka-python \
+      gunicorn gevent >/dev/null
   else
     skip "the Python library with the newest grpcio" "micromamba is missing"
   fi
