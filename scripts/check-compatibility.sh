@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks that this build keeps the released schemas, Java APIs, Kafka API versions, commands, scripts, flags, config keys,
-# metrics, HTTP routes and chart values. Run it after a build.
+# Checks that this build keeps the released schemas, Java, Python and Node APIs, Kafka API versions, commands, scripts, flags,
+# config keys, metrics, HTTP routes and chart values. Run it after a build.
 #
 # Usage: check-compatibility.sh [--record]
 #

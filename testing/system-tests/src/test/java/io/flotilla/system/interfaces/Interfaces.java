@@ -40,7 +40,7 @@ record Interfaces(Path root) {
 
     Map<String, List<String>> byKind() throws IOException {
         JsonNode chart = new ObjectMapper().readTree(text("distribution/helm/flotilla/values.schema.json"));
-        return new TreeMap<>(Map.of(
+        Map<String, List<String>> kinds = new TreeMap<>(Map.of(
                 "schemas", schemas(),
                 "java", javaApi(),
                 "kafka", kafkaVersions(),
@@ -50,6 +50,9 @@ record Interfaces(Path root) {
                 "metrics", metrics(),
                 "routes", routes(),
                 "chart", chartValues("", chart)));
+        kinds.put("python", LibraryApi.python(root.resolve("sdk/python/flotilla")));
+        kinds.put("node", LibraryApi.node(root.resolve("sdk/node/src")));
+        return kinds;
     }
 
     private List<String> schemas() throws IOException {

@@ -61,6 +61,16 @@ class ReleasedInterfacesTest {
             java     | client.Producer has void flush()
             java     | testkit.FlotillaCluster has int killLeader(String, int)
             java     | model.record.RecordHeader has String key()
+            python   | flotilla.Client.publish takes timestamp_ms
+            python   | flotilla.Client.work takes handler at 1
+            python   | flotilla.Client.close has a default for timeout
+            python   | flotilla.Job.text
+            python   | flotilla.Error.maybe_applied
+            python   | flotilla.aio.Keys.update
+            node     | FlotillaError.maybeApplied
+            node     | ConnectOptions.bufferBytes is optional
+            node     | Keys.update takes ifRevisions
+            node     | Job.attempt
             kafka    | Fetch v4
             commands | flotilla backup restore
             commands | flotilla topics --partitions VALUE
