@@ -142,4 +142,5 @@ install_grpcio
 install_kafka_clients
 install_grpcurl
 command -v curl >/dev/null || (ensure_debian_packages curl) || skip "the curl example" "curl is missing"
+command -v sqlite3 >/dev/null || (ensure_debian_packages sqlite3) || skip "the bulk writers" "sqlite3 is missing"
 command -v jq >/dev/null || (ensure_debian_packages jq) || skip "the curl worker" "jq is missing"
