@@ -100,6 +100,10 @@ export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> 
   }
 }
 
+function isForLoop({ deliveryId, recallId, assignment }: Delivery): boolean {
+  return Boolean(deliveryId || recallId || assignment);
+}
+
 /** A Consume call. Besides deliveries, it receives assignments and recalls; see docs/design/gateway.md. */
 class MemberStream extends Stream<Request, Delivery> {
   assigned = false;
@@ -114,16 +118,15 @@ class MemberStream extends Stream<Request, Delivery> {
     metadata: Metadata,
     private readonly tooSlow: string,
   ) {
-    metadata.set("flotilla-consume-mode", "serial");
-    super(connection, streams.Consume, { subscribe }, metadata, (each) => Boolean(each.deliveryId || each.assignment));
+    super(connection, streams.Consume, { subscribe }, metadata, isForLoop);
     this.send({ ack: 0 }); // Tells a broker of version 1.0.0 that every delivery is acknowledged.
     // With fixed limits, keepalives are harmless from the start, and a first batch can take long to fill.
     if (subscribe.maxBatchRecords) this.deliveredAt = 0;
   }
 
-  protected override supersedes({ deliveryId }: Delivery): boolean {
-    this.#recalled ||= deliveryId < 0;
-    return deliveryId < 0;
+  protected override supersedes({ recallId }: Delivery): boolean {
+    this.#recalled ||= recallId > 0;
+    return recallId > 0;
   }
 
   protected override fail(error: FlotillaError): void {
@@ -138,11 +141,11 @@ class MemberStream extends Stream<Request, Delivery> {
   override async receive(timeoutMs?: number): Promise<Delivery | undefined> {
     const response = await super.receive(timeoutMs);
     this.#progressAt = performance.now();
-    if (response && response.deliveryId <= 0) {
-      this.assigned = response.deliveryId === 0;
+    if (response && response.deliveryId === 0) {
+      this.assigned = response.recallId === 0;
       if (!this.assigned) {
         this.#recalled = false;
-        this.send({ ack: response.deliveryId });
+        this.send({ ackRecall: response.recallId });
       }
     }
     return response;
@@ -182,6 +185,7 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
       maxBatchRecords: checkRange("maxBatch", options.maxBatch, 1, 10_000),
       maxUnackedRecords: 2 * (options.maxBatch ?? 0),
       maxMessageBytes: MESSAGE_BYTES_MAX,
+      serial: true,
     };
     this.#limit = `longer than ackTimeoutMs=${this.subscribe.ackTimeoutMs}`;
     this.#idleTimeoutMs = checkRange("idleTimeoutMs", options.idleTimeoutMs, 1, 24 * 3_600_000);
@@ -280,7 +284,7 @@ export class BatchConsumer extends Member<ConsumedRecord[]> {
       const response = await (records.length ? this.stream?.receive(deadline - performance.now()) : super.receive());
       if (!response) break;
       if (records.length === 0) deadline = performance.now() + this.#maxWaitMs;
-      if (response.deliveryId < 0) {
+      if (response.recallId > 0) {
         records.length = 0;
       } else if (response.deliveryId > 0) {
         records.push(...response.records);

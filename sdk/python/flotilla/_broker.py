@@ -3,7 +3,6 @@
 import itertools
 import math
 import os
-import threading
 import time
 from collections.abc import Callable
 from concurrent.futures import Future
@@ -14,7 +13,7 @@ import grpc
 from . import _errors
 from ._addresses import Target
 from ._errors import Error
-from ._threads import spawn
+from ._threads import Flag, spawn
 from .v1.admin_pb2_grpc import AdminServiceStub
 from .v1.kv_pb2_grpc import KvServiceStub
 from .v1.log_pb2 import TopicRef
@@ -69,7 +68,7 @@ class Broker:
         self.lasting: set[object] = set()
         # The ids and epochs of the brokers that this one has reported as fenced.
         self.fenced: set[tuple[int, int]] = set()
-        self.closed = threading.Event()
+        self.closed = Flag()
         self._cause = ""
 
     def run(self, call: Callable[[], Any], size: int = 0, lasting: bool = False) -> Any:

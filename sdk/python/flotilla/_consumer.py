@@ -81,7 +81,6 @@ class _MemberStream(Stream):
 
     # More than the broker leaves unacknowledged, so that a recall or an error does not wait behind records.
     _read_ahead = 20
-    _headers = (("flotilla-consume-mode", "serial"),)
 
     def __init__(self, connection: Connection, subscribe: Subscribe, too_slow: str) -> None:
         self._ack_seconds = subscribe.ack_timeout_ms / 1000
@@ -96,11 +95,11 @@ class _MemberStream(Stream):
             self._delivered_at = 0
 
     def _accept(self, response: ConsumeResponse) -> bool:
-        if response.delivery_id < 0:
+        if response.recall_id:
             with self._changed:
                 self._responses.clear()
                 self.recalled = True
-        return response.delivery_id != 0 or response.HasField("assignment")
+        return bool(response.delivery_id or response.recall_id or response.HasField("assignment"))
 
     def _fail(self, error: Error) -> None:
         if self.error:
@@ -113,10 +112,11 @@ class _MemberStream(Stream):
     def receive(self, timeout: float | None = None) -> Any:
         response = super().receive(timeout)
         self._progress_at = time.monotonic()
-        if response is not None and response.delivery_id <= 0:
-            self.assigned, self.recalled = response.delivery_id == 0, False
-            if response.delivery_id < 0:
-                self.send(ConsumeRequest(ack=response.delivery_id))
+        if response is not None and not response.delivery_id:
+            self.assigned = not response.recall_id
+            if response.recall_id:
+                self.recalled = False
+                self.send(ConsumeRequest(ack_recall=response.recall_id))
         return response
 
     def acknowledge(self, records: Sequence[ConsumedRecord]) -> None:
@@ -164,6 +164,7 @@ class _Member(Source[T]):
             max_batch_records=max_batch,
             max_unacked_records=2 * max_batch,
             max_message_bytes=MESSAGE_BYTES_MAX,
+            serial=True,
         )
         self._delivery: ConsumeResponse | None = None
 
@@ -253,7 +254,7 @@ class BatchConsumer(_Member[list[Record]]):
                 break
             if not records:
                 deadline = time.monotonic() + self._max_wait
-            if response.delivery_id < 0:
+            if response.recall_id:
                 records.clear()
             elif response.delivery_id > 0:
                 records.extend(response.records)

@@ -12,7 +12,7 @@ from . import _errors
 from ._connection import Connection, Retry, log
 from ._errors import Error
 from ._records import to_ms
-from ._threads import Event, in_thread, spawn
+from ._threads import Event, Flag, in_thread, spawn
 from .v1.kv_pb2 import GrantLeaseRequest, KeepAliveRequest, LockRequest, LockToken, RevokeLeaseRequest
 
 _REVOKE_SECONDS = 5
@@ -63,7 +63,7 @@ class _Held(ABC):
         self._timeout = timeout
         self._grant: _Grant | None = None
         self._unused = threading.Lock()
-        self._closed = threading.Event()
+        self._closed = Flag()
 
     @abstractmethod
     def _acquire(self, grant: _Grant, seconds: float) -> bool: ...

@@ -14,7 +14,7 @@ import grpc
 
 from ._connection import Connection, Retry
 from ._errors import Error
-from ._threads import in_thread, spawn
+from ._threads import Flag, in_thread, spawn
 from .v1.stream_pb2 import ConsumeRequest
 
 T = TypeVar("T")
@@ -29,7 +29,6 @@ class Stream:
     """One call. A thread reads ahead, so that a failure is noticed while the application is busy."""
 
     _read_ahead = _READ_AHEAD_RESPONSES
-    _headers: tuple[tuple[str, str], ...] = ()
 
     def __init__(self, connection: Connection, method: str, request: object, bidirectional: bool = False) -> None:
         self._bidirectional = bidirectional
@@ -42,7 +41,7 @@ class Stream:
         self.established = False
         self.error: Error | None = None
         self.send(request)
-        broker, metadata = connection.broker(), [*connection.metadata(), *self._headers]
+        broker, metadata = connection.broker(), connection.metadata()
         self._broker = broker
         requests = iter(self._requests.get, None) if bidirectional else request
         self._call = connection.guard(broker, lambda: broker.methods[method](requests, metadata=metadata))
@@ -126,10 +125,10 @@ class Source(ABC, Generic[T]):
     def __init__(self, connection: Connection) -> None:
         self._connection = connection
         self._stream: Stream | None = None
-        self._stopped = threading.Event()
+        self._stopped = Flag()
         self._lock = threading.RLock()
         self._owner: object = None
-        self._finished = threading.Event()
+        self._finished = Flag()
         # The number of items of the last response whose iteration has completed.
         self._processed = 0
 

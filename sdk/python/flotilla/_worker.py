@@ -17,7 +17,7 @@ from . import _errors
 from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
 from ._errors import Error, check_range
 from ._records import Record, to_ms
-from ._threads import Event, spawn
+from ._threads import Event, Flag, spawn
 from .v1 import stream_pb2
 from .v1.stream_pb2 import Acknowledgement, AcknowledgeRequest, AcknowledgeResponse, ReceivedRecord, ReceiveRequest
 
@@ -27,6 +27,7 @@ _ACKNOWLEDGE_SECONDS = 20
 _CONCURRENCY_MAX = 1_000
 _DELAY_SECONDS_MAX = 12 * 3600
 _JOB_SECONDS_MAX = 24 * 24 * 3600
+_OVERDUE_HANDLERS_MAX = 1_000
 
 # The connection of the worker whose handler runs in this thread or task.
 handling: ContextVar[Connection | None] = ContextVar("handling", default=None)
@@ -91,9 +92,11 @@ class Worker:
         )
         self._receiving = threading.Lock()
         self._running: set[Job] = set()
+        # The handlers that have outlived their time limit, and still hold a thread.
+        self._overdue: set[Future[object]] = set()
         self._warnings: list[str] = []
-        self._finished = threading.Event()
-        self._stopping = threading.Event()
+        self._finished = Flag()
+        self._stopping = Flag()
 
     def run(self, handler: Callable[[Job], object]) -> None:
         self._connection.resources.add(self)
@@ -123,6 +126,8 @@ class Worker:
             running.exception(self._job_timeout)
         except TimeoutError:
             job.lost.set()
+            self._overdue.add(running)
+            running.add_done_callback(self._overdue.discard)
             left = "" if running.cancel() else "; its thread goes on until the handler returns"
             raise TimeoutError(f"the job ran longer than job_timeout={self._job_timeout:g} s{left}") from None
         return running.result()
@@ -150,6 +155,11 @@ class Worker:
     def _receive(self) -> Job | None:
         with self._receiving:
             while not self._stopping.is_set():
+                if len(self._overdue) >= _OVERDUE_HANDLERS_MAX:
+                    raise RuntimeError(
+                        f"{len(self._overdue)} handlers still run after job_timeout={self._job_timeout:g} s, which is "
+                        "the limit; give their calls a timeout, or let them watch job.lost"
+                    )
                 try:
                     retry = Retry(self._connection, stop=self._stopping)
                     response = self._connection.call("Receive", self._request, retry)
@@ -260,7 +270,7 @@ def _on_signal(number: int, frame: FrameType | None) -> None:
     previous = _previous.get(number)
     _restore_handlers()
     for worker in _signalled:
-        spawn(worker.stop)  # This thread may hold the event's lock.
+        worker.stop()
     if callable(previous) and previous is not signal.default_int_handler:
         previous(number, frame)
 

@@ -7,6 +7,7 @@ import unittest
 import uuid
 from itertools import islice
 from typing import Any
+from unittest import mock
 
 import flotilla
 
@@ -136,6 +137,22 @@ class GroupsTest(unittest.TestCase):
             self.client.work(self.name, handle, job_timeout=1)
         self.assertEqual([(job.attempt, job.lost.is_set()) for job in jobs[:2]], [(1, True), (2, False)])
         self.assertIn("longer than job_timeout=1 s", logs.output[0])
+
+    def test_worker_fails_when_too_many_late_handlers_still_run(self) -> None:
+        self.client.create_queue(self.name, configs=RETRY_AT_ONCE)
+        for _ in range(5):
+            self.client.publish(self.name, "job")
+        started, done = [], threading.Event()
+        self.addCleanup(done.set)
+
+        def handle(job: flotilla.Job) -> None:
+            started.append(job)
+            done.wait()
+
+        with mock.patch("flotilla._worker._OVERDUE_HANDLERS_MAX", 3), self.assertLogs("flotilla"):
+            with self.assertRaisesRegex(RuntimeError, "3 handlers still run"):
+                self.client.work(self.name, handle, job_timeout=0.2)
+        self.assertEqual(len(started), 3)
 
 
 class AsyncioGroupsTest(unittest.IsolatedAsyncioTestCase):

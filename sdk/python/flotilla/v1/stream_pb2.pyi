@@ -68,28 +68,32 @@ class ConsumeAssignment(_message.Message):
     def __init__(self, topics: _Optional[_Iterable[_Union[AssignedPartitions, _Mapping]]] = ...) -> None: ...
 
 class ConsumeRequest(_message.Message):
-    __slots__ = ["ack", "ack_record", "subscribe"]
+    __slots__ = ["ack", "ack_recall", "ack_record", "subscribe"]
     ACK_FIELD_NUMBER: _ClassVar[int]
+    ACK_RECALL_FIELD_NUMBER: _ClassVar[int]
     ACK_RECORD_FIELD_NUMBER: _ClassVar[int]
     SUBSCRIBE_FIELD_NUMBER: _ClassVar[int]
     ack: int
+    ack_recall: int
     ack_record: RecordAck
     subscribe: Subscribe
-    def __init__(self, subscribe: _Optional[_Union[Subscribe, _Mapping]] = ..., ack: _Optional[int] = ..., ack_record: _Optional[_Union[RecordAck, _Mapping]] = ...) -> None: ...
+    def __init__(self, subscribe: _Optional[_Union[Subscribe, _Mapping]] = ..., ack: _Optional[int] = ..., ack_record: _Optional[_Union[RecordAck, _Mapping]] = ..., ack_recall: _Optional[int] = ...) -> None: ...
 
 class ConsumeResponse(_message.Message):
-    __slots__ = ["ack_token", "assignment", "committed_delivery_id", "delivery_id", "records"]
+    __slots__ = ["ack_token", "assignment", "committed_delivery_id", "delivery_id", "recall_id", "records"]
     ACK_TOKEN_FIELD_NUMBER: _ClassVar[int]
     ASSIGNMENT_FIELD_NUMBER: _ClassVar[int]
     COMMITTED_DELIVERY_ID_FIELD_NUMBER: _ClassVar[int]
     DELIVERY_ID_FIELD_NUMBER: _ClassVar[int]
+    RECALL_ID_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     ack_token: str
     assignment: ConsumeAssignment
     committed_delivery_id: int
     delivery_id: int
+    recall_id: int
     records: _containers.RepeatedCompositeFieldContainer[ConsumedRecord]
-    def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., delivery_id: _Optional[int] = ..., committed_delivery_id: _Optional[int] = ..., assignment: _Optional[_Union[ConsumeAssignment, _Mapping]] = ..., ack_token: _Optional[str] = ...) -> None: ...
+    def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., delivery_id: _Optional[int] = ..., committed_delivery_id: _Optional[int] = ..., assignment: _Optional[_Union[ConsumeAssignment, _Mapping]] = ..., ack_token: _Optional[str] = ..., recall_id: _Optional[int] = ...) -> None: ...
 
 class ConsumedRecord(_message.Message):
     __slots__ = ["headers", "key", "offset", "partition", "timestamp_ms", "topic", "value"]
@@ -316,7 +320,7 @@ class RecordAck(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
 
 class Subscribe(_message.Message):
-    __slots__ = ["ack_timeout_ms", "group", "isolation_level", "max_batch_records", "max_message_bytes", "max_unacked_records", "position", "regex", "topics", "transactional"]
+    __slots__ = ["ack_timeout_ms", "group", "isolation_level", "max_batch_records", "max_message_bytes", "max_unacked_records", "position", "regex", "serial", "topics", "transactional"]
     ACK_TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
     ISOLATION_LEVEL_FIELD_NUMBER: _ClassVar[int]
@@ -325,6 +329,7 @@ class Subscribe(_message.Message):
     MAX_UNACKED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     REGEX_FIELD_NUMBER: _ClassVar[int]
+    SERIAL_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
     TRANSACTIONAL_FIELD_NUMBER: _ClassVar[int]
     ack_timeout_ms: int
@@ -335,9 +340,10 @@ class Subscribe(_message.Message):
     max_unacked_records: int
     position: Position
     regex: str
+    serial: bool
     topics: _containers.RepeatedScalarFieldContainer[str]
     transactional: bool
-    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., regex: _Optional[str] = ..., position: _Optional[_Union[Position, str]] = ..., max_batch_records: _Optional[int] = ..., max_unacked_records: _Optional[int] = ..., ack_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., transactional: bool = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ...) -> None: ...
+    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., regex: _Optional[str] = ..., position: _Optional[_Union[Position, str]] = ..., max_batch_records: _Optional[int] = ..., max_unacked_records: _Optional[int] = ..., ack_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., transactional: bool = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., serial: bool = ...) -> None: ...
 
 class TransactRequest(_message.Message):
     __slots__ = ["ack_tokens", "lock", "sequence", "timeout_ms", "topics", "transactional_id"]

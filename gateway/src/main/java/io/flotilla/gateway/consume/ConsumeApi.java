@@ -64,10 +64,9 @@ public final class ConsumeApi {
         return session;
     }
 
-    /** @param serial see "Serial clients" in docs/design/gateway.md */
     public ConsumeSession<ConsumeRequest> consume(
-            CallContext caller, boolean serial, ResponseSink<RecordsResponse<ConsumeResponse>> sink) {
-        GroupSession session = new GroupSession(context, memory, nextLoop(), caller, serial, sink);
+            CallContext caller, ResponseSink<RecordsResponse<ConsumeResponse>> sink) {
+        GroupSession session = new GroupSession(context, memory, nextLoop(), caller, sink);
         session.wake();
         return session;
     }

@@ -201,9 +201,9 @@ final class GatewayMember implements RecordFeed.Listener {
         return !recalled.isEmpty();
     }
 
-    /** The delivery id of the current recall: that of the last delivery, negated. */
+    /** Identifies the current recall: no delivery is made while it lasts. */
     long recallId() {
-        return -window.lastDeliveryId();
+        return window.lastDeliveryId();
     }
 
     /**
@@ -214,8 +214,8 @@ final class GatewayMember implements RecordFeed.Listener {
     void giveBack(long recallId) {
         if (isRecalling() && recallId == recallId()) {
             window.dropUnacked();
-        } else if (recallId < -window.ackedDeliveryId()) {
-            throw Limits.invalid("ack is " + recallId + ", but this stream has sent no such delivery_id");
+        } else if (recallId < 1 || recallId > window.ackedDeliveryId()) {
+            throw Limits.invalid("ack_recall is " + recallId + ", but this stream has sent no such recall_id");
         }
     }
 

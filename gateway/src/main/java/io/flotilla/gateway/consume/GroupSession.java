@@ -38,7 +38,6 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
     private static final int OBJECT_BYTES = 128;
 
     private final AtomicLong queuedBytes = new AtomicLong();
-    private final boolean serial;
     private @Nullable GatewayMember member;
     private long subscriptionBytes;
     private boolean resolvingTopics;
@@ -59,10 +58,8 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             ConsumeMemory memory,
             ControlLoop loop,
             CallContext caller,
-            boolean serial,
             ResponseSink<RecordsResponse<ConsumeResponse>> sink) {
         super(context, memory, loop, caller, sink);
-        this.serial = serial;
         this.sentNanos = context.clock().nanos();
         this.deadlineNanos = sentNanos + Limits.TIMEOUT_NANOS;
     }
@@ -93,7 +90,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             if (!request.hasSubscribe()) {
                 throw Limits.invalid("the first request must set subscribe");
             }
-            SubscribeSettings settings = SubscribeSettings.of(request.getSubscribe(), serial);
+            SubscribeSettings settings = SubscribeSettings.of(request.getSubscribe());
             if (settings.transactional()) {
                 TransactionErrors.checkFeatureLevel(context.image().get().featureLevel())
                         .ifPresent(error -> {
@@ -108,10 +105,6 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             resolveAndJoin(member, settings.subscription().topics().iterator());
             return;
         }
-        if (serial && request.getAck() < 0) {
-            member.giveBack(request.getAck());
-            return;
-        }
         AckWindow window = member.window();
         long unacked = window.unackedRecords();
         long ackedId = window.ackedDeliveryId();
@@ -119,6 +112,10 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
         switch (request.getKindCase()) {
             case ACK -> window.ack(request.getAck(), now);
             case ACK_RECORD -> window.ack(request.getAckRecord(), now);
+            case ACK_RECALL -> {
+                member.giveBack(request.getAckRecall());
+                return;
+            }
             case SUBSCRIBE ->
                 throw Limits.invalid("the stream is already subscribed; open a new stream to change the subscription");
             case KIND_NOT_SET -> throw Limits.invalid("the request is empty; set ack or ack_record");
@@ -223,7 +220,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
         ConsumeResponse.Builder response = ConsumeResponse.newBuilder();
         if (current.isRecalling() && sentRecallId != current.recallId()) {
             sentRecallId = current.recallId();
-            send(current, response.setDeliveryId(sentRecallId), RegionBytes.NONE);
+            send(current, response.setRecallId(sentRecallId), RegionBytes.NONE);
             return 0;
         }
         RegionBytes records = RegionBytes.NONE;

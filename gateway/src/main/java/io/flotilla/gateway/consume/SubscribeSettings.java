@@ -13,12 +13,7 @@ import io.flotilla.proto.v1.Subscribe;
 import java.util.Optional;
 import java.util.TreeSet;
 
-/**
- * A validated Subscribe request, with defaults filled in.
- *
- * @param serial the client never waits for more records than it has asked for, and answers recalls. See "Serial
- *     clients" in docs/design/gateway.md
- */
+/** A validated Subscribe request, with defaults filled in. */
 record SubscribeSettings(
         String group,
         GroupSubscription subscription,
@@ -35,7 +30,7 @@ record SubscribeSettings(
     private static final int REBALANCE_TIMEOUT_MS_MIN = 300_000;
 
     /** @throws FlotillaException if the request is invalid */
-    static SubscribeSettings of(Subscribe request, boolean serial) {
+    static SubscribeSettings of(Subscribe request) {
         Optional<String> regex = Optional.of(request.getRegex()).filter(text -> !text.isEmpty());
         Subscription subscription = new Subscription(new TreeSet<>(request.getTopicsList()), regex);
         Optional<FlotillaError> error = GroupRequestValidation.group(request.getGroup())
@@ -51,7 +46,7 @@ record SubscribeSettings(
                 Limits.inRange("max_batch_records", request.getMaxBatchRecords(), 1, Limits.RESPONSE_RECORDS_MAX, 500),
                 Limits.inRange("max_unacked_records", request.getMaxUnackedRecords(), 1, 1_000_000, 5_000),
                 request.getMaxBatchRecords() == 0 && request.getMaxUnackedRecords() == 0,
-                serial,
+                request.getSerial(),
                 Limits.inRange("ack_timeout_ms", request.getAckTimeoutMs(), 1_000, 3_600_000, 60_000),
                 Limits.messageBytes(request.getMaxMessageBytes()),
                 request.getTransactional(),

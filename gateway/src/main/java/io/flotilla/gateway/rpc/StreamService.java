@@ -15,7 +15,6 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.TransactRequest;
 import io.flotilla.proto.v1.TransactResponse;
-import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
@@ -25,9 +24,6 @@ import org.jspecify.annotations.Nullable;
 public final class StreamService {
     static final FlotillaError NO_REQUEST =
             FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, "the call has no request message; send exactly one");
-
-    private static final Metadata.Key<String> CONSUME_MODE =
-            Metadata.Key.of("flotilla-consume-mode", Metadata.ASCII_STRING_MARSHALLER);
 
     private StreamService() {}
 
@@ -51,10 +47,9 @@ public final class StreamService {
         service.stream(
                 RecordsMarshaller.on(StreamServiceGrpc.getReadMethod()),
                 (call, caller) -> new ServerStreamCall<>(call, (request, sink) -> consume.read(request, caller, sink)));
-        service.add(RecordsMarshaller.on(StreamServiceGrpc.getConsumeMethod()), caller -> (call, headers) -> {
-            boolean serial = "serial".equals(headers.get(CONSUME_MODE));
-            return new ConsumeCall<>(call, consume.consume(caller, serial, new CallSink<>(call)));
-        });
+        service.stream(
+                RecordsMarshaller.on(StreamServiceGrpc.getConsumeMethod()),
+                (call, caller) -> new ConsumeCall<>(call, consume.consume(caller, new CallSink<>(call))));
         service.stream(
                 StreamServiceGrpc.getReceiveStreamMethod(),
                 (call, caller) -> new ConsumeCall<>(call, consume.receive(queues, caller, new CallSink<>(call))));

@@ -187,12 +187,8 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     }
 
     ConsumeSession<ConsumeRequest> consume(Sink<ConsumeResponse> sink) {
-        return consume(sink, false);
-    }
-
-    ConsumeSession<ConsumeRequest> consume(Sink<ConsumeResponse> sink, boolean serial) {
         ConsumeSession<ConsumeRequest> session =
-                api.consume(CallContext.internal("test"), serial, new DecodingSink<>(sink, ConsumeResponse.parser()));
+                api.consume(CallContext.internal("test"), new DecodingSink<>(sink, ConsumeResponse.parser()));
         sessions.add(session);
         return session;
     }

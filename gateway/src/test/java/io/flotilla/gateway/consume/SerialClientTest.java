@@ -21,7 +21,7 @@ class SerialClientTest {
     private final FakeLeader leader = gateway.leader;
     private final FakeCoordinator coordinator = gateway.coordinator;
     private final ConsumeFixture.Sink<ConsumeResponse> sink = gateway.new Sink<>();
-    private final ConsumeSession<ConsumeRequest> session = gateway.consume(sink, true);
+    private final ConsumeSession<ConsumeRequest> session = gateway.consume(sink);
 
     @AfterEach
     void nothingLeaks() {
@@ -33,12 +33,13 @@ class SerialClientTest {
         deliverThreeRecordsOfEachPartition();
         coordinator.assign(1);
         gateway.pass(5_000);
-        assertThat(sink.responses).extracting(ConsumeResponse::getDeliveryId).containsExactly(0L, 1L, 2L, -2L);
+        assertThat(sink.responses).extracting(ConsumeResponse::getDeliveryId).containsExactly(0L, 1L, 2L, 0L);
+        assertThat(sink.last().getRecallId()).isEqualTo(2);
         sink.responses.clear();
 
         ackRecord(0, 0);
         ackRecord(1, 1);
-        ack(-2);
+        ackRecall(2);
         assertThat(coordinator.owned).containsExactly(0, 1);
         commitAll();
 
@@ -54,7 +55,7 @@ class SerialClientTest {
         coordinator.assign(1);
         gateway.pass(0);
 
-        ack(sink.last().getDeliveryId());
+        ackRecall(sink.last().getRecallId());
         commitAll();
 
         assertThat(coordinator.committed.getOrDefault(0, 0L)).isLessThanOrEqualTo(1);
@@ -71,7 +72,7 @@ class SerialClientTest {
         leader.append(1, 1, 1);
         gateway.pass(1_000);
 
-        ack(-2);
+        ackRecall(2);
         ack(3);
         commitAll();
 
@@ -88,7 +89,7 @@ class SerialClientTest {
         ackRecord(0, 0);
         sink.responses.clear();
 
-        ack(-2);
+        ackRecall(2);
         commitAll();
 
         assertThat(records()).containsExactly("0@1", "0@2");
@@ -103,16 +104,16 @@ class SerialClientTest {
         coordinator.assign(1);
         gateway.pass(1_000);
 
-        assertThat(sink.responses).allMatch(response -> response.getDeliveryId() >= 0);
+        assertThat(sink.responses).allMatch(response -> response.getRecallId() == 0);
         assertThat(coordinator.owned).containsExactly(1);
     }
 
     @ParameterizedTest
-    @ValueSource(longs = {-1, -2, -3, Long.MIN_VALUE})
+    @ValueSource(longs = {-1, 0, 1, 2, 3, Long.MAX_VALUE})
     void recordsThatWereNotRecalledCannotBeGivenBack(long id) {
         deliverThreeRecordsOfEachPartition();
 
-        ack(id);
+        ackRecall(id);
 
         assertThat(sink.status).startsWith("INVALID_REQUEST");
         assertThat(coordinator.commits).isEmpty();
@@ -155,7 +156,7 @@ class SerialClientTest {
     }
 
     private void join(int batchRecordsMax) {
-        Subscribe.Builder subscribe = Subscribe.newBuilder().setGroup("g").addTopics("orders");
+        Subscribe.Builder subscribe = Subscribe.newBuilder().setGroup("g").addTopics("orders").setSerial(true);
         send(ConsumeRequest.newBuilder().setSubscribe(subscribe.setMaxBatchRecords(batchRecordsMax)));
         ack(0);
         coordinator.assign(0, 1);
@@ -164,6 +165,10 @@ class SerialClientTest {
 
     private void ack(long deliveryId) {
         send(ConsumeRequest.newBuilder().setAck(deliveryId));
+    }
+
+    private void ackRecall(long recallId) {
+        send(ConsumeRequest.newBuilder().setAckRecall(recallId));
     }
 
     private void ackRecord(int partition, long offset) {
