@@ -59,6 +59,7 @@ public final class Producer implements AutoCloseable {
     private final @Nullable TransactionManager transactions;
     private final ProducerPlugins plugins;
     private final InterceptorChain interceptors;
+    private final ExitFlush exitFlush;
 
     /** Creates a producer from key-value pairs, such as {@link java.util.Properties}. */
     public Producer(Map<?, ?> config) {
@@ -104,6 +105,8 @@ public final class Producer implements AutoCloseable {
                         random),
                 transactions);
         engine.start();
+        // The records of an open transaction are aborted anyway.
+        this.exitFlush = new ExitFlush(this::flushed, transactions == null ? inbox::usedRecords : () -> 0);
     }
 
     /** Runs the sender on the loop. */
@@ -391,6 +394,7 @@ public final class Producer implements AutoCloseable {
      */
     public void close(Duration timeout) {
         InterruptedException interrupt = null;
+        exitFlush.close();
         inbox.close();
         if (!loop.isLoopThread()) {
             try {

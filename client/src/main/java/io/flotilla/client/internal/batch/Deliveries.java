@@ -71,7 +71,7 @@ final class Deliveries implements BrokerLinks.Listener {
         if (error == null) {
             misrouted = false;
             flight.queue().succeeded(flight.batch());
-            inbox.release(flight.batch().reservedBytes());
+            inbox.release(flight.batch().records().size(), flight.batch().reservedBytes());
             if (settings.acks() != Acks.NONE) {
                 acknowledge(flight.queue(), flight.batch(), response);
             }
@@ -208,7 +208,7 @@ final class Deliveries implements BrokerLinks.Listener {
                 inDoubt ? Outcome.UNKNOWN : error.outcome(),
                 error.leader(),
                 error.retryAfterMs());
-        inbox.release(batch.reservedBytes());
+        inbox.release(batch.records().size(), batch.reservedBytes());
         if (settings.acks() == Acks.NONE && batch.attempts() > 0) { // its sends have completed
             counters.failed(batch.records().size());
             batch.records().forEach(phases::completed);
@@ -219,7 +219,7 @@ final class Deliveries implements BrokerLinks.Listener {
 
     /** Fails a record that was never added to a batch. */
     void fail(PendingRecord record, FlotillaError error) {
-        inbox.release(record.sizeBytes());
+        inbox.release(1, record.sizeBytes());
         failAll(List.of(record), error);
     }
 

@@ -23,6 +23,7 @@ public final class Inbox {
     private List<PendingRecord> records = new ArrayList<>();
     private long recordBytes;
     private long usedBytes;
+    private long usedRecords;
     private int waiters;
     private boolean closed;
     /** The loop is sleeping without a timer, so the next record must wake it. */
@@ -86,6 +87,7 @@ public final class Inbox {
                     .exception();
         }
         usedBytes += bytes;
+        usedRecords++;
     }
 
     /** Removes and returns all queued records, in order. */
@@ -121,10 +123,11 @@ public final class Inbox {
     }
 
     /** Frees the memory of completed records. */
-    void release(long bytes) {
+    void release(int count, long bytes) {
         lock.lock();
         try {
             usedBytes -= bytes;
+            usedRecords -= count;
             if (waiters > 0) {
                 freed.signalAll();
             }
@@ -138,6 +141,16 @@ public final class Inbox {
         lock.lock();
         try {
             return usedBytes;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** The number of incomplete records. */
+    public long usedRecords() {
+        lock.lock();
+        try {
+            return usedRecords;
         } finally {
             lock.unlock();
         }
