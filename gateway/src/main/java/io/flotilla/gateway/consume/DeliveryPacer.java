@@ -113,10 +113,11 @@ final class DeliveryPacer {
     int room(AckWindow window, long now) {
         long unacked = window.unackedRecords();
         int room = (int) Math.min(settings.batchRecordsMax(), settings.unackedRecordsMax() - unacked);
-        if (!settings.paced()) {
-            return room;
-        } else if (settings.serial() && window.unackedDeliveries() >= SERIAL_DELIVERIES_MAX) {
+        boolean mayCollect = !settings.paced() && !settings.transactional();
+        if (settings.serial() && !mayCollect && window.unackedDeliveries() >= SERIAL_DELIVERIES_MAX) {
             return 0;
+        } else if (!settings.paced()) {
+            return room;
         } else if (collects) {
             return Math.min(room, sizer.records());
         }

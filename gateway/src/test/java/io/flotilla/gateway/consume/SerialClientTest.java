@@ -13,6 +13,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A Consume stream as the Python and Node libraries use it. */
@@ -148,6 +149,19 @@ class SerialClientTest {
         assertThat(records()).hasSize(16);
     }
 
+    @ParameterizedTest
+    @CsvSource({"true, 16", "false, 30"})
+    void withFixedLimitsOnlyAClientThatMayCollectGetsMoreDeliveries(boolean transactional, int deliveries) {
+        join(500, transactional);
+
+        for (int records = 0; records < 30; records++) {
+            leader.append(0, 1, 1);
+            gateway.pass(100);
+        }
+
+        assertThat(records()).hasSize(deliveries);
+    }
+
     private void deliverThreeRecordsOfEachPartition() {
         leader.append(0, 3, 1);
         join(10);
@@ -156,7 +170,15 @@ class SerialClientTest {
     }
 
     private void join(int batchRecordsMax) {
-        Subscribe.Builder subscribe = Subscribe.newBuilder().setGroup("g").addTopics("orders").setSerial(true);
+        join(batchRecordsMax, false);
+    }
+
+    private void join(int batchRecordsMax, boolean transactional) {
+        Subscribe.Builder subscribe = Subscribe.newBuilder()
+                .setGroup("g")
+                .addTopics("orders")
+                .setSerial(true)
+                .setTransactional(transactional);
         send(ConsumeRequest.newBuilder().setSubscribe(subscribe.setMaxBatchRecords(batchRecordsMax)));
         ack(0);
         coordinator.assign(0, 1);
