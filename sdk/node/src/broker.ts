@@ -159,17 +159,17 @@ export class Patience {
   #ms = PATIENCE_MS;
   #doubledAt = -Infinity;
 
-  get #baseMs(): number {
+  get baseMs(): number {
     return performance.now() - this.#doubledAt < PATIENCE_EXPIRY_MS ? this.#ms : PATIENCE_MS;
   }
 
   ms(broker: Broker, bytes = 0): number {
-    return this.#baseMs + (bytes + broker.bytes) / SLOWEST_BYTES_PER_MS;
+    return this.baseMs + (bytes + broker.bytes) / SLOWEST_BYTES_PER_MS;
   }
 
   /** A response of unknown size may have been on its way. */
   double(): void {
-    [this.#ms, this.#doubledAt] = [Math.min(2 * this.#baseMs, PATIENCE_MS_MAX), performance.now()];
+    [this.#ms, this.#doubledAt] = [Math.min(2 * this.baseMs, PATIENCE_MS_MAX), performance.now()];
   }
 }
 

@@ -52,6 +52,7 @@ export class Connection {
   readonly closed = newStop();
   readonly activities = new Set<Activity>();
   readonly leases = new Set<{ revoke(): Promise<void> }>();
+  readonly streamPatience = new Patience();
   grantsLeases = true;
   readonly retryTimeoutMs: number;
   readonly credentials: grpc.ChannelCredentials;

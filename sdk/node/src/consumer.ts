@@ -109,11 +109,10 @@ class MemberStream extends Stream<Request, Delivery> {
   assigned = false;
   /** More than the broker leaves unacknowledged, so that a recall or an error does not wait behind records. */
   protected override readAhead = 20;
-  #recalled = false;
   #progressAt = performance.now();
 
   constructor(
-    private readonly connection: Connection,
+    connection: Connection,
     private readonly subscribe: Subscribe,
     metadata: Metadata,
     private readonly tooSlow: string,
@@ -125,7 +124,7 @@ class MemberStream extends Stream<Request, Delivery> {
   }
 
   protected override supersedes({ recallId }: Delivery): boolean {
-    this.#recalled ||= recallId > 0;
+    this.stale ||= recallId > 0;
     return recallId > 0;
   }
 
@@ -144,7 +143,7 @@ class MemberStream extends Stream<Request, Delivery> {
     if (response && response.deliveryId === 0) {
       this.assigned = response.recallId === 0;
       if (!this.assigned) {
-        this.#recalled = false;
+        this.stale = this.error !== undefined;
         this.send({ ackRecall: response.recallId });
       }
     }
@@ -163,7 +162,7 @@ class MemberStream extends Stream<Request, Delivery> {
     if (this.#progressAt - before > Number(this.subscribe.ackTimeoutMs)) {
       this.fail(new FlotillaError("UNKNOWN_MEMBER_ID", "ack_timeout_ms has passed"));
     }
-    return !this.error && !this.#recalled;
+    return !this.stale;
   }
 }
 
@@ -204,7 +203,7 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
   /** A member that is still joining, or has lost its broker, is not idle. */
   protected override async receive(): Promise<Delivery | undefined> {
     for (;;) {
-      const response = await this.stream?.receive(this.stream.assigned ? this.#idleTimeoutMs : undefined);
+      const response = await this.stream?.receiveUnlessIdle(this.stream.assigned ? this.#idleTimeoutMs : undefined);
       if (!response || response.deliveryId > 0) return response;
     }
   }

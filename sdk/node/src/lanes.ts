@@ -8,7 +8,7 @@ import { setImmediate as nextTurn } from "node:timers/promises";
 import { Retry, type Connection } from "./connection.js";
 import { FlotillaError, REFUSED, fromMessage, known } from "./errors.js";
 import { Token } from "./routing.js";
-import { streams, type PublishRecord, type ResponseOf } from "./wire.js";
+import { method, streams, type PublishRecord, type ResponseOf } from "./wire.js";
 
 /** Estimates a record's heap, and keeps a request below the broker's limit of 10,000 records. */
 export const RECORD_OVERHEAD_BYTES = 200;
@@ -20,10 +20,11 @@ const RECORD_ERRORS = ["INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE
 const PARTITION_ERROR = /records failed; partition \d/;
 /** How long the broker tries a request of a lane with several partitions, at first and in a retry. */
 const [STALL_MS, RETRY_STALL_MS] = [2_000, 8_000];
-/** How long records without a key avoid a partition that has stalled. */
-const AVOID_MS = 30_000;
+/** How long records without a key avoid a partition that has stalled, and how often the metadata renews that. */
+const [AVOID_MS, DESCRIBE_MS] = [30_000, 10_000];
 
 type Response = ResponseOf<typeof streams.Publish>;
+type Described = { topics: { partitions: { index: number; leader: number }[] }[] };
 type Reported = Response["results"][number];
 export type Result = Reported | FlotillaError;
 
@@ -43,6 +44,7 @@ export class Topic {
   readonly lane: Lane = new Lane(this);
   readonly stalledAt = new Map<number, number>();
   token?: Token;
+  #describedAt = -Infinity;
 
   constructor(
     readonly connection: Connection,
@@ -60,9 +62,22 @@ export class Topic {
     return [...this.stalledAt].filter(([, at]) => at > performance.now() - AVOID_MS).map(([partition]) => partition);
   }
 
+  /** Otherwise each offline partition would stall a request, and again whenever its avoidance ends. */
+  async avoidOffline(): Promise<void> {
+    if (performance.now() < this.#describedAt + DESCRIBE_MS) return;
+    this.#describedAt = performance.now();
+    const describe = method<Described>("MetadataService", "Describe");
+    const request = { topics: [{ name: this.name }] };
+    const described = await this.connection.attempt(describe, request, STALL_MS).catch(() => undefined);
+    this.stalledAt.forEach((at, partition) => at < this.#describedAt - AVOID_MS && this.stalledAt.delete(partition));
+    for (const { index, leader } of described?.topics[0]?.partitions ?? []) {
+      if (leader < 0) this.stalledAt.set(index, performance.now());
+    }
+  }
+
   /** The sequence selects the partition of the records without a key, and may have gaps. */
   chooseSequence(token: Token, stalled: number[]): number {
-    const choices = this.stalledAt.size > 0 ? [new Set([...stalled, ...this.avoided()]), new Set(stalled)] : [];
+    const choices = [new Set([...stalled, ...this.avoided()]), new Set(stalled)];
     const shunned = choices.find(({ size }) => size < token.partitions);
     do token.sequence.last++;
     while (shunned?.has(token.keylessPartition(token.sequence.last)));
@@ -155,6 +170,7 @@ class Lane {
   }
 
   async #nextRequest(): Promise<Request | undefined> {
+    if (this.partitions.length === 0 && this.topic.stalledAt.size > 0) await this.topic.avoidOffline();
     let count = 0;
     for (let bytes = 0; count < Math.min(this.#queue.length, this.#recordsMax); count++) {
       if ((bytes += this.#queue[count].bytes) > REQUEST_BYTES && count > 0) break;

@@ -1,7 +1,8 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { status, type ClientDuplexStream, type Metadata, type ServiceError } from "@grpc/grpc-js";
+import type { Broker } from "./broker.js";
 import { Retry, type Activity, type Connection } from "./connection.js";
-import { FlotillaError, known } from "./errors.js";
+import { CONNECTION_FAILED, FlotillaError, known } from "./errors.js";
 import { Deferred, newStop, onAbort, settles } from "./timing.js";
 import type { Method } from "./wire.js";
 
@@ -9,6 +10,9 @@ const READ_AHEAD_RESPONSES = 8;
 const KEEPALIVE_MS = 5_000;
 const LEAVE_MS = 10_000;
 const PROGRESS_MS = 500;
+const POLL_MS = 50;
+/** Above the 10 s between a broker's keepalives. */
+const QUIET_MS = 15_000;
 
 /** Iterate over it once, with `for await`. */
 export interface Source<T> extends AsyncIterable<T> {
@@ -19,33 +23,37 @@ export interface Source<T> extends AsyncIterable<T> {
 /** One call. It reads ahead, so that a failure is noticed while the application is busy. */
 export class Stream<Q, R> {
   established = false;
+  timedOut = false;
   error?: FlotillaError;
-  /** Set once the received responses can no longer be acknowledged. */
+  /** Set while the received records must not be started. */
   stale = false;
   protected deliveredAt?: number;
   protected readAhead = READ_AHEAD_RESPONSES;
+  readonly #broker: Broker;
   readonly #call: ClientDuplexStream<Q, R>;
   readonly #responses: R[] = [];
   readonly #status = new Deferred();
   #changed = new Deferred();
   #ended = false;
   #cancelled = false;
+  /** How long the application has waited since the last response of any kind. */
+  #silentMs = 0;
   #sentAt = performance.now();
 
   /** @param isDelivery is set for a stream whose responses are acknowledged; the others are dropped */
   constructor(
-    connection: Connection,
+    protected readonly connection: Connection,
     rpc: Method<Q, R>,
     request: Q,
     metadata: Metadata,
-    private readonly isDelivery?: (response: R) => boolean,
+    readonly isDelivery?: (response: R) => boolean,
   ) {
-    const broker = connection.broker();
+    const broker = (this.#broker = connection.broker());
     const call = broker.client.makeBidiStreamRequest(rpc.path, rpc.requestSerialize, rpc.responseDeserialize, metadata);
     this.#call = call;
     broker.track(call, 0, true);
     call.on("data", (response: R) => {
-      this.established = true;
+      [this.established, this.#silentMs] = [true, 0];
       broker.heardAt = performance.now();
       if (isDelivery) this.#keepAlive(response as { records: unknown[] });
       if (this.#ended || isDelivery?.(response) === false) return;
@@ -88,17 +96,34 @@ export class Stream<Q, R> {
   }
 
   /** Resolves to undefined at the end of the stream, and after the timeout. */
-  async receive(timeoutMs?: number): Promise<R | undefined> {
-    if (this.#responses.length === 0 && !this.#ended) {
-      const changed = (this.#changed = new Deferred()).promise;
-      // After a blocked event loop, a timer fires before the responses that have arrived are read.
-      if (timeoutMs === undefined) await changed;
-      else if (timeoutMs > 0 && !(await settles(changed, timeoutMs))) await nextTurn();
+  async receive(timeoutMs = Infinity): Promise<R | undefined> {
+    for (let leftMs = timeoutMs; leftMs > 0 && this.#responses.length === 0 && !this.#ended; leftMs -= 1_000) {
+      if (await settles((this.#changed = new Deferred()).promise, Math.min(leftMs, 1_000))) break;
+      this.#onSilence(Math.min(leftMs, 1_000));
+      await nextTurn(); // After a blocked event loop, a timer fires before the responses that have arrived are read.
     }
     // Records that can no longer be acknowledged go to another member.
     if (this.error && (this.isDelivery || this.#responses.length === 0)) throw this.error;
     this.#call.resume();
     return this.#responses.shift();
+  }
+
+  /** A proxy may have sent this call to a broker that is now frozen, and the watchdog's calls to another. */
+  #onSilence(ms: number): void {
+    if ((this.#silentMs += ms) <= QUIET_MS + this.connection.streamPatience.baseMs) return;
+    this.connection.streamPatience.double();
+    const message = `${this.#broker.target.label}: a stream was silent for ${Math.round(this.#silentMs / 1_000)} s`;
+    this.fail(new FlotillaError(CONNECTION_FAILED, message, true));
+    this.timedOut = this.#cancelled = true;
+    this.#call.cancel();
+  }
+
+  /** A frozen broker sends no records either, so the timeout counts only once the watchdog has heard from it. */
+  async receiveUnlessIdle(timeoutMs?: number): Promise<R | undefined> {
+    let response = await this.receive(timeoutMs);
+    const idleAt = performance.now();
+    while (!response && !this.#ended && this.#broker.heardAt <= idleAt) response = await this.receive(POLL_MS);
+    return response;
   }
 
   interrupt(): void {
@@ -190,8 +215,10 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
 
   async #recover(error: FlotillaError, retry: Retry): Promise<void> {
     const tokenExpired = this.stream?.established && error.reason === "SASL_AUTHENTICATION_FAILED";
+    const mayBeIdle = this.stream?.timedOut && !this.stream.isDelivery; // A Read of version 1.0.0 has no keepalives.
     await this.stream?.close();
     this.stream = undefined;
+    if (mayBeIdle) return;
     error.retriable ||= Boolean(tokenExpired || this.canResume?.(error));
     if (!error.retriable) throw error;
     await retry.backOff(error).catch(known);

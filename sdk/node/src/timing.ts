@@ -28,8 +28,12 @@ export function sleep(ms: number, signal?: AbortSignal, ref = true): Promise<boo
 }
 
 /** Resolves to whether the promise has settled in time. */
-export async function settles(promise: Promise<unknown>, ms: number): Promise<boolean> {
-  const settled = new AbortController();
-  void Promise.allSettled([promise]).then(() => settled.abort());
-  return !(await sleep(ms, settled.signal));
+export function settles(promise: Promise<unknown>, ms: number): Promise<boolean> {
+  return new Promise((resolve) => {
+    const timer = setTimeout(resolve, Math.max(0, Math.min(ms, TIMER_MS_MAX)), false);
+    void Promise.allSettled([promise]).then(() => {
+      clearTimeout(timer);
+      resolve(true);
+    });
+  });
 }

@@ -84,6 +84,19 @@ const scenarios = {
     }
   },
 
+  // Publishes its second record through the address that it reads from its input.
+  async drains(client) {
+    await client.publish(name, "first");
+    let other;
+    for await (const record of client.consume(name, { group: name, idleTimeoutMs: 1_000 })) {
+      show("consumed", record.text);
+      other ??= await connect(String(await once(process.stdin, "data")).trim());
+      if (record.text === "first") await other.publish(name, "last");
+    }
+    process.stdin.destroy();
+    await other?.close();
+  },
+
   connects: () => show("connected"),
 };
 

@@ -143,15 +143,15 @@ class Patience:
         self._seconds = _PATIENCE_SECONDS
         self._doubled_at = -math.inf
 
-    def _base(self) -> float:
+    def base(self) -> float:
         return self._seconds if time.monotonic() - self._doubled_at < _PATIENCE_EXPIRY_SECONDS else _PATIENCE_SECONDS
 
     def seconds(self, broker: Broker, size: int = 0) -> float:
-        return self._base() + (size + sum(broker.calls.copy().values())) / _SLOWEST_BYTES_PER_SECOND
+        return self.base() + (size + sum(broker.calls.copy().values())) / _SLOWEST_BYTES_PER_SECOND
 
     def double(self) -> None:
         """A response of unknown size may have been on its way."""
-        self._seconds, self._doubled_at = min(2 * self._base(), _PATIENCE_SECONDS_MAX), time.monotonic()
+        self._seconds, self._doubled_at = min(2 * self.base(), _PATIENCE_SECONDS_MAX), time.monotonic()
 
 
 class Silence:

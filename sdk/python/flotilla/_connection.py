@@ -24,7 +24,7 @@ from ._broker import PROBE_SECONDS, Broker, Patience, Silence
 from ._errors import Error
 from ._process import Forks
 from ._records import OnError
-from ._threads import Flag, spawn
+from ._threads import Flag, log_aside, spawn
 
 T = TypeVar("T")
 log = logging.getLogger("flotilla")
@@ -72,6 +72,7 @@ class Connection:
         self._watchdogs: set[Future[None]] = set()
         self._turn = random.randrange(len(self._addresses))
         self._patience = Patience()
+        self.stream_patience = Patience()
         self._lock = threading.RLock()  # A signal handler may close the client.
         self._warned_at = -math.inf
         self.pid = os.getpid()
@@ -259,7 +260,7 @@ class Connection:
     def warn(self, error: Error) -> None:
         if time.monotonic() - self._warned_at > _WARNING_INTERVAL_SECONDS:
             self._warned_at = time.monotonic()
-            log.warning("Retrying after %s", error)
+            log_aside(lambda: log.warning("Retrying after %s", error))
 
     def close(self) -> None:
         with self._lock:

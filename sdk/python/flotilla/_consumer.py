@@ -19,6 +19,7 @@ Position = Literal["earliest", "latest"]
 _BATCH_RECORDS_MAX = 10_000
 _ACK_SECONDS_MAX = 3_600
 _IDLE_SECONDS_MAX = 24 * 3_600
+_POLL_SECONDS = 0.05
 
 # The member has lost its partitions, or its transaction was aborted.
 _FENCED = {
@@ -119,6 +120,13 @@ class _MemberStream(Stream):
                 self.send(ConsumeRequest(ack_recall=response.recall_id))
         return response
 
+    def receive_unless_idle(self, timeout: float | None) -> Any:
+        """A frozen broker sends no records either, so the timeout counts only once the watchdog has heard from it."""
+        response, idle_at = self.receive(timeout), time.monotonic()
+        while response is None and not self._ended and self._broker.heard_at <= idle_at:
+            response = self.receive(_POLL_SECONDS)
+        return response
+
     def acknowledge(self, records: Sequence[ConsumedRecord]) -> None:
         offsets = {(record.topic, record.partition): record.offset for record in records}
         for (topic, partition), offset in offsets.items():
@@ -174,7 +182,7 @@ class _Member(Source[T]):
     def _receive(self, stream: Any) -> Any:
         """A member that is still joining, or has lost its broker, is not idle."""
         while True:
-            response = stream.receive(self._idle_timeout if stream.assigned else None)
+            response = stream.receive_unless_idle(self._idle_timeout if stream.assigned else None)
             if response is None or response.delivery_id > 0:
                 return response
 

@@ -6,10 +6,12 @@ Their records then pass through it to a child lane, which ends when it has none 
 
 import functools
 import itertools
+import math
 import re
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Sequence, Set
+from contextlib import suppress
 from typing import Self
 
 from . import _errors
@@ -18,6 +20,8 @@ from ._errors import Error
 from ._routing import Token, parse_token
 from ._threads import Runner
 from .v1.error_pb2 import OUTCOME_NOT_APPLIED
+from .v1.log_pb2 import TopicRef
+from .v1.metadata_pb2 import MetadataServiceDescribeRequest
 from .v1.stream_pb2 import CreateProducerTokenRequest, PublishRecord, PublishRequest, PublishResponse, PublishResult
 
 # Estimates a record's heap, and keeps a request below the broker's limit of 10,000 records.
@@ -30,8 +34,8 @@ _RECORD_ERRORS = {"INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE", _e
 _PARTITION_ERROR = re.compile(r"records failed; partition \d")
 # How long the broker tries a request of a lane with several partitions, at first and in a retry.
 _STALL_MS, _RETRY_STALL_MS = 2_000, 8_000
-# How long records without a key avoid a partition that has stalled.
-_AVOID_SECONDS = 30
+# How long records without a key avoid a partition that has stalled, and how often the metadata renews that.
+_AVOID_SECONDS, _DESCRIBE_SECONDS = 30, 10
 
 Result = PublishResult | Error
 
@@ -64,6 +68,7 @@ class Topic(ABC):
         self._token_request = CreateProducerTokenRequest(topic=name)
         self.token: Token | None = None
         self.stalled_at: dict[int, float] = {}
+        self._described_at = -math.inf
 
     @abstractmethod
     def finish(self, records: list[Outgoing], results: Sequence[Result]) -> None: ...
@@ -78,9 +83,24 @@ class Topic(ABC):
         since = time.monotonic() - _AVOID_SECONDS
         return {partition for partition, at in self.stalled_at.copy().items() if at > since}
 
+    def _avoid_offline(self) -> None:
+        """Otherwise each offline partition would stall a request, and again whenever its avoidance ends."""
+        if time.monotonic() < self._described_at + _DESCRIBE_SECONDS:
+            return
+        self._described_at = time.monotonic()
+        offline: list[int] = []
+        with suppress(Error):
+            request = MetadataServiceDescribeRequest(topics=[TopicRef(name=self.name)])
+            for topic in self.connection.attempt("Describe", request, _STALL_MS / 1000).topics:
+                offline = [each.index for each in topic.partitions if each.leader < 0]
+        kept = {partition: self.stalled_at[partition] for partition in self.avoided()}
+        self.stalled_at = kept | dict.fromkeys(offline, time.monotonic())
+
     def choose_sequence(self, token: Token, stalled: Set[int]) -> int:
         """The sequence selects the partition of the records without a key, and may have gaps."""
-        for shunned in ({*stalled, *self.avoided()}, stalled) if self.stalled_at else ():
+        if self.stalled_at:
+            self._avoid_offline()
+        for shunned in ({*stalled, *self.avoided()}, stalled) if self.stalled_at or stalled else ():
             if 0 < len(shunned) < token.partitions:
                 return next(each for each in token.sequences if token.keyless_partition(each) not in shunned)
         return next(token.sequences)

@@ -10,7 +10,6 @@ import threading
 import time
 from collections import Counter
 from collections.abc import Generator, Sequence
-from contextlib import suppress
 from contextvars import ContextVar
 from typing import Any
 
@@ -19,7 +18,7 @@ from ._connection import Connection, log
 from ._errors import Error
 from ._lanes import RECORD_OVERHEAD_BYTES, Lane, Outgoing, Result, Topic
 from ._records import OnError, Published, unstored
-from ._threads import Runner, Waiters, spawn
+from ._threads import Runner, Waiters, log_aside, spawn
 from .v1.stream_pb2 import PublishRecord
 
 _LOG_INTERVAL_SECONDS = 1
@@ -66,9 +65,11 @@ class _Failures:
             self._examples.update(((topic, error.reason), error) for error in errors)
             waits, self._logging = self._logging, True
         if not waits:
-            self._write()
-            with suppress(RuntimeError):  # The interpreter is exiting.
+            log_aside(self._write)
+            try:
                 spawn(self._write_later)
+            except RuntimeError:  # No thread can start.
+                self._logging = False
 
     def _write_later(self) -> None:
         time.sleep(_LOG_INTERVAL_SECONDS)

@@ -1,6 +1,7 @@
 """Iteration over a gRPC stream that is opened again after a failure."""
 
 import asyncio
+import math
 import queue
 import threading
 import time
@@ -13,7 +14,7 @@ from typing import Any, Generic, TypeVar
 import grpc
 
 from ._connection import Connection, Retry
-from ._errors import Error
+from ._errors import CONNECTION_FAILED, Error
 from ._threads import Flag, in_thread, spawn
 from .v1.stream_pb2 import ConsumeRequest
 
@@ -22,6 +23,8 @@ T = TypeVar("T")
 _READ_AHEAD_RESPONSES = 8
 _KEEPALIVE_SECONDS = 5
 _LEAVE_SECONDS = 10
+# Above the 10 s between a broker's keepalives.
+_QUIET_SECONDS = 15
 _PROGRESS_SECONDS = 0.5
 
 
@@ -31,7 +34,11 @@ class Stream:
     _read_ahead = _READ_AHEAD_RESPONSES
 
     def __init__(self, connection: Connection, method: str, request: object, bidirectional: bool = False) -> None:
+        self._connection = connection
         self._bidirectional = bidirectional
+        # How long the application has waited since the last response of any kind.
+        self._silent_seconds = 0.0
+        self.timed_out = False
         self._requests: queue.SimpleQueue[object] = queue.SimpleQueue()  # gevent may replace it after the import.
         self._responses: deque[Any] = deque()
         self._changed = threading.Condition()
@@ -60,7 +67,7 @@ class Stream:
     def _read(self) -> None:
         try:
             for response in self._call:
-                self.established = True
+                self.established, self._silent_seconds = True, 0
                 self._broker.heard_at = time.monotonic()
                 if self._bidirectional:
                     self._keep_alive(response)
@@ -96,13 +103,26 @@ class Stream:
 
     def receive(self, timeout: float | None = None) -> Any:
         """Returns None at the end of the stream, and after the timeout."""
+        left = math.inf if timeout is None else timeout
         with self._changed:
-            self._changed.wait_for(lambda: self._responses or self._ended, timeout)
+            while left > 0 and not self._changed.wait_for(lambda: self._responses or self._ended, min(left, 1)):
+                self._on_silence(min(left, 1))
+                left -= 1
             self._changed.notify_all()
             # Records that can no longer be acknowledged go to another member.
             if self.error and (self._bidirectional or not self._responses):
                 raise self.error
             return self._responses.popleft() if self._responses else None
+
+    def _on_silence(self, seconds: float) -> None:
+        """A proxy may have sent this call to a broker that is now frozen, and the watchdog's calls to another."""
+        self._silent_seconds += seconds
+        if self._silent_seconds > _QUIET_SECONDS + self._connection.stream_patience.base():
+            self._connection.stream_patience.double()
+            message = f"{self._broker.target.label}: a stream was silent for {self._silent_seconds:.0f} s"
+            self._fail(Error(CONNECTION_FAILED, message, retriable=True))
+            self.timed_out = self._cancelled = self._ended = True
+            self._call.cancel()
 
     def interrupt(self) -> None:
         with self._changed:
@@ -223,6 +243,8 @@ class Source(ABC, Generic[T]):
         stream, self._stream = self._stream, None
         if stream:
             stream.close()
+            if stream.timed_out and not stream._bidirectional:  # A Read of version 1.0.0 has no keepalives.
+                return
             token_expired = stream.established and error.reason == "SASL_AUTHENTICATION_FAILED"
             error.retriable = error.retriable or token_expired or self._can_resume(error)
         try:

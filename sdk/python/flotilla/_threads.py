@@ -5,11 +5,13 @@ import contextvars
 import functools
 import threading
 from collections.abc import Callable, Generator, Sized
-from concurrent.futures import Future
+from concurrent.futures import Future, wait
 from contextlib import suppress
 from typing import Any, TypeVar
 
 T = TypeVar("T")
+
+_LOG_SECONDS = 0.5
 
 
 def pending() -> Future[T]:
@@ -35,6 +37,14 @@ def spawn(function: Callable[[], T]) -> Future[T]:
 
 def with_context(function: Callable[[], T]) -> Callable[[], T]:
     return functools.partial(contextvars.copy_context().run, function)
+
+
+def log_aside(write: Callable[[], object]) -> None:
+    """Waits only briefly: a signal handler that flushes may have interrupted the holder of a log handler's lock."""
+    try:
+        wait([spawn(with_context(write))], _LOG_SECONDS)
+    except RuntimeError:  # No thread can start.
+        with_context(write)()
 
 
 async def in_thread(function: Callable[[], T]) -> T:
@@ -130,17 +140,20 @@ class Runner:
         self.busy = False
 
     def wake(self) -> None:
-        """Never blocks. A signal handler may repeat a call that it has interrupted."""
+        """Blocks only if no thread can start. A signal handler may repeat a call that it has interrupted."""
         if self._wakeup.locked():
             with suppress(RuntimeError):  # Another thread has released it.
                 self._wakeup.release()
         if self._work and not self._running.locked():
-            threading.Thread(target=self._run, name="flotilla", daemon=True).start()
+            try:
+                threading.Thread(target=self._run, name="flotilla", daemon=True).start()
+            except RuntimeError:  # The process is at its limit, or Python 3.12 is exiting.
+                contextvars.Context().run(self._run, 0)
 
-    def _run(self) -> None:
+    def _run(self, idle_seconds: float = 1) -> None:
         while self._work and self._running.acquire(blocking=False):
             try:
-                while self._work or self._wakeup.acquire(timeout=1):
+                while self._work or self._wakeup.acquire(timeout=idle_seconds):
                     self.busy = True
                     while self._work:
                         self._step()

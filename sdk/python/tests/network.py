@@ -110,6 +110,16 @@ def blocking(client: flotilla.Client) -> None:
         time.sleep(6)
 
 
+def drains(client: flotilla.Client) -> None:
+    """Publishes its second record through the address that it reads from its input."""
+    client.publish(name, "first")
+    for record in client.consume(name, group=name, idle_timeout=1):
+        show("consumed", record.text)
+        if record.text == "first":
+            with flotilla.connect(input()) as other:
+                other.publish(name, "last")
+
+
 def connects(client: flotilla.Client) -> None:
     show("connected")
 

@@ -1,6 +1,7 @@
 """Delivers a signal at each line of a call in turn. Its handler closes the client."""
 
 import itertools
+import logging
 import os
 import signal
 import sys
@@ -10,6 +11,7 @@ import uuid
 from collections.abc import Callable
 from types import FrameType
 from typing import Any
+from unittest import mock
 
 import flotilla
 
@@ -77,6 +79,42 @@ class SignalTest(unittest.TestCase):
             client.flush()
 
         self.check(call)
+
+    def test_log_call_while_a_request_is_retried(self) -> None:
+        failures = [0]
+
+        def token() -> str:
+            if failures[0]:
+                failures[0] -= 1
+                raise OSError
+            return "unused"
+
+        class Interrupted(logging.Handler):
+            def emit(self, record: logging.LogRecord) -> None:
+                if record.name == "application":
+                    signal.raise_signal(signal.SIGTERM)
+
+        def on_signal(number: int, frame: FrameType | None) -> None:
+            failures[0] = 2
+            self.send(client)
+            client.flush(TIMEOUT)
+
+        client = self.enterContext(flotilla.connect(SERVERS, token=token, tls=False))
+        logging.root.addHandler(handler := Interrupted())
+        self.addCleanup(logging.root.removeHandler, handler)
+        signal.signal(signal.SIGTERM, on_signal)
+        logging.getLogger("application").warning("holds the handler's lock")
+        self.assertEqual(len(list(self.reader.read(self.name))), 1)
+
+    def test_failure_is_reported_while_no_thread_can_start(self) -> None:
+        failed: list[str | None] = []
+        client = flotilla.connect(SERVERS, on_error=lambda error, record: failed.append(record.text))
+        with mock.patch("threading.Thread.start", side_effect=RuntimeError), self.assertLogs("flotilla"):
+            client.send(self.name, "invalid", partition=999)
+            self.send(client)
+            self.assertRaisesRegex(flotilla.Error, "1 records have failed", client.close)
+        self.assertEqual(failed, ["invalid"])
+        self.assertEqual([record.text for record in self.reader.read(self.name)], self.sent)
 
     def test_other_request(self) -> None:
         self.check(lambda client: client.keys.get(self.name))

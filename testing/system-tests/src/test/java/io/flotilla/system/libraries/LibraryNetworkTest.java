@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Pattern;
@@ -203,6 +204,20 @@ class LibraryNetworkTest {
         }
         System.out.printf("recovery: %s left a frozen address after %s ms%n", interpreter, pausesMs);
         assertThat(pausesMs).anyMatch(pauseMs -> pauseMs < 3_000);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void frozenBrokerDoesNotEndALoopAsIdle(Interpreter interpreter) throws Exception {
+        Link link = link();
+        ClientProcess program = programs.start(interpreter, "", "drains", link.address());
+        awaitLines(program, "consumed first", 1);
+        var thawed = new CompletableFuture<Boolean>().completeOnTimeout(true, 6, TimeUnit.SECONDS);
+
+        link.proxy().filter((toTarget, bytes, length) -> thawed.join());
+        program.send(CLUSTER.client(1));
+
+        assertThat(program.finish()).contains("consumed last");
     }
 
     @Test

@@ -74,6 +74,35 @@ class StalledPartitionsTest {
         }
     }
 
+    /** Waiting 2 s for each offline partition in turn would take minutes. */
+    @Test
+    void manyOfflinePartitionsHoldUpRecordsWithoutAKeyOnce() throws Exception {
+        var placement = IntStream.range(0, 100)
+                .boxed()
+                .collect(Collectors.toMap(number -> number, number -> List.of(number == 0 ? 1 : 2)));
+        CLUSTER.createTopic(new NewTopic(programs.topic, 0, 0, Map.of(), placement));
+        CLUSTER.stop(2);
+        try {
+            List<ClientProcess> running = new ArrayList<>();
+            for (Interpreter interpreter : Interpreter.values()) {
+                running.add(programs.start(interpreter, """
+                        with flotilla.connect(SERVERS, retry_timeout=30) as client:
+                            print(*{client.publish(TOPIC, "").partition for _ in range(100)})
+                        """, """
+                        const client = await connect(SERVERS, { retryTimeoutMs: 30_000 });
+                        const partitions = new Set();
+                        for (let n = 0; n < 100; n++) partitions.add((await client.publish(TOPIC, "")).partition);
+                        console.log(...partitions);
+                        """));
+            }
+            for (ClientProcess program : running) {
+                assertThat(program.finish()).containsExactly("0");
+            }
+        } finally {
+            CLUSTER.startInOrder(2);
+        }
+    }
+
     @ParameterizedTest
     @EnumSource
     void partitionsThatStallAtRandomStoreEachRecordOnce(Interpreter interpreter) throws Exception {
