@@ -34,7 +34,8 @@ export interface Outgoing {
   number: number;
   record: PublishRecord;
   bytes: number;
-  deadline: number;
+  /** Undefined without a limit, since Infinity would take an allocation for each record. */
+  deadline: number | undefined;
   /** Set if a caller waits for the result. */
   settle: ((result: Result) => void) | undefined;
 }
@@ -96,7 +97,7 @@ class Request extends Retry {
   known: (Reported | undefined)[] = [];
 
   constructor(topic: Topic, readonly records: Outgoing[], readonly token: Token, sequence: number, readonly width = 1) {
-    super(topic.connection, records[0].deadline - performance.now());
+    super(topic.connection, (records[0].deadline ?? Infinity) - performance.now());
     const fields = { topic: topic.name, producerToken: token.text, sequence, timeoutMs: width > 1 ? STALL_MS : 0 };
     this.message = { records: records.map(({ record }) => record), ...fields };
   }
@@ -176,7 +177,7 @@ class Lane {
       if ((bytes += this.#queue[count].bytes) > REQUEST_BYTES && count > 0) break;
     }
     const records = this.#queue.slice(0, count);
-    const { deadline } = records[0];
+    const { deadline = Infinity } = records[0];
     try {
       if (performance.now() >= deadline) {
         throw new FlotillaError("REQUEST_TIMED_OUT", "not sent within retryTimeoutMs", true);

@@ -61,7 +61,7 @@ export class Publisher {
     const topic = this.#topics.get(name) ?? this.#addTopic(name);
     const bytes = sizeOf(record) + RECORD_OVERHEAD_BYTES;
     const { retryTimeoutMs } = this.connection;
-    const deadline = retryTimeoutMs === Infinity ? Infinity : performance.now() + retryTimeoutMs;
+    const deadline = retryTimeoutMs === Infinity ? undefined : performance.now() + retryTimeoutMs;
     topic.lane.add({ number: ++this.#lastNumber, record, bytes, deadline, settle });
     this.#usedBytes += bytes;
     if (this.#buffered++ === 0) atRisk.add(this);

@@ -19,7 +19,7 @@ from ._keys import Keys
 from ._locks import Lease, Lock
 from ._process import adapt_to_gevent, fail_exit
 from ._publisher import Delivery, Publisher
-from ._records import Data, Fields, OnError, Published, new_record, to_bytes, to_list, to_pairs
+from ._records import Data, Fields, OnError, Published, serialize, to_bytes, to_list, to_pairs
 from ._streams import Source
 from ._transactions import Committer, Transaction
 from ._worker import Job, Worker, check_handler, handling, stop_on_signal
@@ -85,11 +85,11 @@ class Client:
 
     def publish(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Published:
         """Stores a record once, and returns when every in-sync replica has it."""
-        return self._publisher.put(topic, new_record(value, **fields), True).result()
+        return self._publisher.put(topic, serialize(value, fields), True).result()
 
     def send(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Delivery:
         """Like `publish`, but waits only while the buffer is full. Records with the same key stay in order."""
-        return self._publisher.put(topic, new_record(value, **fields), False)
+        return self._publisher.put(topic, serialize(value, fields), False)
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits for the records that were sent so far. Raises if one has failed, unless its `result` has raised."""

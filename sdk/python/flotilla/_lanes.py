@@ -4,7 +4,6 @@ A lane has one request in flight, and later records share the next. A topic has 
 Their records then pass through it to a child lane, which ends when it has none left.
 """
 
-import functools
 import itertools
 import math
 import re
@@ -17,6 +16,7 @@ from typing import Self
 from . import _errors
 from ._connection import Connection, Retry
 from ._errors import Error
+from ._records import FieldPrefixes
 from ._routing import Token, parse_token
 from ._threads import Runner
 from .v1.error_pb2 import OUTCOME_NOT_APPLIED
@@ -36,6 +36,7 @@ _PARTITION_ERROR = re.compile(r"records failed; partition \d")
 _STALL_MS, _RETRY_STALL_MS = 2_000, 8_000
 # How long records without a key avoid a partition that has stalled, and how often the metadata renews that.
 _AVOID_SECONDS, _DESCRIBE_SECONDS = 30, 10
+_RECORD = FieldPrefixes(PublishRequest.RECORDS_FIELD_NUMBER)
 
 Result = PublishResult | Error
 
@@ -128,7 +129,7 @@ class _Request(Retry):
         self.message = PublishRequest(
             topic=topic.name, producer_token=token.text, sequence=sequence, timeout_ms=_STALL_MS if width > 1 else 0
         )
-        self.message.MergeFromString(b"".join([_field_prefix(len(record._data)) + record._data for record in records]))
+        self.message.MergeFromString(b"".join([_RECORD[len(record._data)] + record._data for record in records]))
 
     def check(self, response: PublishResponse) -> None:
         if response.HasField("error"):
@@ -159,16 +160,6 @@ class _Request(Retry):
         known = self.known[index]
         this_attempt = error.maybe_applied if known is None else known.error.outcome != OUTCOME_NOT_APPLIED
         return self.maybe_applied or this_attempt
-
-
-@functools.lru_cache(4_096)
-def _field_prefix(size: int) -> bytes:
-    """The tag of PublishRequest.records, and a record's size as a varint."""
-    prefix = bytearray([PublishRequest.RECORDS_FIELD_NUMBER << 3 | 2])
-    while size > 0x7F:
-        prefix.append(size & 0x7F | 0x80)
-        size >>= 7
-    return bytes([*prefix, size])
 
 
 class Lane:

@@ -19,7 +19,6 @@ from ._errors import Error
 from ._lanes import RECORD_OVERHEAD_BYTES, Lane, Outgoing, Result, Topic
 from ._records import OnError, Published, unstored
 from ._threads import Runner, Waiters, log_aside, spawn
-from .v1.stream_pb2 import PublishRecord
 
 _LOG_INTERVAL_SECONDS = 1
 _LAST_REPORTS_SECONDS = 5
@@ -154,14 +153,14 @@ class Publisher:
 
     is_reporting = staticmethod(_reporting.get)
 
-    def put(self, name: str, record: PublishRecord, awaited: bool) -> Delivery:
+    def put(self, name: str, record: bytes, awaited: bool) -> Delivery:
         while (delivery := self.offer(name, record, awaited)) is None:
             for topic in self._topics.copy().values():  # In a signal handler, the interrupted call has yet to do that.
                 topic.lane.runner.wake()
             self.room.wait(self.has_room)
         return delivery
 
-    def offer(self, name: str, record: PublishRecord, awaited: bool) -> Delivery | None:
+    def offer(self, name: str, record: bytes, awaited: bool) -> Delivery | None:
         """Returns None if the buffer is full. The failure of an `awaited` record is not passed to `on_error`."""
         connection = self._connection
         connection.check_process()
@@ -170,7 +169,7 @@ class Publisher:
         if self._free_bytes <= 0 and not _reporting.get():
             return None
         topic = self._topics.get(name) or self._topics.setdefault(name, _Topic(connection, name, self))
-        delivery = Delivery(topic, record.SerializeToString(), time.monotonic() + connection.retry_timeout, awaited)
+        delivery = Delivery(topic, record, time.monotonic() + connection.retry_timeout, awaited)
         lane = topic.lane
         lane.queue.append(delivery)
         self._free_bytes -= delivery._size

@@ -140,3 +140,34 @@ def new_record(
     if delay is not None:
         record.delay_ms = to_ms(delay)
     return record
+
+
+class FieldPrefixes(dict[int, bytes]):
+    """For each size, what precedes a protobuf field's bytes: its tag, and the size as a varint."""
+
+    def __init__(self, field_number: int) -> None:
+        self._tag = field_number << 3 | 2
+
+    def __missing__(self, size: int) -> bytes:
+        prefix, rest = bytearray([self._tag]), size
+        while rest > 0x7F:
+            prefix.append(rest & 0x7F | 0x80)
+            rest >>= 7
+        prefix.append(rest)
+        return self.setdefault(size, bytes(prefix)) if size < _CACHED_SIZES else bytes(prefix)
+
+
+_CACHED_SIZES = 4_096
+_KEY, _VALUE = FieldPrefixes(PublishRecord.KEY_FIELD_NUMBER), FieldPrefixes(PublishRecord.VALUE_FIELD_NUMBER)
+
+
+def serialize(value: Data | None, fields: Fields) -> bytes:
+    """A PublishRecord. The usual one, with only a value and a key, needs no message object."""
+    key = fields.get("key")
+    if value is None or len(fields) > (key is not None):
+        return new_record(value, **fields).SerializeToString()
+    data = value if type(value) is bytes else to_bytes(value)
+    if key is None:
+        return _VALUE[len(data)] + data
+    key = key if type(key) is bytes else to_bytes(key)
+    return b"".join((_KEY[len(key)], key, _VALUE[len(data)], data))

@@ -10,10 +10,9 @@ from . import _client, _keys
 from ._connection import Options
 from ._errors import Error
 from ._publisher import Delivery
-from ._records import Data, Fields, OnError, Published, Record, new_record, to_list
+from ._records import Data, Fields, OnError, Published, Record, serialize, to_list
 from ._threads import in_thread, spawn, with_context
 from ._worker import Job, Worker, check_handler, handling, stop_on_signal
-from .v1.stream_pb2 import PublishRecord
 
 __all__ = ["Client", "Keys", "connect"]
 
@@ -78,13 +77,13 @@ class Client:
 
     async def publish(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Published:
         """Stores a record once. Cancelling the call does not withdraw a record that is in the buffer."""
-        return await (await self._put(topic, new_record(value, **fields), True))
+        return await (await self._put(topic, serialize(value, fields), True))
 
     async def send(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Delivery:
         """Waits only while the buffer is full. Await the delivery for the outcome."""
-        return await self._put(topic, new_record(value, **fields), False)
+        return await self._put(topic, serialize(value, fields), False)
 
-    async def _put(self, topic: str, record: PublishRecord, awaited: bool) -> Delivery:
+    async def _put(self, topic: str, record: bytes, awaited: bool) -> Delivery:
         publisher = self.blocking._publisher
         if publisher.is_reporting():  # A task that waits for the buffer holds the lock, and waits for `on_error`.
             return publisher.put(topic, record, awaited)
