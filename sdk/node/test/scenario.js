@@ -6,6 +6,7 @@ import { connect } from "flotilla-client";
 
 const [name, folder, servers, ca, password] = process.argv.slice(2);
 const client = await connect(servers, { ca, user: "app", password });
+console.error("connected");
 
 const isSet = (flag) => existsSync(`${folder}/${flag}`);
 const running = () => !isSet("stop");

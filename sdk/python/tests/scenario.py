@@ -15,6 +15,7 @@ import flotilla
 
 name, folder, servers, ca, password = sys.argv[1:]
 client = flotilla.connect(servers, ca=ca, user="app", password=password)
+print("connected", file=sys.stderr, flush=True)
 
 
 def is_set(flag: str) -> bool:

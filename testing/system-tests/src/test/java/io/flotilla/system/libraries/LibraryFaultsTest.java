@@ -286,7 +286,13 @@ class LibraryFaultsTest {
 
     private void start(Library library, Role role) throws IOException {
         String name = name(library, role);
-        programs.put(name, new ClientProcess(command(library, role), folder.resolve(name + ".out")));
+        var program = new ClientProcess(command(library, role), folder.resolve(name + ".out"));
+        programs.put(name, program);
+        // If all started at once, a small machine could not complete their handshakes within connect's 5 s.
+        Await.until(name + " is connected", TIMEOUT, () -> {
+            program.assertRunning();
+            return program.errors().contains("connected");
+        });
     }
 
     private String command(Library library, Role role) throws IOException {
