@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Objects;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.JoinGroupRequestData;
+import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -94,6 +96,8 @@ public record KafkaRequest(
                 parsed.getErrorResponse(0, error.exception(message)).data();
         if (response instanceof ShareGroupHeartbeatResponseData share) {
             return share.setErrorMessage(message);
+        } else if (response instanceof JoinGroupResponseData join) {
+            return join.setMemberId(body(JoinGroupRequestData.class).memberId());
         }
         return response instanceof ConsumerGroupHeartbeatResponseData heartbeat
                 ? heartbeat.setErrorMessage(message)

@@ -460,6 +460,19 @@ public final class Partition implements FollowerPartition {
         submit(callback, () -> guard(() -> role.findOffset(params, callback)));
     }
 
+    /** As {@link #findOffset}, but a follower responds too. */
+    public void findOffsetInAnyRole(OffsetSearchParams params, ResultCallback<OffsetSearch> callback) {
+        submit(
+                callback,
+                () -> guard(() -> {
+                    if (role instanceof FollowerReplica follower) {
+                        follower.findLocalOffset(params, callback);
+                    } else {
+                        role.findOffset(params, callback);
+                    }
+                }));
+    }
+
     /** Lists the producers that this replica remembers; works on leaders and followers. */
     public void describeProducers(ResultCallback<List<ActiveProducer>> callback) {
         submit(callback, () -> {

@@ -15,6 +15,7 @@ import io.flotilla.broker.request.api.data.MetadataPartitionResolver;
 import io.flotilla.broker.request.api.data.PartitionWatch;
 import io.flotilla.broker.request.api.data.PollParams;
 import io.flotilla.broker.request.api.data.StreamLimits;
+import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
@@ -86,13 +87,18 @@ class PollTest implements FetchApi.PollCallback {
         var path = new DataPath(partitions, null, leader.clock, leader.readers, StreamLimits.defaults(), "CLIENT");
         var topic = new TopicReference("orders", Optional.empty());
         var caller = new CallContext(CallContext.ANONYMOUS, "", "", "CLIENT", Long.MAX_VALUE, "");
-        var params = new PollParams(topic, 0, Partition.ANY_EPOCH, 0, 1 << 20, onLoop, readFailed, false, "");
+        var params = new PollParams(topic, 0, Partition.ANY_EPOCH, 0, -1, 1 << 20, onLoop, readFailed, false, "");
         new FetchApi(path).poll(params, caller, leader.clock.nanos(), watch, this);
     }
 
     private static MetadataImage image(int leaderId, int leaderEpoch) {
         return Cluster.change(Cluster.threeBrokers(), Cluster.orders(Cluster.led(leaderId, leaderEpoch, 0)))
                 .after();
+    }
+
+    @Override
+    public void onDiverged(EpochEnd end, FetchResult offsets) {
+        events.add("diverged at " + end.endOffset());
     }
 
     @Override

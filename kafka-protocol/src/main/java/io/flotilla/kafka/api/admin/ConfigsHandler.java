@@ -7,6 +7,7 @@ import io.flotilla.kafka.api.handler.LiveBroker;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.ConfigType;
@@ -166,6 +167,11 @@ public record ConfigsHandler(KafkaContext context, KafkaRequest request, CallCon
     private DescribeConfigsResponseData.DescribeConfigsResult described(
             DescribeConfigsResource resource, DescribeConfigsResult found) {
         ApiError error = KafkaErrors.ofEntry(found.getError());
+        if (error.is(Errors.UNKNOWN_TOPIC_OR_PARTITION)) {
+            error = TopicName.validate(resource.resourceName())
+                    .map(defect -> new ApiError(Errors.INVALID_TOPIC_EXCEPTION, defect))
+                    .orElse(error);
+        }
         var result = new DescribeConfigsResponseData.DescribeConfigsResult()
                 .setResourceType(resource.resourceType())
                 .setResourceName(resource.resourceName())

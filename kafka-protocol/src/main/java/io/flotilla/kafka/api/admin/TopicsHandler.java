@@ -1,5 +1,7 @@
 package io.flotilla.kafka.api.admin;
 
+import static org.apache.kafka.common.internals.Topic.CLUSTER_METADATA_TOPIC_NAME;
+
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.flotilla.kafka.api.handler.ByTopic;
@@ -16,6 +18,7 @@ import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.ConfigEntry;
 import io.flotilla.proto.v1.CreatePartitionsRequest;
 import io.flotilla.proto.v1.CreatePartitionsResponse;
+import io.flotilla.proto.v1.CreatePartitionsResult;
 import io.flotilla.proto.v1.CreateTopicResult;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.DeleteRecordsRequest;
@@ -25,9 +28,11 @@ import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.flotilla.proto.v1.NewPartitions;
 import io.flotilla.proto.v1.NewTopic;
 import io.flotilla.proto.v1.Topic;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -110,6 +115,11 @@ public record TopicsHandler(KafkaContext context, KafkaRequest request, CallCont
         }
         if (topic.configs().stream().anyMatch(config -> config.value() == null)) {
             return new ApiError(Errors.INVALID_CONFIG, "a topic config has no value");
+        }
+        if (topic.name().equals(CLUSTER_METADATA_TOPIC_NAME)
+                && context.image().topics().named(topic.name()).isEmpty()) {
+            return new ApiError(
+                    Errors.INVALID_REQUEST, "Kafka reserves the topic name " + topic.name() + "; choose another");
         }
         // The request layer would fail the whole request for these.
         if (context.image().isInternalTopic(topic.name())) {
@@ -212,9 +222,14 @@ public record TopicsHandler(KafkaContext context, KafkaRequest request, CallCont
 
     private CompletionStage<CreatePartitionsResponseData> extend(CreatePartitionsRequestData body) {
         CreatePartitionsRequest.Builder extend = CreatePartitionsRequest.newBuilder();
+        Set<String> unassigned = new HashSet<>();
         for (CreatePartitionsTopic topic : body.topics()) {
             NewPartitions.Builder added =
                     extend.addTopicsBuilder().setTopic(topic.name()).setCount(topic.count());
+            if (topic.assignments() != null && topic.assignments().isEmpty()) {
+                unassigned.add(topic.name());
+                added.addAssignmentsBuilder(); // the controller rejects it, unless it finds another error first
+            }
             List<CreatePartitionsAssignment> assignments = Objects.requireNonNullElse(topic.assignments(), List.of());
             for (int i = 0; i < assignments.size(); i++) {
                 added.addAssignmentsBuilder()
@@ -234,14 +249,19 @@ public record TopicsHandler(KafkaContext context, KafkaRequest request, CallCont
                                 .thenApply(CreatePartitionsResponse::getResultsList))
                 .thenApply(results -> new CreatePartitionsResponseData()
                         .setResults(results.stream()
-                                .map(result -> {
-                                    ApiError error = KafkaErrors.ofEntry(result.getError());
-                                    return new CreatePartitionsTopicResult()
-                                            .setName(result.getTopic())
-                                            .setErrorCode(error.error().code())
-                                            .setErrorMessage(error.message());
-                                })
+                                .map(result -> extended(result, unassigned.contains(result.getTopic())))
                                 .toList()));
+    }
+
+    private static CreatePartitionsTopicResult extended(CreatePartitionsResult result, boolean unassigned) {
+        ApiError error = KafkaErrors.ofEntry(result.getError());
+        return new CreatePartitionsTopicResult()
+                .setName(result.getTopic())
+                .setErrorCode(error.error().code())
+                .setErrorMessage(
+                        unassigned && error.is(Errors.INVALID_REPLICA_ASSIGNMENT)
+                                ? "the list of assignments is empty; give one for each new partition, or no list"
+                                : error.message());
     }
 
     private CompletionStage<DeleteRecordsResponseData> deleteRecords(DeleteRecordsRequestData body) {

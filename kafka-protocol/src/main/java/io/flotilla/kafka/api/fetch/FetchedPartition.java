@@ -96,11 +96,15 @@ final class FetchedPartition {
         awaitsDownload = false;
         endsAtDownload = false;
         StoredRecords.release(response.setErrorCode(Errors.NONE.code()).setPreferredReadReplica(-1));
+        response.divergingEpoch().setEpoch(-1).setEndOffset(-1);
+        // A mirror compares the records instead. Batches that were skipped here may belong to later epochs.
+        boolean checksEpoch = !wantsAppendTimes && fetchOffset == wanted.fetchOffset;
         return new PollParams(
                 key().topic(),
                 key().partition(),
                 wanted.leaderEpoch,
                 fetchOffset,
+                checksEpoch ? wanted.lastFetchedEpoch : -1,
                 sliceBytes(sliceBytesMax),
                 onLoop,
                 readFailed,
@@ -154,11 +158,12 @@ final class FetchedPartition {
         return slice == null ? 0 : slice.length();
     }
 
-    /** Whether waiting cannot add records: the poll failed or was redirected, or more readable batches follow. */
+    /** Whether waiting is useless: the poll failed, diverged or was redirected, or more readable batches follow. */
     boolean isComplete() {
         return !awaitsDownload
                 && (response.errorCode() != Errors.NONE.code()
                         || FetchResponse.isPreferredReplica(response)
+                        || FetchResponse.isDivergingEpoch(response)
                         || nextOffset < readableEnd());
     }
 

@@ -8,6 +8,7 @@ import io.flotilla.kafka.api.handler.ResponseEncoder;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.proto.v1.EpochQuery;
 import io.flotilla.proto.v1.EpochResult;
 import io.flotilla.proto.v1.IsolationLevel;
@@ -53,6 +54,7 @@ public record LogOffsetsHandler(KafkaContext context) {
     private static final Map<Long, Integer> FIRST_VERSIONS = Map.of(
             LATEST, 1, EARLIEST, 1, MAX_TIMESTAMP, 7, EARLIEST_LOCAL, 8, LATEST_TIERED, 9, EARLIEST_PENDING_UPLOAD, 11);
 
+    private static final int DEBUGGING_REPLICA = -2;
     private static final byte READ_COMMITTED = 1;
     private static final short LEADER_EPOCH_VERSION = 4;
     private static final short OFFSET_NOT_AVAILABLE_VERSION = 5;
@@ -96,7 +98,9 @@ public record LogOffsetsHandler(KafkaContext context) {
                 var result = new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
                 results.partitions().add(result);
                 long timestamp = partition.timestamp();
-                if (timestamp < 0 && version < FIRST_VERSIONS.getOrDefault(timestamp, Integer.MAX_VALUE)) {
+                if (topic.name().isEmpty()) {
+                    result.setErrorCode(emptyTopicName(caller));
+                } else if (timestamp < 0 && version < FIRST_VERSIONS.getOrDefault(timestamp, Integer.MAX_VALUE)) {
                     result.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
                 } else {
                     ListOffsetsQuery query = query(topic.name(), partition, isolation);
@@ -119,7 +123,8 @@ public record LogOffsetsHandler(KafkaContext context) {
                                         ListOffsetsRequest.newBuilder()
                                                 .addAllQueries(chunk)
                                                 .build(),
-                                        caller)
+                                        caller,
+                                        body.replicaId() == DEBUGGING_REPLICA)
                                 .thenApply(ListOffsetsResponse::getResultsList))
                 .thenApply(found -> () -> {
                     for (int i = 0; i < found.size(); i++) {
@@ -187,6 +192,10 @@ public record LogOffsetsHandler(KafkaContext context) {
             for (OffsetForLeaderPartition partition : topic.partitions()) {
                 var result = new EpochEndOffset().setPartition(partition.partition());
                 results.partitions().add(result);
+                if (topic.topic().isEmpty()) {
+                    result.setErrorCode(emptyTopicName(caller));
+                    continue;
+                }
                 pending.add(result);
                 EpochQuery.Builder query = EpochQuery.newBuilder()
                         .setTopic(TopicRef.newBuilder().setName(topic.topic()))
@@ -228,6 +237,11 @@ public record LogOffsetsHandler(KafkaContext context) {
             result.setLeaderEpoch(end.getEpoch() < 0 ? requestedEpoch : end.getEpoch())
                     .setEndOffset(end.getEndOffset());
         }
+    }
+
+    private short emptyTopicName(CallContext caller) {
+        return KafkaErrors.ofOffsetLookup(context.emptyTopicName(caller, AclOperation.DESCRIBE), false)
+                .code();
     }
 
     private static short code(io.flotilla.proto.v1.Error error, boolean knowsOffsetNotAvailable) {

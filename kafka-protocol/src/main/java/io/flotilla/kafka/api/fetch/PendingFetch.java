@@ -9,6 +9,7 @@ import io.flotilla.broker.request.api.data.FetchApi;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.broker.storage.segment.LogSlice;
 import io.flotilla.broker.storage.segment.ReadClass;
+import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.kafka.api.handler.KafkaContext;
 import io.flotilla.kafka.api.handler.LiveBroker;
 import io.flotilla.kafka.protocol.InvalidFrameException;
@@ -543,6 +544,13 @@ public final class PendingFetch {
         public void onResult(FetchResult fetched) {
             partition.onResult(fetched);
             partition.wanted.idle = !fetched.isRedirect() && partition.wanted.fetchOffset >= fetched.highWatermark();
+            round.onPollFinished();
+        }
+
+        @Override
+        public void onDiverged(EpochEnd end, FetchResult offsets) {
+            partition.onResult(offsets);
+            partition.response.divergingEpoch().setEpoch(end.epoch()).setEndOffset(end.endOffset());
             round.onPollFinished();
         }
 

@@ -21,6 +21,7 @@ final class SessionPartition {
     long fetchOffset;
     int maxBytes;
     int leaderEpoch;
+    int lastFetchedEpoch;
 
     /** Partitions are read in ascending order of this. */
     long position;
@@ -51,14 +52,15 @@ final class SessionPartition {
         fetchOffset = request.fetchOffset() < 0 ? Long.MAX_VALUE : request.fetchOffset(); // out of range
         maxBytes = Math.max(1, request.partitionMaxBytes());
         leaderEpoch = Math.max(Partition.ANY_EPOCH, request.currentLeaderEpoch());
+        lastFetchedEpoch = request.fetchOffset() < 0 ? -1 : request.lastFetchedEpoch();
     }
 
-    /** Records a result as sent, and returns whether it has an error, a redirect or new offsets. */
+    /** Records a result as sent, and returns whether it has an error, a redirect, a divergence or new offsets. */
     boolean onResponse(PartitionData result) {
         boolean failed = result.errorCode() != Errors.NONE.code();
         boolean changed = result.highWatermark() != sentHighWatermark || result.logStartOffset() != sentLogStart;
         sentHighWatermark = failed ? -1 : result.highWatermark(); // so that the next success is reported
         sentLogStart = result.logStartOffset();
-        return failed || changed || FetchResponse.isPreferredReplica(result);
+        return failed || changed || FetchResponse.isPreferredReplica(result) || FetchResponse.isDivergingEpoch(result);
     }
 }

@@ -120,20 +120,24 @@ public record GroupOffsetsHandler(KafkaContext context) {
                 body.generationIdOrMemberEpoch(),
                 offsets);
         return context.groups()
-                .commit(commit, null, caller)
+                .commit(version < MEMBER_EPOCH_VERSION ? commit.asClassicOnly() : commit, null, caller)
                 .handle((results, failure) -> failure != null
-                        ? Collections.nCopies(offsets.size(), commitError(KafkaErrors.of(failure), version))
+                        ? Collections.nCopies(offsets.size(), commitError(KafkaErrors.of(failure), commit, version))
                         : results.stream()
                                 .map(result -> result.error()
-                                        .map(error -> commitError(error, version))
+                                        .map(error -> commitError(error, commit, version))
                                         .orElse(Errors.NONE))
                                 .toList());
     }
 
-    private static Errors commitError(FlotillaError error, short version) {
+    private static Errors commitError(FlotillaError error, OffsetCommit commit, short version) {
         return switch (error.code()) {
             case STALE_MEMBER_EPOCH, FENCED_MEMBER_EPOCH ->
                 version >= MEMBER_EPOCH_VERSION ? Errors.STALE_MEMBER_EPOCH : Errors.ILLEGAL_GENERATION;
+            case GROUP_ID_NOT_FOUND ->
+                version < MEMBER_EPOCH_VERSION && commit.memberEpoch() >= 0
+                        ? Errors.ILLEGAL_GENERATION
+                        : Errors.GROUP_ID_NOT_FOUND;
             case UNKNOWN_TOPIC_ID -> Errors.UNKNOWN_TOPIC_ID;
             default -> KafkaErrors.ofCoordinator(error);
         };
@@ -185,8 +189,7 @@ public record GroupOffsetsHandler(KafkaContext context) {
                             .setPartitionIndexes(topic.partitionIndexes()))
                     .toList());
         }
-        return fetch(group, request.version(), body.requireStable(), caller)
-                .thenApply(found -> unbatched(found, request.version()));
+        return fetch(group, request.version(), body.requireStable(), caller).thenApply(GroupOffsetsHandler::unbatched);
     }
 
     private CompletableFuture<OffsetFetchResponseGroup> fetch(
@@ -205,7 +208,12 @@ public record GroupOffsetsHandler(KafkaContext context) {
         }
         return context.groups()
                 .fetchStoredOffsets(
-                        group.groupId(), all ? Optional.empty() : Optional.of(wanted), requireStable, caller)
+                        group.groupId(),
+                        all ? Optional.empty() : Optional.of(wanted),
+                        Objects.requireNonNullElse(group.memberId(), ""),
+                        group.memberEpoch(),
+                        requireStable,
+                        caller)
                 .handle((found, failure) -> {
                     var response = new OffsetFetchResponseGroup().setGroupId(group.groupId());
                     if (failure != null) {
@@ -214,7 +222,9 @@ public record GroupOffsetsHandler(KafkaContext context) {
                     } else {
                         found.forEach(offset -> topics.add(offset, version));
                     }
-                    return response.setTopics(topics.toResponse());
+                    return failure != null && version >= GROUP_ERROR_VERSION
+                            ? response
+                            : response.setTopics(topics.toResponse());
                 });
     }
 
@@ -267,11 +277,8 @@ public record GroupOffsetsHandler(KafkaContext context) {
     }
 
     /** Version 1 can report the group's error only on each partition. */
-    private static OffsetFetchResponseData unbatched(OffsetFetchResponseGroup group, short version) {
+    private static OffsetFetchResponseData unbatched(OffsetFetchResponseGroup group) {
         var response = new OffsetFetchResponseData().setErrorCode(group.errorCode());
-        if (group.errorCode() != Errors.NONE.code() && version >= GROUP_ERROR_VERSION) {
-            return response;
-        }
         for (OffsetFetchResponseTopics topic : group.topics()) {
             response.topics()
                     .add(new OffsetFetchResponseTopic()

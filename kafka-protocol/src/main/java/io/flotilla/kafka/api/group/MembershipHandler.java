@@ -20,6 +20,7 @@ import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +51,7 @@ import org.jspecify.annotations.Nullable;
 /** Handles one request of a group member, in the classic protocol or that of KIP-848. */
 public record MembershipHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     private static final short MEMBER_ID_REQUIRED_VERSION = 4;
+    private static final short NULL_PROTOCOL_VERSION = 7;
     private static final short SKIP_ASSIGNMENT_VERSION = 9;
     private static final short BATCHED_LEAVE_VERSION = 3;
 
@@ -95,13 +97,14 @@ public record MembershipHandler(KafkaContext context, KafkaRequest request, Call
                 request.version() >= MEMBER_ID_REQUIRED_VERSION,
                 request.version() >= SKIP_ASSIGNMENT_VERSION);
         return explained(body.groupId(), api().join(body.groupId(), join, caller))
-                .thenApply(MembershipHandler::joined);
+                .thenApply(this::joined);
     }
 
-    private static JoinGroupResponseData joined(ClassicResponse response) {
+    private JoinGroupResponseData joined(ClassicResponse response) {
         if (response instanceof ClassicResponse.MemberIdRequired required) {
             return new JoinGroupResponseData()
                     .setErrorCode(Errors.MEMBER_ID_REQUIRED.code())
+                    .setProtocolName(request.version() >= NULL_PROTOCOL_VERSION ? null : "")
                     .setMemberId(required.memberId());
         }
         var joined = (ClassicResponse.Joined) response;
@@ -192,10 +195,9 @@ public record MembershipHandler(KafkaContext context, KafkaRequest request, Call
 
     private CompletionStage<ConsumerGroupHeartbeatResponseData> poll(ConsumerGroupHeartbeatRequestData body) {
         if (body.memberEpoch() < ConsumerHeartbeat.LEAVE_TEMPORARILY) {
-            throw FlotillaError.notApplied(
-                            ErrorCode.INVALID_REQUEST,
-                            "the member epoch is " + body.memberEpoch() + "; use at least -2")
-                    .exception();
+            throw invalid("the member epoch is " + body.memberEpoch() + "; use at least -2");
+        } else if (body.groupId().isEmpty()) {
+            throw invalid("the group id is empty; set group.id");
         }
         // In version 0 the coordinator generates a new member's id.
         String memberId = body.memberId().isEmpty() && request.version() == 0
@@ -221,8 +223,20 @@ public record MembershipHandler(KafkaContext context, KafkaRequest request, Call
                                         topic.partitions()))
                                 .toList()));
         return api().poll(heartbeat, caller)
-                .handle((assignment, failure) ->
-                        failure == null ? polled(memberId, assignment) : rejected(body.groupId(), failure));
+                .handle((assignment, failure) -> failure == null
+                        ? polled(memberId, assignment, isFull(body))
+                        : rejected(body.groupId(), failure));
+    }
+
+    private static FlotillaException invalid(String message) {
+        return FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, message).exception();
+    }
+
+    /** A member sends all fields after an error, and then expects its assignment. */
+    private static boolean isFull(ConsumerGroupHeartbeatRequestData body) {
+        return body.rebalanceTimeoutMs() != -1
+                && body.topicPartitions() != null
+                && (body.subscribedTopicNames() != null || body.subscribedTopicRegex() != null);
     }
 
     /** librdkafka retries INCONSISTENT_GROUP_PROTOCOL silently. It reports INVALID_REQUEST, but not the message. */
@@ -237,12 +251,12 @@ public record MembershipHandler(KafkaContext context, KafkaRequest request, Call
                 .setErrorMessage(KafkaErrors.message(error));
     }
 
-    private static ConsumerGroupHeartbeatResponseData polled(String memberId, Assignment assignment) {
+    private static ConsumerGroupHeartbeatResponseData polled(String memberId, Assignment assignment, boolean full) {
         var response = new ConsumerGroupHeartbeatResponseData()
                 .setMemberId(memberId)
                 .setMemberEpoch(assignment.memberEpoch())
                 .setHeartbeatIntervalMs(assignment.heartbeatIntervalMs());
-        return assignment.memberEpoch() < 0
+        return assignment.memberEpoch() < 0 || (assignment.isConfirmed() && !full)
                 ? response
                 : response.setAssignment(new ConsumerGroupHeartbeatResponseData.Assignment()
                         .setTopicPartitions(assignment.topics().stream()

@@ -19,10 +19,14 @@ import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.security.Resource;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -131,6 +135,14 @@ public record KafkaContext(
                 .controllerRevision()
                 .get()
                 .thenCompose(revision -> revisions.awaitBestEffort(Math.max(1, revision), caller));
+    }
+
+    /** The error for a topic whose name is empty, which the request layer would take for a malformed request. */
+    public FlotillaError emptyTopicName(CallContext caller, AclOperation operation) {
+        return authorizer()
+                .check(caller, operation, Resource.topic(""))
+                .orElseGet(() ->
+                        FlotillaError.notApplied(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "the topic name is empty"));
     }
 
     /** Caps a response at one second of the consumer's byte quota, so that it causes only a short throttle. */

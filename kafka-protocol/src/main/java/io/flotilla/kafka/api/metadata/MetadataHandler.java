@@ -30,6 +30,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.EndpointType;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClusterBroker;
@@ -143,6 +144,7 @@ public record MetadataHandler(KafkaContext context) {
                 .filter(topic -> !isById(topic) && find(topic, image).isEmpty())
                 .map(MetadataRequestTopic::name)
                 .filter(name -> TopicName.validate(name).isEmpty() && !image.isInternalTopic(name))
+                .filter(name -> !name.equals(Topic.CLUSTER_METADATA_TOPIC_NAME))
                 .filter(name -> context.authorizer().mayDescribeTopic(caller, name))
                 .limit(AUTO_CREATION_CANDIDATES_MAX)
                 .toList();

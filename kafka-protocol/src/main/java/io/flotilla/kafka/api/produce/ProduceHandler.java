@@ -22,6 +22,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.KafkaBatch;
 import io.flotilla.model.record.payload.KafkaBatchValidator;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.proto.v1.Acks;
 import io.flotilla.proto.v1.ProduceRequest;
 import io.flotilla.proto.v1.TopicRef;
@@ -259,6 +260,9 @@ public final class ProduceHandler {
             KafkaBatchValidator.Valid valid;
             try {
                 request.setAcks(acks(body));
+                if (version < TOPIC_ID_VERSION && topic.getName().isEmpty()) {
+                    throw context.emptyTopicName(caller, AclOperation.WRITE).exception();
+                }
                 valid = validated != null ? validated : converter.validate(records, featureLevel());
                 batch = valid == null ? converter.convert(records) : wrap(valid);
             } catch (FlotillaException e) {

@@ -13,6 +13,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.security.QuotaKey;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,6 +52,7 @@ final class PendingShareFetch {
     private final ShareResponses response;
     private final CompletableFuture<ShareFetchResponseData> result = new CompletableFuture<>();
     private final Set<PartitionId> remaining;
+    private final Set<PartitionId> failed = new LinkedHashSet<>();
     private final List<AcquireResult.Locked> locked = new ArrayList<>();
     private final int bytesMax;
     private final int generation;
@@ -62,7 +64,6 @@ final class PendingShareFetch {
     private long lockedBytes;
 
     private int chargedBytes;
-    private boolean failed;
 
     PendingShareFetch(
             KafkaContext context,
@@ -95,14 +96,20 @@ final class PendingShareFetch {
                 undoAll();
             }
         });
-        if (body.maxRecords() <= 0
-                || body.shareSessionEpoch() == ShareRequestMetadata.FINAL_EPOCH
-                || context.security().quotas().delayNanos(caller, QuotaKey.Type.CONSUMER_BYTE_RATE) > 0) {
+        if (!fetches() || context.security().quotas().delayNanos(caller, QuotaKey.Type.CONSUMER_BYTE_RATE) > 0) {
             respond(List.of());
         } else {
             acquire(body.maxWaitMs());
         }
         return result;
+    }
+
+    private boolean fetches() {
+        return body.maxRecords() > 0 && body.shareSessionEpoch() != ShareRequestMetadata.FINAL_EPOCH;
+    }
+
+    private boolean isBatchOptimized() {
+        return body.shareAcquireMode() != ShareAcquireMode.RECORD_LIMIT.id();
     }
 
     void endWait() {
@@ -115,7 +122,7 @@ final class PendingShareFetch {
                 body.maxRecords() - lockedRecords,
                 (int) (bytesMax - lockedBytes),
                 0,
-                body.shareAcquireMode() != ShareAcquireMode.RECORD_LIMIT.id(),
+                isBatchOptimized(),
                 caller.principal());
         CompletableFuture<AcquireResult> next =
                 context.shares().acquire(session.group, remaining, params, waitMs, caller);
@@ -143,7 +150,7 @@ final class PendingShareFetch {
                 && lockedRecords < body.maxRecords()
                 && lockedBytes < bytesMax) {
             acquire(0);
-        } else if (locked.isEmpty() && !failed) {
+        } else if (locked.isEmpty() && failed.isEmpty()) {
             respond(List.of());
         } else if (!locked.isEmpty() && context.budget().makeRoom(bytesMax)) {
             read();
@@ -155,7 +162,7 @@ final class PendingShareFetch {
     }
 
     private void onFailure(PartitionId id, FlotillaError error) {
-        failed = true;
+        failed.add(id);
         remaining.remove(id);
         response.setFailed(id, error);
     }
@@ -187,6 +194,8 @@ final class PendingShareFetch {
             // Either can happen during the wait. A client whose credentials expired authenticates and fetches again.
             if (credentialsExpired.getAsBoolean() || !session.isOpen(generation)) {
                 undoAll();
+            } else if (fetches()) {
+                session.takeUnreported(failed).forEach(response::include);
             }
             for (int i = 0; i < locked.size(); i++) {
                 add(locked.get(i), read.get(i));
@@ -207,7 +216,8 @@ final class PendingShareFetch {
                     batches.records(),
                     partition.acquisition().records().stream()
                             .filter(record -> record.offset() < batches.nextOffset())
-                            .toList());
+                            .toList(),
+                    isBatchOptimized() && body.batchSize() > 0 ? body.batchSize() : Integer.MAX_VALUE);
         } else if (batches.failure() != null) {
             response.setFailed(partition.partition(), batches.failure());
         }

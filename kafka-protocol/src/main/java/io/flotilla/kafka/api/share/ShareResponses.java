@@ -9,6 +9,7 @@ import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,10 +24,11 @@ import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.message.ShareFetchResponseData.ShareFetchableTopicResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MutableRecordBatch;
 
 /**
- * Builds a ShareFetch or ShareAcknowledge response. It has only the partitions with records, errors or
- * acknowledgements. Used by one thread at a time.
+ * Builds a ShareFetch or ShareAcknowledge response. It has only the partitions that are new in the session, or have
+ * records, errors or acknowledgements. Used by one thread at a time.
  */
 final class ShareResponses {
     private final KafkaContext context;
@@ -54,13 +56,29 @@ final class ShareResponses {
         return new ShareFetchResponseData.LeaderIdAndEpoch().setLeaderId(-1).setLeaderEpoch(-1);
     }
 
-    /** @param acquired in offset order */
-    void setRecords(PartitionId id, MemoryRecords batches, List<Acquisition.Delivery> acquired) {
+    void include(PartitionId id) {
+        partition(id);
+    }
+
+    /**
+     * @param acquired in offset order
+     * @param batchSize a range that has this many records ends with their batch
+     */
+    void setRecords(PartitionId id, MemoryRecords batches, List<Acquisition.Delivery> acquired, int batchSize) {
+        Iterator<MutableRecordBatch> later = batches.batchIterator();
+        long batchEnd = 0;
         List<AcquiredRecords> runs = partition(id).setRecords(batches).acquiredRecords();
         AcquiredRecords run = null;
         for (Acquisition.Delivery record : acquired) {
             short count = Shorts.saturatedCast(record.deliveryCount());
-            if (run == null || run.lastOffset() + 1 != record.offset() || run.deliveryCount() != count) {
+            boolean startsBatch = record.offset() >= batchEnd;
+            while (record.offset() >= batchEnd && later.hasNext()) {
+                batchEnd = later.next().nextOffset();
+            }
+            if (run == null
+                    || run.lastOffset() + 1 != record.offset()
+                    || run.deliveryCount() != count
+                    || (startsBatch && record.offset() - run.firstOffset() >= batchSize)) {
                 run = new AcquiredRecords().setFirstOffset(record.offset()).setDeliveryCount(count);
                 runs.add(run);
             }

@@ -16,7 +16,7 @@ final class ShareSession {
     static final int PARTITIONS_MAX = 100_000;
 
     /** A heap estimate, for an entry of each set. */
-    private static final int PARTITION_BYTES = 160;
+    private static final int PARTITION_BYTES = 224;
 
     final String group;
 
@@ -24,6 +24,9 @@ final class ShareSession {
     final String owner = UUID.randomUUID().toString();
 
     private final Set<PartitionId> partitions = new LinkedHashSet<>();
+
+    /** Those that no response has named since they were added, or since their last error. */
+    private Set<PartitionId> unreported = new LinkedHashSet<>();
 
     /** Where the session may hold locks, which includes partitions that it no longer fetches. */
     private final Set<PartitionId> lockedAt = new LinkedHashSet<>();
@@ -53,6 +56,7 @@ final class ShareSession {
         charge(0);
         memory = account;
         partitions.clear();
+        unreported.clear();
         epoch = ShareRequestMetadata.nextEpoch(ShareRequestMetadata.INITIAL_EPOCH);
         generation++;
     }
@@ -82,15 +86,30 @@ final class ShareSession {
     /** Applies a request's changes to the partitions. False if there are too many. */
     synchronized boolean update(ShareFetchRequestData request) {
         request.topics()
-                .forEach(topic -> topic.partitions()
-                        .forEach(partition -> partitions.add(id(topic.topicId(), partition.partitionIndex()))));
+                .forEach(topic ->
+                        topic.partitions().forEach(partition -> add(id(topic.topicId(), partition.partitionIndex()))));
         request.forgottenTopicsData()
                 .forEach(topic -> topic.partitions().forEach(index -> partitions.remove(id(topic.topicId(), index))));
         if (!request.forgottenTopicsData().isEmpty()) {
+            unreported.retainAll(partitions);
             lockedAt.removeIf(id -> context.image().topics().partition(id).isEmpty());
         }
         charge((long) PARTITION_BYTES * partitions.size());
         return partitions.size() <= PARTITIONS_MAX;
+    }
+
+    private void add(PartitionId id) {
+        if (partitions.add(id)) {
+            unreported.add(id);
+        }
+    }
+
+    /** The partitions that this response must name even without records. The next one must name its failed ones. */
+    synchronized Set<PartitionId> takeUnreported(Set<PartitionId> failed) {
+        Set<PartitionId> taken = unreported;
+        unreported = new LinkedHashSet<>(failed);
+        unreported.retainAll(partitions);
+        return taken;
     }
 
     static PartitionId id(Uuid topic, int partition) {

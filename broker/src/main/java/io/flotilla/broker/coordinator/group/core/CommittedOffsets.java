@@ -23,7 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
-import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** Commits, resets, deletes and fetches a group's offsets. Stateless. */
@@ -146,7 +146,7 @@ final class CommittedOffsets {
     static List<OffsetResult> delete(
             Group group,
             List<NamedPartitions> named,
-            Set<TopicId> subscribed,
+            Predicate<TopicId> subscribed,
             GroupContext context,
             DecisionBuilder builder) {
         List<OffsetResult> results = new ArrayList<>();
@@ -156,7 +156,7 @@ final class CommittedOffsets {
                 var entry = new OffsetCommit.Entry(
                         partitions.topic(), partition, OptionalLong.empty(), OptionalInt.empty(), "");
                 Optional<FlotillaError> error = validate(entry, context);
-                if (error.isEmpty() && topic != null && subscribed.contains(topic.id())) {
+                if (error.isEmpty() && topic != null && subscribed.test(topic.id())) {
                     error = Optional.of(GroupRequestValidation.error(
                             ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC, "the group subscribes to topic " + topic.name()));
                 } else if (error.isEmpty()) {

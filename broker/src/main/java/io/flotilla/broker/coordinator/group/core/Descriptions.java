@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 
 /** Builds the results of describe and list requests. Stateless. */
 final class Descriptions {
@@ -101,22 +102,27 @@ final class Descriptions {
                 new Generation(classic == null ? "" : classic.protocolType(), 0, "", "", List.of(), 0)));
     }
 
-    /** The topics that members subscribe to; absent if a member does not use the consumer protocol. */
-    static Optional<SortedSet<TopicId>> subscribedTopics(Group group, GroupContext context) {
+    /**
+     * Selects the topics that members subscribe to, or all if a subscription is unreadable. Absent if the members do
+     * not use the consumer protocol.
+     */
+    static Optional<Predicate<TopicId>> subscribedTopics(Group group, GroupContext context) {
         List<Subscription> subscriptions = new ArrayList<>(group.subscriptions());
         ClassicGroup classic = group.classic();
         if (classic != null) {
             for (ClassicMember member : classic.current().members()) {
                 Optional<SortedSet<String>> topics = subscription(member);
-                if (topics.isEmpty() || !classic.protocolType().equals(ConsumerProtocol.TYPE)) {
+                if (!classic.protocolType().equals(ConsumerProtocol.TYPE)) {
                     return Optional.empty();
+                } else if (topics.isEmpty()) {
+                    return Optional.of(any -> true);
                 }
                 subscriptions.add(new Subscription(topics.get(), Optional.empty()));
             }
         }
         SortedSet<TopicId> topics = new TreeSet<>();
         subscriptions.forEach(subscription -> topics.addAll(context.patterns().resolve(subscription)));
-        return Optional.of(topics);
+        return Optional.of(topics::contains);
     }
 
     static List<ListedGroup> list(Set<GroupState> states, GroupContext context) {

@@ -36,7 +36,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
@@ -405,11 +404,20 @@ public final class GroupCore {
      * Kafka's OffsetFetch: as {@link #fetchOffsets}, but also returns negative offsets.
      *
      * @param wanted absent means all
+     * @param memberEpoch negative for a caller that is not a member
      * @param requireStable whether to append an {@link FetchedOffset#unstable} entry for each pending partition
      */
     public Decision<List<FetchedOffset>> storedOffsets(
-            String group, Optional<List<NamedPartitions>> wanted, boolean requireStable) {
+            String group,
+            Optional<List<NamedPartitions>> wanted,
+            String memberId,
+            int memberEpoch,
+            boolean requireStable) {
         Group known = context.groups().named(group);
+        Optional<FlotillaError> error = MemberValidation.validateFetch(known, memberId, memberEpoch);
+        if (error.isPresent()) {
+            return DecisionBuilder.reject(error.get());
+        }
         List<FetchedOffset> offsets = new ArrayList<>(CommittedOffsets.stored(known, wanted, context));
         if (requireStable) {
             offsets.addAll(CommittedOffsets.unstable(known, wanted, context));
@@ -531,7 +539,7 @@ public final class GroupCore {
         if (known == null) {
             return DecisionBuilder.reject(GroupRequestValidation.group(group).orElseGet(() -> notFound(group)));
         }
-        Optional<SortedSet<TopicId>> subscribed = Descriptions.subscribedTopics(known, context);
+        Optional<Predicate<TopicId>> subscribed = Descriptions.subscribedTopics(known, context);
         if (subscribed.isEmpty()) {
             return DecisionBuilder.reject(nonEmpty(known));
         }

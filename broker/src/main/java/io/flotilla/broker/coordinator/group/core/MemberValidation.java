@@ -18,7 +18,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Validates the member id, epoch and instance id of joins and offset commits against the group's state. Stateless. */
+/** Validates the member id, epoch and instance id of joins and offset requests against the group's state. Stateless. */
 final class MemberValidation {
     private MemberValidation() {}
 
@@ -88,6 +88,8 @@ final class MemberValidation {
                                     + group.memberCount()
                                     + " members and only members may commit; stop them, or pass a member"
                                     + " id and epoch"));
+        } else if (group == null && commit.kafka()) {
+            return Optional.of(unknownGroup(commit.group()));
         }
         ClassicGroup classic = group == null ? null : group.classic();
         if (classic != null) {
@@ -100,6 +102,9 @@ final class MemberValidation {
         }
         if (member.config().classic()) {
             return ClassicGroup.validateGeneration(member.epoch(), commit.memberEpoch());
+        } else if (commit.classicOnly()) {
+            return Optional.of(GroupRequestValidation.error(
+                    ErrorCode.UNSUPPORTED_VERSION, "a member of the consumer protocol needs OffsetCommit 9 or later"));
         }
         // A commit can race with the heartbeat that bumps the member epoch, and Kafka's consumer does not retry it.
         if (commit.memberEpoch() == member.epoch()
@@ -119,6 +124,25 @@ final class MemberValidation {
                                 FENCED_MEMBER_EPOCH,
                                 "member " + commit.memberId() + " committed with epoch " + commit.memberEpoch()
                                         + ", ahead of its current epoch " + member.epoch() + "; rejoin with epoch 0"));
+    }
+
+    /** Checks the member that an OffsetFetch names. As in Kafka, a classic group accepts any. */
+    static Optional<FlotillaError> validateFetch(@Nullable Group group, String memberId, int epoch) {
+        if (epoch < 0 || group == null || !group.hasMembers()) {
+            return Optional.empty();
+        }
+        StoredMember member = group.member(memberId);
+        if (member == null) {
+            return Optional.of(unknownMember(group.name(), memberId));
+        }
+        return epoch == member.epoch() || epoch == member.previousEpoch()
+                ? Optional.empty()
+                : Optional.of(GroupRequestValidation.error(
+                        STALE_MEMBER_EPOCH, "member " + memberId + " has epoch " + member.epoch() + ", not " + epoch));
+    }
+
+    private static FlotillaError unknownGroup(String group) {
+        return GroupRequestValidation.error(ErrorCode.GROUP_ID_NOT_FOUND, "there is no group " + group + "; join it");
     }
 
     static FlotillaError unknownMember(String group, String memberId) {

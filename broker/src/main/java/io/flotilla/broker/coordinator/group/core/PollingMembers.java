@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles the heartbeats of Kafka's KIP-848 consumers, which share groups with native members. Such a member counts as
@@ -50,6 +51,7 @@ record PollingMembers(GroupContext context, EventTime now) {
         if (error.isPresent()) {
             return DecisionBuilder.reject(error.get());
         }
+        PartitionSet sent = session.isLive() ? member.assigned() : null;
         session.beginPoll(heartbeat.options().host(), member);
         new Membership(context, builder, now)
                 .poll(
@@ -59,7 +61,7 @@ record PollingMembers(GroupContext context, EventTime now) {
                                 Optional.of(subscription)),
                         session,
                         sessionTimeoutMs(heartbeat.group()));
-        return builder.build(endPoll(session));
+        return builder.build(endPoll(session, sent));
     }
 
     private static Subscription subscription(ConsumerHeartbeat heartbeat, Subscription before) {
@@ -115,11 +117,16 @@ record PollingMembers(GroupContext context, EventTime now) {
         }
         var builder = new DecisionBuilder(context.groups());
         new Membership(context, builder, now).handleJoin(join);
-        return builder.build(endPoll(Objects.requireNonNull(context.sessions().of(join.group(), join.memberId()))));
+        return builder.build(
+                endPoll(Objects.requireNonNull(context.sessions().of(join.group(), join.memberId())), null));
     }
 
-    /** Every response carries the full assignment, so the next one makes up for a lost one. */
-    private Assignment endPoll(Session session) {
+    /**
+     * Responses carry the full assignment until the member confirms it, so the next one makes up for a lost one.
+     *
+     * @param sent the assignment of this coordinator's previous response
+     */
+    private Assignment endPoll(Session session, @Nullable PartitionSet sent) {
         session.endPoll();
         Group group = Objects.requireNonNull(context.groups().named(session.group()));
         StoredMember member = Objects.requireNonNull(group.member(session.memberId()));
@@ -133,6 +140,9 @@ record PollingMembers(GroupContext context, EventTime now) {
                 context.topics().names(member.assigned()),
                 group.isReconciled(session.memberId()) ? intervalMs : Math.min(intervalMs, REBALANCING_INTERVAL_MS),
                 member.config().sessionTimeoutMs(),
-                false);
+                false,
+                member.assigned().equals(sent)
+                        ? Optional.of(context.topics().names(session.owned()))
+                        : Optional.empty());
     }
 }

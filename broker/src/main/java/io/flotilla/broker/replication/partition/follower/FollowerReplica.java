@@ -10,8 +10,15 @@ import io.flotilla.broker.replication.partition.replication.ReceivedResponse;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequest;
 import io.flotilla.broker.replication.partition.replication.ReplicaRequestType;
 import io.flotilla.broker.replication.partition.replication.ReplicaResponseHeader;
+import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.DelayedFetch;
 import io.flotilla.broker.replication.partition.request.FetchParams;
+import io.flotilla.broker.replication.partition.request.KnownOffset;
+import io.flotilla.broker.replication.partition.request.OffsetSearch;
+import io.flotilla.broker.replication.partition.request.OffsetSearchParams;
+import io.flotilla.broker.replication.partition.request.OffsetSearchResult;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.replication.partition.request.TimeSearch;
 import io.flotilla.broker.storage.FollowerAppendResult;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.TruncationPlan;
@@ -36,6 +43,7 @@ import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /** The follower role in one leader epoch. Keeps one fetch in flight; its last response triggers the next. */
@@ -475,6 +483,31 @@ public final class FollowerReplica implements ReplicaRole {
      */
     private boolean isReadable() {
         return matchesLeader || highWatermark() <= context.log().logStart();
+    }
+
+    /** Serves ListOffsets from the local records that are known to be committed. */
+    public void findLocalOffset(OffsetSearchParams params, ResultCallback<OffsetSearch> callback) {
+        FlotillaError error = isReadable()
+                ? context.errors().checkEpochWithoutHint(params.leaderEpoch(), leaderEpoch())
+                : unavailableError();
+        if (error != null) {
+            callback.onFailure(error);
+            return;
+        }
+        CommittedLog log = CommittedLog.of(context.log(), highWatermark(), leaderEpoch(), context.tiered());
+        callback.onResult(
+                switch (params.spec()) {
+                    case EARLIEST, EARLIEST_LOCAL -> known(context.log().logStart());
+                    case LATEST -> known(log.readableEnd(params.readCommitted()));
+                    case LATEST_TIERED -> known(-1);
+                    case TIMESTAMP ->
+                        new TimeSearch(log, OptionalLong.of(params.timestampMs()), params.readCommitted());
+                    case MAX_TIMESTAMP -> new TimeSearch(log, OptionalLong.empty(), params.readCommitted());
+                });
+    }
+
+    private OffsetSearch known(long offset) {
+        return new KnownOffset(new OffsetSearchResult(offset, -1, leaderEpoch(), EpochEnd.NO_EPOCH));
     }
 
     /** Whether consumers have fetched from this follower, and may read its log now. */

@@ -5,11 +5,14 @@ import static io.flotilla.model.security.AclOperation.READ;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.Cancellation;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.EpochEndParams;
+import io.flotilla.broker.replication.partition.request.EpochEndResult;
 import io.flotilla.broker.replication.partition.request.FetchParams;
 import io.flotilla.broker.replication.partition.request.FetchResult;
 import io.flotilla.broker.replication.partition.request.ReadingCallback;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.request.api.TopicReference;
+import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -38,6 +41,9 @@ public final class FetchApi {
     /** A follower's longest wait. The consumer's next fetch finds out whether the follower is still in the ISR. */
     private static final long FOLLOWER_WAIT_NANOS_MAX = 1_000_000_000L;
 
+    /** How long a poll waits for the ISR to confirm the end of the leader's epoch. */
+    private static final long EPOCH_END_WAIT_NANOS = 2_000_000_000L;
+
     private final DataPath path;
     private final PartitionLookup lookup;
     private final StreamLimits settings;
@@ -58,7 +64,15 @@ public final class FetchApi {
     }
 
     /** Receives one call for each poll, and must close the records. */
-    public interface PollCallback extends ReadingCallback {}
+    public interface PollCallback extends ReadingCallback {
+        /**
+         * The consumer has read records that the leader lacks (KIP-595).
+         *
+         * @param end of the leader's last epoch up to the consumer's
+         * @param offsets has no records
+         */
+        void onDiverged(EpochEnd end, FetchResult offsets);
+    }
 
     public FetchApi(DataPath path) {
         this.path = path;
@@ -111,7 +125,12 @@ public final class FetchApi {
         ResultCallback<Partition> found = ResultCallback.of(
                 partition -> {
                     watch.start(partition.publisher());
-                    poll(partition, selectReplica(partition, params, poll.rack(), caller, nowNanos), poll, callback);
+                    FetchParams selected = selectReplica(partition, params, poll.rack(), caller, nowNanos);
+                    if (mayHaveDiverged(partition, poll)) {
+                        checkEpochAndPoll(partition, selected, poll, callback);
+                    } else {
+                        poll(partition, selected, poll, callback);
+                    }
                 },
                 callback::onFailure);
         try {
@@ -123,6 +142,35 @@ public final class FetchApi {
         } catch (FlotillaException e) {
             callback.onFailure(e.error());
         }
+    }
+
+    /** Only the leader checks. A position among the committed records of its own epoch needs no lookup. */
+    private static boolean mayHaveDiverged(Partition partition, PollParams poll) {
+        CommittedLog log =
+                poll.lastFetchedEpoch() < 0 ? null : partition.publisher().current();
+        return log != null
+                && poll.offset() >= log.logStart()
+                && (poll.lastFetchedEpoch() != log.leaderEpoch() || poll.offset() > log.highWatermark());
+    }
+
+    private void checkEpochAndPoll(Partition partition, FetchParams params, PollParams poll, PollCallback callback) {
+        int epoch = poll.lastFetchedEpoch();
+        Consumer<EpochEndResult> check = found -> {
+            EpochEnd end = found.end().epoch() == EpochEnd.NO_EPOCH
+                    ? new EpochEnd(epoch, found.end().endOffset())
+                    : found.end();
+            // An epoch from the leader's on may be that of a mirror's source, and then proves nothing.
+            boolean lacksEpoch = end.epoch() < epoch && epoch < found.leaderEpoch();
+            CommittedLog log = partition.publisher().current();
+            if (log != null && end.endOffset() >= 0 && (lacksEpoch || end.endOffset() < poll.offset())) {
+                callback.onDiverged(end, log.skip(params));
+            } else {
+                poll(partition, params, poll, callback);
+            }
+        };
+        partition.findEpochEnd(
+                new EpochEndParams(poll.leaderEpoch(), epoch, params.deadlineNanos() + EPOCH_END_WAIT_NANOS),
+                ResultCallback.of(check, callback::onFailure));
     }
 
     private FetchParams selectReplica(

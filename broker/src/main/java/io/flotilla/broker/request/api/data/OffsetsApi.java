@@ -60,10 +60,17 @@ public final class OffsetsApi {
     }
 
     public CompletableFuture<ListOffsetsResponse> listOffsets(ListOffsetsRequest request, CallContext caller) {
+        return listOffsets(request, caller, false);
+    }
+
+    /** @param anyReplica whether a follower responds too, with what it knows to be committed */
+    public CompletableFuture<ListOffsetsResponse> listOffsets(
+            ListOffsetsRequest request, CallContext caller, boolean anyReplica) {
         long deadlineNanos = deadlineNanos(caller);
         PartitionLookup lookup = path.newLookup();
         CompletableFuture<List<ListOffsetsResult>> results = runInSteps(
-                request.getQueriesList(), (query, result) -> find(lookup, query, caller.until(deadlineNanos), result));
+                request.getQueriesList(),
+                (query, result) -> find(lookup, query, anyReplica, caller.until(deadlineNanos), result));
         return results.thenApply(
                 all -> ListOffsetsResponse.newBuilder().addAllResults(all).build());
     }
@@ -112,7 +119,11 @@ public final class OffsetsApi {
     }
 
     private void find(
-            PartitionLookup lookup, ListOffsetsQuery query, CallContext caller, Consumer<ListOffsetsResult> result) {
+            PartitionLookup lookup,
+            ListOffsetsQuery query,
+            boolean anyReplica,
+            CallContext caller,
+            Consumer<ListOffsetsResult> result) {
         long deadlineNanos = caller.deadlineNanos();
         Consumer<FlotillaError> onFailure = error -> result.accept(notFound(error));
         try {
@@ -131,16 +142,20 @@ public final class OffsetsApi {
                             caller,
                             DESCRIBE,
                             topic,
-                            ResultCallback.of(
-                                    partition -> partition.findOffset(
-                                            params,
-                                            ResultCallback.of(
-                                                    search -> search(
-                                                            partition.log().view(), search, result),
-                                                    onFailure)),
-                                    onFailure)));
+                            ResultCallback.of(partition -> find(partition, params, anyReplica, result), onFailure)));
         } catch (FlotillaException e) {
             onFailure.accept(e.error());
+        }
+    }
+
+    private void find(
+            Partition partition, OffsetSearchParams params, boolean anyReplica, Consumer<ListOffsetsResult> result) {
+        ResultCallback<OffsetSearch> reply = ResultCallback.of(
+                search -> search(partition.log().view(), search, result), error -> result.accept(notFound(error)));
+        if (anyReplica) {
+            partition.findOffsetInAnyRole(params, reply);
+        } else {
+            partition.findOffset(params, reply);
         }
     }
 

@@ -7,6 +7,7 @@ import io.flotilla.broker.request.api.TopicReference;
  *
  * @param leaderEpoch the leader epoch known to the client; -1 skips the check
  * @param offset the fetch offset, at least 0
+ * @param lastFetchedEpoch the leader epoch of the record before the offset; -1 skips the check for divergence
  * @param maxBytes size limit of the result; the first batch is returned even if it is larger
  * @param onLoop whether to run the fetch on the partition's loop, which alone detects an isolated leader (R13)
  * @param readFailed whether the caller's own read has failed, so that the partition must read and handle the failure
@@ -18,6 +19,7 @@ public record PollParams(
         int partition,
         int leaderEpoch,
         long offset,
+        int lastFetchedEpoch,
         int maxBytes,
         boolean onLoop,
         boolean readFailed,

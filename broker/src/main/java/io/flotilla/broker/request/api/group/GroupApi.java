@@ -220,13 +220,20 @@ public final class GroupApi {
      * @param requireStable see {@link io.flotilla.broker.coordinator.group.core.GroupCore#storedOffsets}
      */
     public CompletableFuture<List<FetchedOffset>> fetchStoredOffsets(
-            String group, Optional<List<NamedPartitions>> wanted, boolean requireStable, CallContext caller) {
+            String group,
+            Optional<List<NamedPartitions>> wanted,
+            String memberId,
+            int memberEpoch,
+            boolean requireStable,
+            CallContext caller) {
         return fetch(
                 group,
                 DESCRIBE,
                 caller,
                 reply -> coordinator.submit(
-                        group, (core, now) -> core.storedOffsets(group, wanted, requireStable), reply));
+                        group,
+                        (core, now) -> core.storedOffsets(group, wanted, memberId, memberEpoch, requireStable),
+                        reply));
     }
 
     private CompletableFuture<List<FetchedOffset>> fetch(

@@ -64,7 +64,8 @@ record GroupAuthorizer(Authorizer acls) {
                         .toList(),
                 assignment.heartbeatIntervalMs(),
                 assignment.sessionTimeoutMs(),
-                assignment.pending());
+                assignment.pending(),
+                assignment.confirmed());
     }
 
     /** Throws unless the group is classic, or the caller may describe all topics that are assigned to its members. */

@@ -269,7 +269,7 @@ class CommittedOffsetsTest {
 
     private List<FetchedOffset> stored() {
         return ((Accepted<List<FetchedOffset>>) group.core()
-                        .storedOffsets(GROUP, Optional.empty(), false)
+                        .storedOffsets(GROUP, Optional.empty(), "", -1, false)
                         .result())
                 .value();
     }

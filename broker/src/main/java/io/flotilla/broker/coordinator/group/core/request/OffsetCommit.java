@@ -13,6 +13,7 @@ import java.util.OptionalLong;
  * @param offsets 1 to 10,000 entries
  * @param kafka whether Kafka's rules apply, which also accept an empty group id, negative offsets, the member's
  *     previous epoch and, in its current epoch, another member's partitions
+ * @param classicOnly whether the request is too old for the errors of a KIP-848 member
  */
 public record OffsetCommit(
         String group,
@@ -20,20 +21,25 @@ public record OffsetCommit(
         Optional<String> instanceId,
         int memberEpoch,
         List<Entry> offsets,
-        boolean kafka) {
+        boolean kafka,
+        boolean classicOnly) {
     /** A commit of the native API. */
     public OffsetCommit(String group, String memberId, int memberEpoch, List<Entry> offsets) {
-        this(group, memberId, Optional.empty(), memberEpoch, offsets, false);
+        this(group, memberId, Optional.empty(), memberEpoch, offsets, false, false);
     }
 
     /** Kafka's OffsetCommit. */
     public static OffsetCommit ofKafka(
             String group, String memberId, Optional<String> instanceId, int memberEpoch, List<Entry> offsets) {
-        return new OffsetCommit(group, memberId, instanceId, memberEpoch, offsets, true);
+        return new OffsetCommit(group, memberId, instanceId, memberEpoch, offsets, true, false);
+    }
+
+    public OffsetCommit asClassicOnly() {
+        return new OffsetCommit(group, memberId, instanceId, memberEpoch, offsets, kafka, true);
     }
 
     public OffsetCommit withOffsets(List<Entry> others) {
-        return new OffsetCommit(group, memberId, instanceId, memberEpoch, others, kafka);
+        return new OffsetCommit(group, memberId, instanceId, memberEpoch, others, kafka, classicOnly);
     }
 
     /** Whether every offset is conditional. Owning the partitions then replaces the member epoch as the fence. */
