@@ -50,6 +50,8 @@ export class Broker {
   readonly client: grpc.Client;
   readonly openedAt = performance.now();
   heardAt = this.openedAt;
+  /** When a health check was last overdue. */
+  suspectedAt = -Infinity;
   /** Of the fastest call, and at most 1 s; 0 before the first. */
   roundTripMs = 0;
   /** The running calls, the bytes of their requests, and how many of them may never end. */
@@ -209,6 +211,7 @@ export class Silence {
           return true;
         }
         if (tick % TICKS_PER_REQUEST === 0 && this.ms > SUSPECT_MS + 2 * broker.roundTripMs) {
+          broker.suspectedAt = performance.now();
           this.#askWitness();
           probe ??= broker.probe(() => (probe = undefined));
         }

@@ -1,7 +1,7 @@
 import type { Metadata } from "@grpc/grpc-js";
 import { MESSAGE_BYTES_MAX, Retry, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, checkRange } from "./errors.js";
-import { ConsumedRecord, entriesOf } from "./records.js";
+import { ConsumedRecord, entriesOf, sizeOf } from "./records.js";
 import { Resuming, Stream } from "./streams.js";
 import { Transaction } from "./transactions.js";
 import { streams, type Consumed, type RequestOf, type ResponseOf, type Subscribe } from "./wire.js";
@@ -45,6 +45,7 @@ export interface TransformOptions extends ConsumeOptions {
 
 const MEMBER_OPTIONS = ["group", "start", "ackTimeoutMs", "idleTimeoutMs", "maxBatch", "signal"];
 const ACK_MS_MAX = 3_600_000;
+const BATCH_BYTES_MAX = 32 << 20;
 
 /** The member has lost its partitions, or its transaction was aborted. */
 const FENCED = [
@@ -279,14 +280,15 @@ export class BatchConsumer extends Member<ConsumedRecord[]> {
   protected override async receive(): Promise<Delivery | undefined> {
     const records = this.#rest;
     let deadline = performance.now() + this.#maxWaitMs;
-    while (records.length < this.#maxBatch) {
+    for (let bytes = 0; records.length < this.#maxBatch && bytes < BATCH_BYTES_MAX; ) {
       const response = await (records.length ? this.stream?.receive(deadline - performance.now()) : super.receive());
       if (!response) break;
       if (records.length === 0) deadline = performance.now() + this.#maxWaitMs;
       if (response.recallId > 0) {
-        records.length = 0;
+        records.length = bytes = 0;
       } else if (response.deliveryId > 0) {
         records.push(...response.records);
+        for (const record of response.records) bytes += sizeOf(record);
         this.#last = response;
       }
     }

@@ -38,6 +38,7 @@ export class Stream<Q, R> {
   #cancelled = false;
   /** How long the application has waited since the last response of any kind. */
   #silentMs = 0;
+  #heardAt = -Infinity;
   #sentAt = performance.now();
 
   /** @param isDelivery is set for a stream whose responses are acknowledged; the others are dropped */
@@ -54,7 +55,7 @@ export class Stream<Q, R> {
     broker.track(call, 0, true);
     call.on("data", (response: R) => {
       [this.established, this.#silentMs] = [true, 0];
-      broker.heardAt = performance.now();
+      broker.heardAt = this.#heardAt = performance.now();
       if (isDelivery) this.#keepAlive(response as { records: unknown[] });
       if (this.#ended || isDelivery?.(response) === false) return;
       if (this.supersedes?.(response)) this.#responses.length = 0;
@@ -118,12 +119,16 @@ export class Stream<Q, R> {
     this.#call.cancel();
   }
 
-  /** A frozen broker sends no records either, so the timeout counts only once the watchdog has heard from it. */
+  /** After the timeout, waits for a response behind any delivery. A broker that froze gets the time again. */
   async receiveUnlessIdle(timeoutMs?: number): Promise<R | undefined> {
-    let response = await this.receive(timeoutMs);
-    const idleAt = performance.now();
-    while (!response && !this.#ended && this.#broker.heardAt <= idleAt) response = await this.receive(POLL_MS);
-    return response;
+    for (;;) {
+      const started = performance.now();
+      let response = await this.receive(timeoutMs);
+      const idleAt = performance.now();
+      if (!response && !this.#ended) this.send({ ack: 0 } as Q);
+      while (!response && !this.#ended && this.#heardAt <= idleAt) response = await this.receive(POLL_MS);
+      if (response || this.#ended || this.#broker.suspectedAt < started) return response;
+    }
   }
 
   interrupt(): void {

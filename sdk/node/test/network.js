@@ -91,7 +91,7 @@ const scenarios = {
     for await (const record of client.consume(name, { group: name, idleTimeoutMs: 1_000 })) {
       show("consumed", record.text);
       other ??= await connect(String(await once(process.stdin, "data")).trim());
-      if (record.text === "first") await other.publish(name, "last");
+      if (record.text === "first") await other.publish(name, "last", { key: Buffer.alloc(900_000) });
     }
     process.stdin.destroy();
     await other?.close();

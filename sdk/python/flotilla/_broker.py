@@ -61,6 +61,8 @@ class Broker:
         self.target = target
         self.turn = turn
         self.opened_at = self.heard_at = time.monotonic()
+        # When a health check was last overdue.
+        self.suspected_at = -math.inf
         # Of the fastest call, and at most 1 s; 0 before the first.
         self.round_trip = 0.0
         # The running calls with the bytes of their requests, and those among them that may never end.
@@ -191,6 +193,7 @@ class Silence:
                         self._patience.double()
                     return True
                 if tick % _TICKS_PER_REQUEST == 0 and self.seconds > _SUSPECT_SECONDS + 2 * broker.round_trip:
+                    broker.suspected_at = time.monotonic()
                     self._ask_witness()
                     probe = broker.probe() if probe.done() else probe
             return False

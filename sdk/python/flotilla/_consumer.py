@@ -17,6 +17,7 @@ T = TypeVar("T")
 Position = Literal["earliest", "latest"]
 
 _BATCH_RECORDS_MAX = 10_000
+_BATCH_BYTES_MAX = 32 << 20
 _ACK_SECONDS_MAX = 3_600
 _IDLE_SECONDS_MAX = 24 * 3_600
 _POLL_SECONDS = 0.05
@@ -121,11 +122,18 @@ class _MemberStream(Stream):
         return response
 
     def receive_unless_idle(self, timeout: float | None) -> Any:
-        """A frozen broker sends no records either, so the timeout counts only once the watchdog has heard from it."""
-        response, idle_at = self.receive(timeout), time.monotonic()
-        while response is None and not self._ended and self._broker.heard_at <= idle_at:
-            response = self.receive(_POLL_SECONDS)
-        return response
+        """After the timeout, waits for a response behind any delivery. A broker that froze gets the time again."""
+        while True:
+            started = time.monotonic()
+            response, idle_at = self.receive(timeout), time.monotonic()
+            if response is None and not self._ended:
+                self.send(ConsumeRequest(ack=0))
+                while not (self._responses or self._ended or self._heard_at > idle_at):
+                    if (response := self.receive(_POLL_SECONDS)) is not None:
+                        return response
+                response = self.receive(0)
+            if response is not None or self._ended or self._broker.suspected_at < started:
+                return response
 
     def acknowledge(self, records: Sequence[ConsumedRecord]) -> None:
         offsets = {(record.topic, record.partition): record.offset for record in records}
@@ -239,8 +247,8 @@ class BatchConsumer(_Member[list[Record]]):
         max_batch: int,
         max_wait: float,
     ) -> None:
-        self._max_batch = check_range("max_batch", max_batch, 1, _BATCH_RECORDS_MAX)
-        super().__init__(connection, topics, group, start, ack_timeout, idle_timeout, max_batch)
+        self._max_batch = int(check_range("max_batch", max_batch, 1, _BATCH_RECORDS_MAX))
+        super().__init__(connection, topics, group, start, ack_timeout, idle_timeout, self._max_batch)
         self._max_wait = check_range("max_wait", max_wait, 0, _ACK_SECONDS_MAX - 1)
         # The broker's timeout also runs while a batch fills.
         self._subscribe.ack_timeout_ms += to_ms(max_wait)
@@ -256,7 +264,8 @@ class BatchConsumer(_Member[list[Record]]):
 
     def _receive(self, stream: Any) -> Any:
         records, deadline = self._rest, time.monotonic() + self._max_wait
-        while len(records) < self._max_batch:
+        size = 0
+        while len(records) < self._max_batch and size < _BATCH_BYTES_MAX:
             response = stream.receive(deadline - time.monotonic()) if records else super()._receive(stream)
             if response is None:
                 break
@@ -264,8 +273,10 @@ class BatchConsumer(_Member[list[Record]]):
                 deadline = time.monotonic() + self._max_wait
             if response.recall_id:
                 records.clear()
+                size = 0
             elif response.delivery_id > 0:
                 records.extend(response.records)
+                size += response.ByteSize()
                 self._last = response
         return records or None
 

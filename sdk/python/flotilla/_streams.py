@@ -38,6 +38,8 @@ class Stream:
         self._bidirectional = bidirectional
         # How long the application has waited since the last response of any kind.
         self._silent_seconds = 0.0
+        # Of the last response that `receive` does not get.
+        self._heard_at = -math.inf
         self.timed_out = False
         self._requests: queue.SimpleQueue[object] = queue.SimpleQueue()  # gevent may replace it after the import.
         self._responses: deque[Any] = deque()
@@ -72,6 +74,7 @@ class Stream:
                 if self._bidirectional:
                     self._keep_alive(response)
                 if not self._accept(response):
+                    self._heard_at = time.monotonic()
                     continue
                 with self._changed:
                     self._changed.wait_for(lambda: self._ended or len(self._responses) < self._read_ahead)

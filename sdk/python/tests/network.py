@@ -117,7 +117,7 @@ def drains(client: flotilla.Client) -> None:
         show("consumed", record.text)
         if record.text == "first":
             with flotilla.connect(input()) as other:
-                other.publish(name, "last")
+                other.publish(name, "last", key=bytes(900_000))
 
 
 def connects(client: flotilla.Client) -> None:

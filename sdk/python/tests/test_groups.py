@@ -38,6 +38,10 @@ class GroupsTest(unittest.TestCase):
                 batch.clear()
         self.assertEqual([record.offset for record in next(iter(self.batches(max_wait=600)))], list(range(500, 1_000)))
 
+    def test_batch_of_large_records_is_limited_in_bytes(self) -> None:
+        self.fill(50, size=900_000)
+        self.assertIn(len(next(iter(self.batches(max_wait=600)))), range(38, 46))
+
     def test_stop_commits_the_current_batch_only(self) -> None:
         self.fill(30)
         firsts = []

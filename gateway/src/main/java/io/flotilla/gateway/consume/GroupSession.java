@@ -52,6 +52,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
     private long sentAssignmentVersion;
     private long sentCommittedId;
     private long sentRecallId;
+    private boolean pinged;
 
     GroupSession(
             GatewayContext context,
@@ -110,7 +111,10 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
         long ackedId = window.ackedDeliveryId();
         long elapsedNanos = now - window.progressNanos();
         switch (request.getKindCase()) {
-            case ACK -> window.ack(request.getAck(), now);
+            case ACK -> {
+                window.ack(request.getAck(), now);
+                pinged |= request.getAck() == 0 && member.settings().serial() && sentAssignmentVersion > 0;
+            }
             case ACK_RECORD -> window.ack(request.getAckRecord(), now);
             case ACK_RECALL -> {
                 member.giveBack(request.getAckRecall());
@@ -237,7 +241,9 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
                 response.setAckToken(current.ackToken(response.getDeliveryId(), delivery.ranges()));
             }
         }
-        if (hasRecords || current.committedDeliveryId() > sentCommittedId || now >= emptyResponseNanos(current)) {
+        boolean hasCommit = current.committedDeliveryId() > sentCommittedId;
+        if (hasRecords || hasCommit || pinged || now >= emptyResponseNanos(current)) {
+            pinged = false;
             send(current, response, records);
         }
         return emptyResponseNanos(current) - now;

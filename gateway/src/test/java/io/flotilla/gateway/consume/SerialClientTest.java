@@ -134,6 +134,17 @@ class SerialClientTest {
     }
 
     @Test
+    void emptyAckGetsOneResponse() {
+        join(0);
+        sink.responses.clear();
+
+        ack(0);
+        gateway.pass(5_000);
+
+        assertThat(sink.responses).containsExactly(ConsumeResponse.getDefaultInstance());
+    }
+
+    @Test
     void atMostSixteenDeliveriesAreUnacknowledged() {
         leader.append(0, 1_000, 1);
         join(0);

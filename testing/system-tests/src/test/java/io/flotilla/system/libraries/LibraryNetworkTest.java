@@ -220,6 +220,19 @@ class LibraryNetworkTest {
         assertThat(program.finish()).contains("consumed last");
     }
 
+    @ParameterizedTest
+    @EnumSource
+    void deliveryOnASlowLinkDoesNotEndALoopAsIdle(Interpreter interpreter) throws Exception {
+        Link link = link();
+        ClientProcess program = programs.start(interpreter, "", "drains", link.address());
+        awaitLines(program, "consumed first", 1);
+
+        link.proxy().filter((toTarget, bytes, length) -> LockSupport.parkNanos(length * NANOS_PER_BYTE_AT_1_MBIT));
+        program.send(CLUSTER.client(1));
+
+        assertThat(program.finish()).contains("consumed last");
+    }
+
     @Test
     void otherIpAddressOfANameTakesOver() throws Exception {
         Link first = link();
