@@ -22,6 +22,7 @@
     <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-simulator</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-examples</artifactId></dependency>
+    <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers-kafka</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -10,6 +10,13 @@ RUN useradd --system --user-group --uid 9092 --home-dir /var/lib/flotilla --no-c
  && ln -s /opt/flotilla/scripts/flotilla /usr/local/bin/flotilla \
  && mkdir -p /opt/kafka && ln -s /usr/local/bin /opt/kafka/bin
 
+# The paths of Apache Kafka's and Confluent's images. A new volume inherits the owner and the mode of its directory.
+RUN install -d -o flotilla -g 0 -m 775 /var/lib/kafka /var/lib/kafka/data /etc/kafka/secrets \
+ && mkdir -p /etc/kafka/docker /etc/confluent/docker \
+ && ln -s /opt/flotilla/scripts/entrypoint.sh /etc/kafka/docker/run \
+ && ln -s /opt/flotilla/scripts/entrypoint.sh /etc/confluent/docker/run \
+ && { command -v nc || ln -s /opt/flotilla/scripts/nc /usr/local/bin/nc; }
+
 # What changes rarely comes first, so that an image of new code adds only the last layers.
 COPY libraries /opt/flotilla/lib
 COPY kafka /usr/local/bin

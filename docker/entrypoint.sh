@@ -4,6 +4,11 @@
 # Usage: entrypoint.sh server            a node, configured by the environment
 #        entrypoint.sh healthy           whether the node in this container listens
 #        entrypoint.sh COMMAND [OPTION]  the flotilla command, for example topics, server FILE
+#        entrypoint.sh PROGRAM [WORD]    any other program, for example sh -c SCRIPT
+#        run [VARIABLE=VALUE]...         a node, through the links /etc/kafka/docker/run and /etc/confluent/docker/run
+#
+# With KAFKA_LISTENERS, KAFKA_ADVERTISED_LISTENERS, KAFKA_PROCESS_ROLES or /mnt/shared/config/server.properties, the node is
+# configured as in Kafka's images (docs/start/kafka-containers.md). The rest of this comment is about a node without them.
 #
 # Every variable FLOTILLA_SOME_KEY becomes the key some.key of server.properties; a key that does not exist stops the node
 # and names the nearest one. Left out, they mean:
@@ -22,11 +27,43 @@ set -euo pipefail
 
 flotilla=/opt/flotilla/scripts/flotilla
 properties=${FLOTILLA_PROPERTIES:-/etc/flotilla/server.properties}
+# A node with Kafka's variables writes HOST/PORT of its INTERNAL listener there, once it is ready.
+ready_file=/tmp/flotilla-ready
 
 # port_of NAME LISTENERS: the port of a listener in NAME://host:port,...
 port_of() { sed -n "s|.*, *$1://[^,]*:\([0-9][0-9]*\).*|\1|p" <<<",$2"; }
 
-if [ "${1:-}" = healthy ]; then
+# Bitnami's and ZooKeeper's variables count too, so that the node refuses them instead of ignoring them.
+configured_for_kafka() {
+  [ -n "${KAFKA_LISTENERS:-}${KAFKA_ADVERTISED_LISTENERS:-}${KAFKA_PROCESS_ROLES:-}${KAFKA_ZOOKEEPER_CONNECT:-}" ] ||
+    [ -n "${KAFKA_CFG_LISTENERS:-}${KAFKA_CFG_ADVERTISED_LISTENERS:-}${KAFKA_CFG_PROCESS_ROLES:-}${KAFKA_CFG_ZOOKEEPER_CONNECT:-}" ] ||
+    [ -e /mnt/shared/config/server.properties ]
+}
+
+# Turns the variables of Kafka's images for the JVM and the log into the launcher's.
+export_launcher_variables() {
+  local level=${KAFKA_LOG4J_ROOT_LOGLEVEL:-INFO} remote=-Dcom.sun.management.jmxremote host
+  level=${level^^}
+  export FLOTILLA_LOG_LEVEL=${FLOTILLA_LOG_LEVEL:-${level/FATAL/ERROR}}
+  if [[ ${KAFKA_HEAP_OPTS:-} =~ -Xmx([0-9]+[kKmMgG]?) ]]; then export FLOTILLA_HEAP=${FLOTILLA_HEAP:-${BASH_REMATCH[1]}}; fi
+  if [ -n "${KAFKA_JMX_PORT:-}" ]; then
+    host=${KAFKA_JMX_HOSTNAME:-$(hostname -i 2>/dev/null || hostname)}
+    export JMX_PORT=$KAFKA_JMX_PORT
+    export KAFKA_JMX_OPTS="-Djava.rmi.server.hostname=${host%% *} ${KAFKA_JMX_OPTS:-$remote.authenticate=false $remote.ssl=false}"
+  fi
+}
+
+if [ "${0##*/}" = run ]; then
+  for assignment in "$@"; do export "${assignment?}"; done
+  set -- server
+fi
+if [ "${1:-}" = healthy ] && [ -s "$ready_file" ]; then
+  exec 3<>"/dev/tcp/$(<"$ready_file")"
+  exit 0
+elif [ "${1:-}" = healthy ] && configured_for_kafka && ! [ -e "$properties" ]; then
+  echo "the node is not ready yet" >&2
+  exit 1
+elif [ "${1:-}" = healthy ]; then
   # shellcheck source=scripts/lib.sh
   . "${flotilla%/*}/lib.sh"
   # A JVM for each check would be costly, so only a file in another syntax than KEY=VALUE gets one.
@@ -35,11 +72,26 @@ if [ "${1:-}" = healthy ]; then
   exec 3<>"/dev/tcp/127.0.0.1/$(port_of INTERNAL "$listeners")"
   exit 0
 fi
+# users is both a program and a flotilla command. The flotilla command reports a mistyped name.
+if [ "${1:-users}" != users ] && [ "$1" != server ] && type -P -- "$1" >/dev/null; then
+  exec "$@"
+fi
 # A container that is started again may have another address.
 export FLOTILLA_OPTS="-Dsun.net.inetaddr.ttl=5 ${FLOTILLA_OPTS:-}"
 if [ "${1:-}" != server ] || [ $# -gt 1 ]; then
   exec "$flotilla" "$@"
 fi
+if configured_for_kafka; then
+  rm -f "$ready_file"
+  export_launcher_variables
+  exec "$flotilla" server --kafka-variables
+fi
+for variable in "${!KAFKA_@}"; do
+  case $variable in
+    KAFKA_OPTS | KAFKA_JMX_OPTS | KAFKA_*SERVICE_HOST | KAFKA_*SERVICE_PORT* | KAFKA_*PORT | KAFKA_*PORT_[0-9]*) ;;
+    *) echo "warning: ignoring $variable: Kafka's variables need KAFKA_LISTENERS; see docs/start/kafka-containers.md" >&2 ;;
+  esac
+done
 
 id=${FLOTILLA_NODE_ID:-1}
 listeners=${FLOTILLA_LISTENERS:-CLIENT://0.0.0.0:9092,INTERNAL://0.0.0.0:9093}

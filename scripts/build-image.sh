@@ -70,7 +70,7 @@ make_base() {
 
 # make_context DIR: the folders that the Dockerfiles copy.
 make_context() {
-  local jar
+  local jar tool
   mkdir -p "$1/libraries" "$1/jars" "$1/scripts"
   for jar in "$FLOTILLA_LIB"/*.jar; do
     case $(basename "$jar") in
@@ -78,8 +78,10 @@ make_context() {
       *) cp -Lp "$jar" "$1/libraries" ;;
     esac
   done
-  cp "$FLOTILLA_SCRIPTS"/{flotilla,lib.sh,archive-classes.sh} "$FLOTILLA_ROOT/docker/entrypoint.sh" "$1/scripts"
+  cp "$FLOTILLA_SCRIPTS"/{flotilla,lib.sh,archive-classes.sh} "$FLOTILLA_ROOT"/docker/{entrypoint.sh,nc} "$1/scripts"
   cp -RP "$FLOTILLA_SCRIPTS/kafka" "$FLOTILLA_ROOT/docker/Dockerfile" "$1"
+  # Confluent's image has the tools without the suffix.
+  for tool in "$1"/kafka/*.sh; do ln -s kafka-tool "${tool%.sh}"; done
   chmod -R a+rX "$1"
 }
 

@@ -50,7 +50,7 @@ together() {
 logged() { "$@" 2>&1 | tee -a "$log"; }
 
 lint_scripts() {
-  local scripts=(mvnw scripts/*.sh scripts/lib/*.sh scripts/flotilla scripts/kafka/kafka-tool docker/*.sh examples/*/*.sh .ci/run
+  local scripts=(mvnw scripts/*.sh scripts/lib/*.sh scripts/flotilla scripts/kafka/kafka-tool docker/*.sh docker/nc examples/*/*.sh .ci/run
     testing/system-tests/src/test/resources/hosts/*.sh distribution/src/deb/control/p* distribution/helm/flotilla/files/*
     testing/kubernetes/*.sh sdk/*.sh sdk/*/*.sh)
   if ! command -v shellcheck >/dev/null; then
@@ -197,7 +197,7 @@ build_releases() { scripts/build-release.sh --list | logged xargs -n 1 scripts/b
 
 start_engine() {
   (ensure_engine) || { say "the container scenarios need a container engine; skip them with --no-containers" && return 1; }
-  if runs_class ImageChaosTest; then
+  if runs_class ImageChaosTest || runs_class KafkaImageChaosTest; then
     command -v docker-compose >/dev/null || docker compose version >/dev/null 2>&1 || (ensure_debian_packages docker-compose) || return
   fi
   logged scripts/build-image.sh --base-only

@@ -19,6 +19,7 @@ import io.flotilla.cli.mirror.TranslateOffsetsCommand;
 import io.flotilla.cli.node.BackupCommand;
 import io.flotilla.cli.node.ConfigCommand;
 import io.flotilla.cli.node.DumpLogCommand;
+import io.flotilla.cli.node.KafkaContainerNode;
 import io.flotilla.cli.node.ServerCommand;
 import io.flotilla.cli.node.StorageCommand;
 import io.flotilla.cli.plan.PlanCommand;
@@ -113,6 +114,9 @@ public final class Main {
     static int run(String... args) {
         if (isPlainServer(args)) {
             return ServerProcess.run(Path.of(args[1]), Map.of(), System.getenv());
+        }
+        if (List.of(args).equals(KafkaContainerNode.ARGUMENTS)) {
+            return KafkaContainerNode.run(System.out);
         }
         if (args.length > 0 && args[0].equals(PlanCommand.NAME)) {
             return PlanCommand.run(List.of(args).subList(1, args.length), System.out, System.err);

@@ -268,6 +268,11 @@ final class Node implements AutoCloseable {
         LOG.info("{} listener on {}", name, config.listeners().bound(name));
     }
 
+    /** Whether /health/ready would succeed. Thread-safe. */
+    boolean isReady() {
+        return pages.isReady();
+    }
+
     private <T extends AutoCloseable> T opened(T part) {
         opened.push(part);
         return part;

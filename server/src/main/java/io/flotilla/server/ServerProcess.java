@@ -7,6 +7,9 @@ import io.flotilla.server.runtime.StartupException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
@@ -21,6 +24,14 @@ public final class ServerProcess {
     private static final int EVENT_LOOPS_MIN = 16;
 
     private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
+
+    private static final int READY_POLL_MS = 20;
+
+    /** Reads a node's configuration. */
+    @FunctionalInterface
+    public interface ConfigSource {
+        NodeConfig load() throws ConfigException;
+    }
 
     private ServerProcess() {}
 
@@ -49,6 +60,15 @@ public final class ServerProcess {
      * @return exit code: 0 after a clean stop, 1 when the node could not start
      */
     public static int run(Path file, Map<String, String> overrides, Map<String, String> environment) {
+        return run(() -> NodeConfig.load(file, overrides, environment), null);
+    }
+
+    /**
+     * As {@link #run(Path, Map, Map)}.
+     *
+     * @param onReady called once, on this thread, when all of the node's roles are first ready
+     */
+    public static int run(ConfigSource source, @Nullable Consumer<NodeConfig> onReady) {
         bridgeLogs();
         spreadConnections();
         System.getProperties().putIfAbsent(LEAK_DETECTION, "disabled"); // it takes a stack trace per 128 buffers
@@ -56,7 +76,8 @@ public final class ServerProcess {
         Thread.setDefaultUncaughtExceptionHandler(faultHandler);
         CountDownLatch stopped = new CountDownLatch(1);
         try {
-            Node node = new Node(NodeConfig.load(file, overrides, environment));
+            NodeConfig config = source.load();
+            Node node = new Node(config);
             Runtime.getRuntime()
                     .addShutdownHook(new Thread(
                             () -> {
@@ -66,14 +87,18 @@ public final class ServerProcess {
                             },
                             "shutdown"));
             node.start(faultHandler);
+            while (onReady != null && !stopped.await(READY_POLL_MS, TimeUnit.MILLISECONDS)) {
+                if (node.isReady()) {
+                    onReady.accept(config);
+                    break;
+                }
+            }
+            stopped.await();
         } catch (ConfigException | StartupException e) {
             LOG.error(FatalFaultHandler.FATAL, "cannot start: {}", e.getMessage());
             LOG.debug("cause of the startup failure", e);
             StallTolerantAppender.flushAll();
             return 1;
-        }
-        try {
-            stopped.await();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -2,6 +2,7 @@ package io.flotilla.chaos.scenario;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.cli.Main;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,6 +58,24 @@ class ImageChaosTest {
     }
 
     @Test
+    void runsAnyProgramButNoneHidesAFlotillaCommand() throws IOException, InterruptedException {
+        String commands = String.join(" ", Main.commandLine().getSubcommands().keySet());
+
+        assertThat(docker(
+                        "run",
+                        "--rm",
+                        "--network",
+                        "none",
+                        ImageUnderTest.NAME,
+                        "bash",
+                        "-c",
+                        "type -P " + commands + " || true"))
+                .isEqualTo("/usr/bin/users\n");
+        assertThat(docker("run", "--rm", "--network", "none", ImageUnderTest.NAME, "users", "--help"))
+                .contains("flotilla users");
+    }
+
+    @Test
     void composeClusterServesClientsInsideAndOutside() throws IOException, InterruptedException {
         up = true;
         compose("", "up", "-d");
@@ -99,19 +118,9 @@ class ImageChaosTest {
         return compose(input, all.toArray(String[]::new));
     }
 
-    /** Uses the engine's compose plugin if it is installed, otherwise Debian's docker-compose. */
     private String compose(String input, String... arguments) throws IOException, InterruptedException {
-        List<String> command = new ArrayList<>(List.of(
-                "bash",
-                "-c",
-                "if docker compose version >/dev/null 2>&1; then docker compose \"$@\"; else docker-compose \"$@\"; fi",
-                "compose",
-                "-p",
-                project,
-                "-f",
-                "docker/compose.yaml"));
-        command.addAll(List.of(arguments));
-        return ImageUnderTest.run(ENVIRONMENT, input, command);
+        return ImageUnderTest.run(
+                ENVIRONMENT, input, ImageUnderTest.compose(project, "docker/compose.yaml", arguments));
     }
 
     private static String docker(String... arguments) throws IOException, InterruptedException {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
@@ -23,6 +24,21 @@ final class ImageUnderTest {
         Process build =
                 new ProcessBuilder(script.toString(), "--tag", NAME).inheritIO().start();
         assertThat(build.waitFor()).as("exit code of " + script).isZero();
+    }
+
+    /** Uses the engine's compose plugin if it is installed, otherwise Debian's docker-compose. */
+    static List<String> compose(String project, String file, String... arguments) {
+        List<String> command = new ArrayList<>(List.of(
+                "bash",
+                "-c",
+                "if docker compose version >/dev/null 2>&1; then docker compose \"$@\"; else docker-compose \"$@\"; fi",
+                "compose",
+                "-p",
+                project,
+                "-f",
+                file));
+        command.addAll(List.of(arguments));
+        return command;
     }
 
     /** Runs a command in the repository root, expects exit code 0 and returns the output. */

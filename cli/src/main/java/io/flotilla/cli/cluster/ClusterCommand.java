@@ -83,6 +83,25 @@ public final class ClusterCommand {
         return 0;
     }
 
+    @Command(
+            name = "api-versions",
+            description = "List the serving brokers, and fail if there is none. For health checks written for Kafka.",
+            mixinStandardHelpOptions = true)
+    int apiVersions(@Mixin ClusterOptions cluster) throws IOException, CommandFailure {
+        try (Admin admin = new Admin(cluster.config(Map.of()))) {
+            List<BrokerDescription> serving = admin.describeCluster().brokers().stream()
+                    .filter(broker -> !broker.fenced() && !broker.shuttingDown())
+                    .toList();
+            if (serving.isEmpty()) {
+                throw new CommandFailure("no broker is serving");
+            }
+            serving.forEach(broker -> print("%s (id: %d rack: %s)"
+                    .formatted(broker.endpoint(), broker.id(), broker.rack().isEmpty() ? "null" : broker.rack())));
+        }
+        spec.commandLine().getErr().println("The versions of each API are not listed; Kafka's own tool prints them.");
+        return 0;
+    }
+
     /** The conditions and timeout of {@code cluster ready}. */
     static final class Wait {
         @Option(

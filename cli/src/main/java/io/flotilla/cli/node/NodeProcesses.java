@@ -160,7 +160,8 @@ final class NodeProcesses {
         }
         Path file = asSeenBy(process, rest.get(0));
         boolean tool = rest.size() > 1 || (rest.get(0).matches("-.*|stop|status") && !Files.exists(file));
-        return tool ? Optional.empty() : Optional.of(new Running(process, file, overrides));
+        boolean container = all.subList(main + 1, all.size()).equals(KafkaContainerNode.ARGUMENTS);
+        return tool && !container ? Optional.empty() : Optional.of(new Running(process, file, overrides));
     }
 
     /** A process in a container has its own root, where the same path is another file. */

@@ -143,16 +143,20 @@ public final class ConfigMigration {
     private void removeUnknownKeys() {
         for (String key : List.copyOf(entries.keySet())) {
             Optional<String> meant = Suggestion.nearest(key, ServerKey.names());
-            boolean mustFail = key.equals("broker.id")
-                    || ForeignKeys.advice(key)
-                            .or(() -> meant.flatMap(ForeignKeys::advice))
-                            .isPresent();
-            if (ServerKey.named(key).isEmpty() && !mustFail) {
+            if (ServerKey.named(key).isEmpty() && isSafeToDrop(key)) {
                 entries.remove(key);
                 notes.add(WARNING + "removed the unknown key " + key
                         + meant.map(near -> "; did you mean " + near + "?").orElse(""));
             }
         }
+    }
+
+    /** Whether an unknown key neither is nor resembles one that Flotilla must refuse, such as a security setting. */
+    static boolean isSafeToDrop(String key) {
+        return !key.equals("broker.id")
+                && ForeignKeys.advice(key)
+                        .or(() -> Suggestion.nearest(key, ServerKey.names()).flatMap(ForeignKeys::advice))
+                        .isEmpty();
     }
 
     private String take(String key, String fallback) {

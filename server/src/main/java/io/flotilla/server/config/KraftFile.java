@@ -45,7 +45,7 @@ final class KraftFile {
             "advertised.listeners");
 
     /** Added to a controller's port to derive its Raft port, or to a broker's only port to derive INTERNAL's. */
-    private static final int PEER_PORT_OFFSET = 1_000;
+    static final int PEER_PORT_OFFSET = 1_000;
 
     /** Added to the INTERNAL port to derive the HTTP port. */
     private static final int HTTP_PORT_OFFSET = 2_000;

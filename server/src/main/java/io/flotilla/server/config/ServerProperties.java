@@ -53,6 +53,9 @@ public final class ServerProperties {
     private final String source;
     private UnaryOperator<String> redactor = UnaryOperator.identity();
 
+    /** Whether an unknown key that was written for Kafka only warns, as in Kafka. */
+    private boolean lenient;
+
     private ServerProperties(String source) {
         this.source = source;
     }
@@ -118,6 +121,24 @@ public final class ServerProperties {
         renameAliases(entries);
         addEnvironment(environment, entries, prefixes);
         return new ServerProperties(source).with(entries, prefixes);
+    }
+
+    /**
+     * From the entries of {@link KafkaVariables}.
+     *
+     * @param prefixes where each entry was set, as a prefix for messages about it
+     */
+    static ServerProperties ofContainer(
+            String source,
+            Map<String, String> entries,
+            Map<String, String> prefixes,
+            List<String> warnings,
+            Map<String, String> environment)
+            throws ConfigException {
+        var properties = new ServerProperties(source);
+        properties.lenient = true;
+        properties.warnings.addAll(warnings);
+        return properties.with(properties.resolve(entries, prefixes, environment), prefixes);
     }
 
     /** From values that are already validated, which are taken as they are. */
@@ -211,7 +232,11 @@ public final class ServerProperties {
             String advice = ForeignKeys.advice(name)
                     .or(() -> Suggestion.nearest(name, ServerKey.names()).map(near -> "did you mean " + near + "?"))
                     .orElse("'flotilla config keys' lists the known ones");
-            problems.add(origin + "unknown key " + ErrorMessages.excerpt(name) + ": " + advice);
+            if (lenient && !origin.startsWith(KafkaVariables.OWN_PREFIX) && ConfigMigration.isSafeToDrop(name)) {
+                warnings.add(origin + "ignoring the unknown key " + ErrorMessages.excerpt(name) + ": " + advice);
+            } else {
+                problems.add(origin + "unknown key " + ErrorMessages.excerpt(name) + ": " + advice);
+            }
         }
         return key;
     }

@@ -48,6 +48,7 @@ class KafkaCommandsTest {
                     .isEqualTo("quickstart-events\n");
             assertThat(run("bin/kafka-topics.sh --describe --at-min-isr-partitions" + server))
                     .contains("quickstart-events");
+            assertThat(run("bin/kafka-broker-api-versions.sh" + server)).contains("(id: " + port + " rack: null)");
             assertThat(run("bin/kafka-metadata-quorum.sh" + server + " describe --status"))
                     .contains(id);
             assertThat(Scrape.get("127.0.0.1:" + (port + 2), "/health/safe-to-stop")

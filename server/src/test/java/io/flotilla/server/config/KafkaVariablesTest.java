@@ -1,0 +1,216 @@
+package io.flotilla.server.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.model.id.ClientListener;
+import io.flotilla.model.id.Endpoint;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class KafkaVariablesTest {
+    private static final String ONE_NODE = """
+            KAFKA_NODE_ID=1
+            KAFKA_PROCESS_ROLES=broker,controller
+            KAFKA_CONTROLLER_QUORUM_VOTERS=1@broker:29093
+            KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER
+            KAFKA_LISTENERS=CONTROLLER://:29093,OUT_SIDE://:9092,PLAINTEXT://:19092
+            KAFKA_ADVERTISED_LISTENERS=OUT_SIDE://localhost:9092,PLAINTEXT://broker:19092
+            KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:PLAINTEXT,OUT_SIDE:PLAINTEXT,PLAINTEXT:PLAINTEXT
+            """;
+
+    private static final String TLS = ONE_NODE + """
+            KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:PLAINTEXT,OUT_SIDE:SSL,PLAINTEXT:PLAINTEXT
+            KAFKA_SSL_KEYSTORE_FILENAME=broker.jks
+            KAFKA_SSL_KEYSTORE_CREDENTIALS=password
+            KAFKA_SSL_TRUSTSTORE_FILENAME=trust.jks
+            """;
+
+    @TempDir
+    private Path root;
+
+    @Test
+    void defaultsAreThoseOfKafkasImages() throws Exception {
+        NodeConfig config = load(ONE_NODE);
+
+        assertThat(config.clusterId()).isEqualTo("5L6g3nShT-eMCtK--X86sw");
+        assertThat(config.storage().logDirs()).containsExactly(root.resolve("var/lib/kafka/data"));
+        assertThat(config.listeners().advertised())
+                .containsEntry("OUT_SIDE", new Endpoint("localhost", 9092))
+                .containsEntry("PLAINTEXT", new Endpoint("broker", 19092));
+        assertThat(config.listeners().http()).contains(new Endpoint("0.0.0.0", 9095));
+        assertThat(config.httpApi().enabled()).isFalse();
+    }
+
+    @Test
+    void variablesOverrideTheMountedFileAndFlotillasOverrideBoth() throws Exception {
+        write("mnt/shared/config/server.properties", """
+                broker.id=7
+                broker.rack=file
+                num.partitions=2
+                default.replication.factor=1
+                some.plugin=x
+                """);
+
+        NodeConfig config = load(ONE_NODE + """
+                CLUSTER_ID=given
+                KAFKA_NUM_PARTITIONS=3
+                KAFKA_BROKER_RACK=kafka
+                FLOTILLA_BROKER_RACK=flotilla""");
+
+        assertThat(config.nodeId()).isEqualTo(1);
+        assertThat(config.clusterId()).isEqualTo("given");
+        assertThat(config.topicDefaults().replicationFactor()).isEqualTo(1);
+        assertThat(config.topicDefaults().partitions()).isEqualTo(3);
+        assertThat(config.rack()).contains("flotilla");
+        assertThat(config.remarks())
+                .anyMatch(remark -> remark.contains("line 5: ignoring the unknown key some.plugin"));
+    }
+
+    @Test
+    void brokerListensOnItsAdvertisedPortsAndServesClientsOnAll() throws Exception {
+        NodeConfig config = load(ONE_NODE + "KAFKA_NODE_ID=4\nKAFKA_PROCESS_ROLES=broker\nKAFKA_LISTENERS=");
+
+        assertThat(config.listeners().clients()).map(ClientListener::name).containsExactly("OUT_SIDE", "PLAINTEXT");
+        assertThat(config.listeners().bound("PLAINTEXT")).isEqualTo(new Endpoint("0.0.0.0", 19092));
+    }
+
+    @Test
+    void controllerNeedsNoAdvertisedListener() throws Exception {
+        NodeConfig config = load(ONE_NODE + """
+                KAFKA_PROCESS_ROLES=controller
+                KAFKA_LISTENERS=CONTROLLER://:29093
+                KAFKA_ADVERTISED_LISTENERS=
+                KAFKA_INTER_BROKER_LISTENER_NAME=PLAINTEXT""");
+
+        assertThat(config.listeners().advertised()).containsEntry("INTERNAL", new Endpoint("broker", 29093));
+    }
+
+    @Test
+    void httpLeavesAPortThatIsTaken() throws Exception {
+        String onThatPort = ONE_NODE.replace(":9092", ":9095");
+
+        assertThat(load(onThatPort).listeners().http()).contains(new Endpoint("0.0.0.0", 31093));
+        assertThat(KafkaVariables.load(variables(ONE_NODE), root, port -> false)
+                        .listeners()
+                        .http())
+                .contains(new Endpoint("0.0.0.0", 31093));
+    }
+
+    @Test
+    void variablesOfKubernetesAndOfTheLauncherAreNoKeys() throws Exception {
+        assertThat(load(ONE_NODE + """
+                        KAFKA_PORT=tcp://127.0.0.1:9092
+                        KAFKA_PORT_9092_TCP_ADDR=127.0.0.1
+                        KAFKA_SSL_SERVICE_HOST=127.0.0.1
+                        KAFKA_SSL_SERVICE_PORT_TLS=9093
+                        FLOTILLA_PORT=tcp://127.0.0.1:9092
+                        FLOTILLA_LIB=/lib
+                        KAFKA_HEAP_OPTS=-Xmx1g
+                        KAFKA_JMX_HOSTNAME=localhost""").remarks()).isEqualTo(load(ONE_NODE).remarks());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "KAFKA_A_B__C___D=1, KAFKA_A_B__C___D: ignoring the unknown key a.b_c-d",
+        "KAFKA_NUM_PARTITION=3, did you mean num.partitions?",
+        "KAFKA_ADVERTISED_HOST_NAME=a, KAFKA_ADVERTISED_HOST_NAME: advertised.host.name has no effect",
+        "KAFKA_ZOOKEEPER_CONNECT=unused:2181, KAFKA_ZOOKEEPER_CONNECT: zookeeper.connect has no effect"
+    })
+    void keyThatKafkaIgnoresOnlyWarns(String variable, String warning) throws Exception {
+        assertThat(load(ONE_NODE + variable).remarks()).anyMatch(remark -> remark.contains(warning));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "KAFKA_NUM_PARTITIONS=many, KAFKA_NUM_PARTITIONS: num.partitions=many",
+        "FLOTILLA_NUM_PARTITION=3, FLOTILLA_NUM_PARTITION: unknown key",
+        "KAFKA_AUTHORIZER_CLASS_NAME=com.example.Own, KAFKA_AUTHORIZER_CLASS_NAME: authorizer.class.name",
+        "KAFKA_CREATE_TOPIC_POLICY_CLASS_NAME=com.example.Own, never ignores a security setting",
+        "KAFKA_SSL_KEY_CREDENTIALS=missing, KAFKA_SSL_KEY_CREDENTIALS: must name a readable file",
+        "KAFKA_CFG_NODE_ID=1, rename them to KAFKA_NODE_ID",
+        "KAFKA_CONTROLLER_LISTENER_NAMES=, KAFKA_CONTROLLER_LISTENER_NAMES is not set"
+    })
+    void problemNamesItsVariable(String variable, String problem) {
+        assertThatThrownBy(() -> load(ONE_NODE + variable)).hasMessageContaining(problem);
+    }
+
+    @Test
+    void brokerOfZooKeeperIsRefusedWithTheVariablesToUse() {
+        assertThatThrownBy(() -> load("KAFKA_ZOOKEEPER_CONNECT=zk:2181\nKAFKA_ADVERTISED_LISTENERS=PLAINTEXT://a:9092"))
+                .hasMessageContainingAll("KAFKA_ZOOKEEPER_CONNECT: ", "KAFKA_CONTROLLER_QUORUM_VOTERS=");
+    }
+
+    @Test
+    void storesAndPasswordsComeFromTheSecretsDirectory() throws Exception {
+        write("etc/kafka/secrets/password", "s3cret\n");
+
+        NodeConfig config = load(TLS + "KAFKA_LISTENER_NAME_OUT__SIDE_SSL_CLIENT_AUTH=required");
+
+        assertThat(config.security().stores().keyStore().password().value()).isEqualTo("s3cret");
+        assertThat(config.settings())
+                .map(setting -> setting.key() + "=" + setting.value())
+                .contains(
+                        "ssl.keystore.location=" + root.resolve("etc/kafka/secrets/broker.jks"),
+                        "listener.name.out_side.ssl.client.auth=required");
+        assertThat(config.listeners().clients()).hasSize(2);
+    }
+
+    @Test
+    void tlsBetweenBrokersNeedsTlsForTheController() throws Exception {
+        write("etc/kafka/secrets/password", "s3cret");
+
+        assertThatThrownBy(() -> load(TLS + "KAFKA_INTER_BROKER_LISTENER_NAME=OUT_SIDE"))
+                .hasMessageContainingAll("KAFKA_LISTENERS: ", "give both TLS");
+    }
+
+    @Test
+    void volumeAtApacheKafkasDefaultIsUsed() throws Exception {
+        Path mounted = Files.createDirectories(root.resolve("tmp/kafka-logs"));
+
+        assertThat(load(ONE_NODE).storage().logDirs()).containsExactly(mounted);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "var/lib/flotilla/data/meta.properties, holds a node's data",
+        "var/lib/flotilla/data/__metadata/meta.properties, holds a node's data",
+        "var/lib/kafka/data/__cluster_metadata-0/00000000000000000000.log, flotilla mirror",
+        "var/lib/kafka/data/replication-offset-checkpoint, flotilla mirror",
+        "var/lib/kafka, is not writable"
+    })
+    void nodeNeverStartsEmptyBesideData(String file, String problem) throws Exception {
+        write(file, "");
+
+        assertThatThrownBy(() -> load(ONE_NODE)).hasMessageContaining(problem);
+    }
+
+    @Test
+    void flotillasOwnDirectoryMayBeNamed() throws Exception {
+        Path own = write("var/lib/flotilla/data/meta.properties", "").getParent();
+
+        assertThat(load(ONE_NODE + "KAFKA_LOG_DIR=" + own).storage().logDirs()).containsExactly(own);
+    }
+
+    private NodeConfig load(String lines) throws ConfigException {
+        return KafkaVariables.load(variables(lines), root, port -> true);
+    }
+
+    private static Map<String, String> variables(String lines) {
+        Map<String, String> variables = new TreeMap<>();
+        lines.lines().map(line -> line.split("=", 2)).forEach(parts -> variables.put(parts[0], parts[1]));
+        return variables;
+    }
+
+    private Path write(String file, String text) throws IOException {
+        Files.createDirectories(root.resolve(file).getParent());
+        return Files.writeString(root.resolve(file), text);
+    }
+}
