@@ -13,7 +13,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x66lotilla/v1/security.proto\x12\x0b\x66lotilla.v1\"\x92\x02\n\nAclBinding\x12\x33\n\rresource_type\x18\x01 \x01(\x0e\x32\x1c.flotilla.v1.AclResourceType\x12\x31\n\x0cpattern_type\x18\x02 \x01(\x0e\x32\x1b.flotilla.v1.AclPatternType\x12\x15\n\rresource_name\x18\x03 \x01(\t\x12\x11\n\tprincipal\x18\x04 \x01(\t\x12\x0c\n\x04host\x18\x05 \x01(\t\x12\x30\n\toperation\x18\x06 \x01(\x0e\x32\x1d.flotilla.v1.AclOperationType\x12\x32\n\npermission\x18\x07 \x01(\x0e\x32\x1e.flotilla.v1.AclPermissionType\"N\n\x11\x43reateAclsRequest\x12%\n\x04\x61\x63ls\x18\x01 \x03(\x0b\x32\x17.flotilla.v1.AclBinding\x12\x12\n\nrequest_id\x18\x02 \x01(\x0c\"&\n\x12\x43reateAclsResponse\x12\x10\n\x08revision\x18\x01 \x01(\x03\"\x8d\x01\n\x13\x44\x65scribeAclsRequest\x12\'\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x17.flotilla.v1.AclBinding\x12\x14\n\x0cmin_revision\x18\x02 \x01(\x03\x12!\n\x19include_transactional_ids\x18\x03 \x01(\x08\x12\x14\n\x0cinclude_keys\x18\x04 \x01(\x08\"=\n\x14\x44\x65scribeAclsResponse\x12%\n\x04\x61\x63ls\x18\x01 \x03(\x0b\x32\x17.flotilla.v1.AclBinding\"\x8a\x01\n\x11\x44\x65leteAclsRequest\x12(\n\x07\x66ilters\x18\x01 \x03(\x0b\x32\x17.flotilla.v1.AclBinding\x12\x12\n\nrequest_id\x18\x02 \x01(\x0c\x12!\n\x19include_transactional_ids\x18\x03 \x01(\x08\x12\x14\n\x0cinclude_keys\x18\x04 \x01(\x08\"M\n\x12\x44\x65leteAclsResponse\x12%\n\x04\x61\x63ls\x18\x01 \x03(\x0b\x32\x17.flotilla.v1.AclBinding\x12\x10\n\x08revision\x18\x02 \x01(\x03\"l\n\x0eUserAlteration\x12\x0c\n\x04user\x18\x01 \x01(\t\x12\x11\n\tmechanism\x18\x02 \x01(\t\x12\x12\n\niterations\x18\x03 \x01(\x05\x12\x0c\n\x04salt\x18\x04 \x01(\x0c\x12\x17\n\x0fsalted_password\x18\x05 \x01(\x0c\"Y\n\x11\x41lterUsersRequest\x12\x30\n\x0b\x61lterations\x18\x01 \x03(\x0b\x32\x1b.flotilla.v1.UserAlteration\x12\x12\n\nrequest_id\x18\x02 \x01(\x0c\"&\n\x12\x41lterUsersResponse\x12\x10\n\x08revision\x18\x01 \x01(\x03\",\n\x14\x44\x65scribeUsersRequest\x12\x14\n\x0cmin_revision\x18\x01 \x01(\x03\"E\n\x0eUserCredential\x12\x0c\n\x04user\x18\x01 \x01(\t\x12\x11\n\tmechanism\x18\x02 \x01(\t\x12\x12\n\niterations\x18\x03 \x01(\x05\"I\n\x15\x44\x65scribeUsersResponse\x12\x30\n\x0b\x63redentials\x18\x01 \x03(\x0b\x32\x1b.flotilla.v1.UserCredential\"Y\n\x0b\x43lientQuota\x12\x0c\n\x04user\x18\x01 \x01(\t\x12\x11\n\tclient_id\x18\x02 \x01(\t\x12\x0b\n\x03key\x18\x03 \x01(\t\x12\x12\n\x05value\x18\x04 \x01(\x03H\x00\x88\x01\x01\x42\x08\n\x06_value\"X\n\x18\x41lterClientQuotasRequest\x12(\n\x06quotas\x18\x01 \x03(\x0b\x32\x18.flotilla.v1.ClientQuota\x12\x12\n\nrequest_id\x18\x02 \x01(\x0c\"-\n\x19\x41lterClientQuotasResponse\x12\x10\n\x08revision\x18\x01 \x01(\x03\"3\n\x1b\x44\x65scribeClientQuotasRequest\x12\x14\n\x0cmin_revision\x18\x01 \x01(\x03\"H\n\x1c\x44\x65scribeClientQuotasResponse\x12(\n\x06quotas\x18\x01 \x03(\x0b\x32\x18.flotilla.v1.ClientQuota*\x94\x02\n\x0f\x41\x63lResourceType\x12!\n\x1d\x41\x43L_RESOURCE_TYPE_UNSPECIFIED\x10\x00\x12\x1b\n\x17\x41\x43L_RESOURCE_TYPE_TOPIC\x10\x01\x12\x1b\n\x17\x41\x43L_RESOURCE_TYPE_GROUP\x10\x02\x12\x1d\n\x19\x41\x43L_RESOURCE_TYPE_CLUSTER\x10\x03\x12&\n\"ACL_RESOURCE_TYPE_TRANSACTIONAL_ID\x10\x04\x12&\n\"ACL_RESOURCE_TYPE_DELEGATION_TOKEN\x10\x05\x12\x1a\n\x16\x41\x43L_RESOURCE_TYPE_USER\x10\x06\x12\x19\n\x15\x41\x43L_RESOURCE_TYPE_KEY\x10\x07*\x8b\x01\n\x0e\x41\x63lPatternType\x12 \n\x1c\x41\x43L_PATTERN_TYPE_UNSPECIFIED\x10\x00\x12\x1c\n\x18\x41\x43L_PATTERN_TYPE_LITERAL\x10\x01\x12\x1d\n\x19\x41\x43L_PATTERN_TYPE_PREFIXED\x10\x02\x12\x1a\n\x16\x41\x43L_PATTERN_TYPE_MATCH\x10\x03*\xa0\x04\n\x10\x41\x63lOperationType\x12\"\n\x1e\x41\x43L_OPERATION_TYPE_UNSPECIFIED\x10\x00\x12\x1a\n\x16\x41\x43L_OPERATION_TYPE_ALL\x10\x01\x12\x1b\n\x17\x41\x43L_OPERATION_TYPE_READ\x10\x02\x12\x1c\n\x18\x41\x43L_OPERATION_TYPE_WRITE\x10\x03\x12\x1d\n\x19\x41\x43L_OPERATION_TYPE_CREATE\x10\x04\x12\x1d\n\x19\x41\x43L_OPERATION_TYPE_DELETE\x10\x05\x12\x1c\n\x18\x41\x43L_OPERATION_TYPE_ALTER\x10\x06\x12\x1f\n\x1b\x41\x43L_OPERATION_TYPE_DESCRIBE\x10\x07\x12%\n!ACL_OPERATION_TYPE_CLUSTER_ACTION\x10\x08\x12\'\n#ACL_OPERATION_TYPE_DESCRIBE_CONFIGS\x10\t\x12$\n ACL_OPERATION_TYPE_ALTER_CONFIGS\x10\n\x12\'\n#ACL_OPERATION_TYPE_IDEMPOTENT_WRITE\x10\x0b\x12$\n ACL_OPERATION_TYPE_CREATE_TOKENS\x10\x0c\x12&\n\"ACL_OPERATION_TYPE_DESCRIBE_TOKENS\x10\r\x12\'\n#ACL_OPERATION_TYPE_TWO_PHASE_COMMIT\x10\x0e*u\n\x11\x41\x63lPermissionType\x12#\n\x1f\x41\x43L_PERMISSION_TYPE_UNSPECIFIED\x10\x00\x12\x1d\n\x19\x41\x43L_PERMISSION_TYPE_ALLOW\x10\x01\x12\x1c\n\x18\x41\x43L_PERMISSION_TYPE_DENY\x10\x02\x32\xfc\x04\n\x0fSecurityService\x12M\n\nCreateAcls\x12\x1e.flotilla.v1.CreateAclsRequest\x1a\x1f.flotilla.v1.CreateAclsResponse\x12S\n\x0c\x44\x65scribeAcls\x12 .flotilla.v1.DescribeAclsRequest\x1a!.flotilla.v1.DescribeAclsResponse\x12M\n\nDeleteAcls\x12\x1e.flotilla.v1.DeleteAclsRequest\x1a\x1f.flotilla.v1.DeleteAclsResponse\x12M\n\nAlterUsers\x12\x1e.flotilla.v1.AlterUsersRequest\x1a\x1f.flotilla.v1.AlterUsersResponse\x12V\n\rDescribeUsers\x12!.flotilla.v1.DescribeUsersRequest\x1a\".flotilla.v1.DescribeUsersResponse\x12\x62\n\x11\x41lterClientQuotas\x12%.flotilla.v1.AlterClientQuotasRequest\x1a&.flotilla.v1.AlterClientQuotasResponse\x12k\n\x14\x44\x65scribeClientQuotas\x12(.flotilla.v1.DescribeClientQuotasRequest\x1a).flotilla.v1.DescribeClientQuotasResponseB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x66lotilla/v1/security.proto\x12\x0b\x66lotilla.v1\"\x92\x02\n\nAclBinding\x12\x33\n\rresource_type\x18\x01 \x01(\x0e\x32\x1c.flotilla.v1.AclResourceType\x12\x31\n\x0cpattern_type\x18\x02 \x01(\x0e\x32\x1b.flotilla.v1.AclPatternType\x12\x15\n\rresource_name\x18\x03 \x01(\t\x12\x11\n\tprincipal\x18\x04 \x01(\t\x12\x0c\n\x04host\x18\x05 \x01(\t\x12\x30\n\toperation\x18\x06 \x01(\x0e\x32\x1d.flotilla.v1.AclOperationType\x12\x32\n\npermission\x18\x07 \x01(\x0e\x32\x1e.flotilla.v1.AclPermissionType\"N\n\x11\x43reateAclsRequest\x12%\n\x04\x61\x63ls\x18\x01 \x03(\x0b\x32\x17.flotilla.v1.AclBinding\x12\x12\n\nrequest_id\x18\x02 \x01(\x0c\"&\n\x12\x43reateAclsResponse\x12\x10\n\x08revision\x18\x01 \x01(\x03\"\xaa\x01\n\x13\x44\x65scribeAclsRequest\x12\'\n\x06\x66ilter\x18\x01 \x01(\x0b\x32\x17.flotilla.v1.AclBinding\x12\x14\n\x0cmin_revision\x18\x02 \x01(\x03\x12!\n\x19include_transactional_ids\x18\x03 \x01(\x08\x12\x14\n\x0cinclude_keys\x18\x04 \x01(\x08\x12\x1b\n\x13include_host_ranges\x18\x05 \x01(\x08\"=\n\x14\x44\x65scribeAclsResponse\x12%\n\x04\x61\x63ls\x18\x01 \x03(\x0b\x32\x17.flotilla.v1.AclBinding\"\xa7\x01\n\x11\x44\x65leteAclsRequest\x12(\n\x07\x66ilters\x18\x01 \x03(\x0b\x32\x17.flotilla.v1.AclBinding\x12\x12\n\nrequest_id\x18\x02 \x01(\x0c\x12!\n\x19include_transactional_ids\x18\x03 \x01(\x08\x12\x14\n\x0cinclude_keys\x18\x04 \x01(\x08\x12\x1b\n\x13include_host_ranges\x18\x05 \x01(\x08\"M\n\x12\x44\x65leteAclsResponse\x12%\n\x04\x61\x63ls\x18\x01 \x03(\x0b\x32\x17.flotilla.v1.AclBinding\x12\x10\n\x08revision\x18\x02 \x01(\x03\"l\n\x0eUserAlteration\x12\x0c\n\x04user\x18\x01 \x01(\t\x12\x11\n\tmechanism\x18\x02 \x01(\t\x12\x12\n\niterations\x18\x03 \x01(\x05\x12\x0c\n\x04salt\x18\x04 \x01(\x0c\x12\x17\n\x0fsalted_password\x18\x05 \x01(\x0c\"Y\n\x11\x41lterUsersRequest\x12\x30\n\x0b\x61lterations\x18\x01 \x03(\x0b\x32\x1b.flotilla.v1.UserAlteration\x12\x12\n\nrequest_id\x18\x02 \x01(\x0c\"&\n\x12\x41lterUsersResponse\x12\x10\n\x08revision\x18\x01 \x01(\x03\",\n\x14\x44\x65scribeUsersRequest\x12\x14\n\x0cmin_revision\x18\x01 \x01(\x03\"E\n\x0eUserCredential\x12\x0c\n\x04user\x18\x01 \x01(\t\x12\x11\n\tmechanism\x18\x02 \x01(\t\x12\x12\n\niterations\x18\x03 \x01(\x05\"I\n\x15\x44\x65scribeUsersResponse\x12\x30\n\x0b\x63redentials\x18\x01 \x03(\x0b\x32\x1b.flotilla.v1.UserCredential\"\x99\x01\n\x0b\x43lientQuota\x12\x0c\n\x04user\x18\x01 \x01(\t\x12\x11\n\tclient_id\x18\x02 \x01(\t\x12\x0b\n\x03key\x18\x03 \x01(\t\x12\x12\n\x05value\x18\x04 \x01(\x03H\x00\x88\x01\x01\x12\x1d\n\x10\x66ractional_value\x18\x05 \x01(\x01H\x01\x88\x01\x01\x12\n\n\x02ip\x18\x06 \x01(\tB\x08\n\x06_valueB\x13\n\x11_fractional_value\"X\n\x18\x41lterClientQuotasRequest\x12(\n\x06quotas\x18\x01 \x03(\x0b\x32\x18.flotilla.v1.ClientQuota\x12\x12\n\nrequest_id\x18\x02 \x01(\x0c\"-\n\x19\x41lterClientQuotasResponse\x12\x10\n\x08revision\x18\x01 \x01(\x03\"M\n\x1b\x44\x65scribeClientQuotasRequest\x12\x14\n\x0cmin_revision\x18\x01 \x01(\x03\x12\x18\n\x10include_extended\x18\x02 \x01(\x08\"H\n\x1c\x44\x65scribeClientQuotasResponse\x12(\n\x06quotas\x18\x01 \x03(\x0b\x32\x18.flotilla.v1.ClientQuota*\x94\x02\n\x0f\x41\x63lResourceType\x12!\n\x1d\x41\x43L_RESOURCE_TYPE_UNSPECIFIED\x10\x00\x12\x1b\n\x17\x41\x43L_RESOURCE_TYPE_TOPIC\x10\x01\x12\x1b\n\x17\x41\x43L_RESOURCE_TYPE_GROUP\x10\x02\x12\x1d\n\x19\x41\x43L_RESOURCE_TYPE_CLUSTER\x10\x03\x12&\n\"ACL_RESOURCE_TYPE_TRANSACTIONAL_ID\x10\x04\x12&\n\"ACL_RESOURCE_TYPE_DELEGATION_TOKEN\x10\x05\x12\x1a\n\x16\x41\x43L_RESOURCE_TYPE_USER\x10\x06\x12\x19\n\x15\x41\x43L_RESOURCE_TYPE_KEY\x10\x07*\x8b\x01\n\x0e\x41\x63lPatternType\x12 \n\x1c\x41\x43L_PATTERN_TYPE_UNSPECIFIED\x10\x00\x12\x1c\n\x18\x41\x43L_PATTERN_TYPE_LITERAL\x10\x01\x12\x1d\n\x19\x41\x43L_PATTERN_TYPE_PREFIXED\x10\x02\x12\x1a\n\x16\x41\x43L_PATTERN_TYPE_MATCH\x10\x03*\xa0\x04\n\x10\x41\x63lOperationType\x12\"\n\x1e\x41\x43L_OPERATION_TYPE_UNSPECIFIED\x10\x00\x12\x1a\n\x16\x41\x43L_OPERATION_TYPE_ALL\x10\x01\x12\x1b\n\x17\x41\x43L_OPERATION_TYPE_READ\x10\x02\x12\x1c\n\x18\x41\x43L_OPERATION_TYPE_WRITE\x10\x03\x12\x1d\n\x19\x41\x43L_OPERATION_TYPE_CREATE\x10\x04\x12\x1d\n\x19\x41\x43L_OPERATION_TYPE_DELETE\x10\x05\x12\x1c\n\x18\x41\x43L_OPERATION_TYPE_ALTER\x10\x06\x12\x1f\n\x1b\x41\x43L_OPERATION_TYPE_DESCRIBE\x10\x07\x12%\n!ACL_OPERATION_TYPE_CLUSTER_ACTION\x10\x08\x12\'\n#ACL_OPERATION_TYPE_DESCRIBE_CONFIGS\x10\t\x12$\n ACL_OPERATION_TYPE_ALTER_CONFIGS\x10\n\x12\'\n#ACL_OPERATION_TYPE_IDEMPOTENT_WRITE\x10\x0b\x12$\n ACL_OPERATION_TYPE_CREATE_TOKENS\x10\x0c\x12&\n\"ACL_OPERATION_TYPE_DESCRIBE_TOKENS\x10\r\x12\'\n#ACL_OPERATION_TYPE_TWO_PHASE_COMMIT\x10\x0e*u\n\x11\x41\x63lPermissionType\x12#\n\x1f\x41\x43L_PERMISSION_TYPE_UNSPECIFIED\x10\x00\x12\x1d\n\x19\x41\x43L_PERMISSION_TYPE_ALLOW\x10\x01\x12\x1c\n\x18\x41\x43L_PERMISSION_TYPE_DENY\x10\x02\x32\xfc\x04\n\x0fSecurityService\x12M\n\nCreateAcls\x12\x1e.flotilla.v1.CreateAclsRequest\x1a\x1f.flotilla.v1.CreateAclsResponse\x12S\n\x0c\x44\x65scribeAcls\x12 .flotilla.v1.DescribeAclsRequest\x1a!.flotilla.v1.DescribeAclsResponse\x12M\n\nDeleteAcls\x12\x1e.flotilla.v1.DeleteAclsRequest\x1a\x1f.flotilla.v1.DeleteAclsResponse\x12M\n\nAlterUsers\x12\x1e.flotilla.v1.AlterUsersRequest\x1a\x1f.flotilla.v1.AlterUsersResponse\x12V\n\rDescribeUsers\x12!.flotilla.v1.DescribeUsersRequest\x1a\".flotilla.v1.DescribeUsersResponse\x12\x62\n\x11\x41lterClientQuotas\x12%.flotilla.v1.AlterClientQuotasRequest\x1a&.flotilla.v1.AlterClientQuotasResponse\x12k\n\x14\x44\x65scribeClientQuotas\x12(.flotilla.v1.DescribeClientQuotasRequest\x1a).flotilla.v1.DescribeClientQuotasResponseB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'flotilla.v1.security_pb2', globals())
@@ -21,14 +21,14 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'\n\024io.flotilla.proto.v1P\001Z\026flotilla/v1;flotillav1'
-  _ACLRESOURCETYPE._serialized_start=1656
-  _ACLRESOURCETYPE._serialized_end=1932
-  _ACLPATTERNTYPE._serialized_start=1935
-  _ACLPATTERNTYPE._serialized_end=2074
-  _ACLOPERATIONTYPE._serialized_start=2077
-  _ACLOPERATIONTYPE._serialized_end=2621
-  _ACLPERMISSIONTYPE._serialized_start=2623
-  _ACLPERMISSIONTYPE._serialized_end=2740
+  _ACLRESOURCETYPE._serialized_start=1805
+  _ACLRESOURCETYPE._serialized_end=2081
+  _ACLPATTERNTYPE._serialized_start=2084
+  _ACLPATTERNTYPE._serialized_end=2223
+  _ACLOPERATIONTYPE._serialized_start=2226
+  _ACLOPERATIONTYPE._serialized_end=2770
+  _ACLPERMISSIONTYPE._serialized_start=2772
+  _ACLPERMISSIONTYPE._serialized_end=2889
   _ACLBINDING._serialized_start=44
   _ACLBINDING._serialized_end=318
   _CREATEACLSREQUEST._serialized_start=320
@@ -36,35 +36,35 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _CREATEACLSRESPONSE._serialized_start=400
   _CREATEACLSRESPONSE._serialized_end=438
   _DESCRIBEACLSREQUEST._serialized_start=441
-  _DESCRIBEACLSREQUEST._serialized_end=582
-  _DESCRIBEACLSRESPONSE._serialized_start=584
-  _DESCRIBEACLSRESPONSE._serialized_end=645
-  _DELETEACLSREQUEST._serialized_start=648
-  _DELETEACLSREQUEST._serialized_end=786
-  _DELETEACLSRESPONSE._serialized_start=788
-  _DELETEACLSRESPONSE._serialized_end=865
-  _USERALTERATION._serialized_start=867
-  _USERALTERATION._serialized_end=975
-  _ALTERUSERSREQUEST._serialized_start=977
-  _ALTERUSERSREQUEST._serialized_end=1066
-  _ALTERUSERSRESPONSE._serialized_start=1068
-  _ALTERUSERSRESPONSE._serialized_end=1106
-  _DESCRIBEUSERSREQUEST._serialized_start=1108
-  _DESCRIBEUSERSREQUEST._serialized_end=1152
-  _USERCREDENTIAL._serialized_start=1154
-  _USERCREDENTIAL._serialized_end=1223
-  _DESCRIBEUSERSRESPONSE._serialized_start=1225
-  _DESCRIBEUSERSRESPONSE._serialized_end=1298
-  _CLIENTQUOTA._serialized_start=1300
-  _CLIENTQUOTA._serialized_end=1389
-  _ALTERCLIENTQUOTASREQUEST._serialized_start=1391
-  _ALTERCLIENTQUOTASREQUEST._serialized_end=1479
-  _ALTERCLIENTQUOTASRESPONSE._serialized_start=1481
-  _ALTERCLIENTQUOTASRESPONSE._serialized_end=1526
-  _DESCRIBECLIENTQUOTASREQUEST._serialized_start=1528
-  _DESCRIBECLIENTQUOTASREQUEST._serialized_end=1579
-  _DESCRIBECLIENTQUOTASRESPONSE._serialized_start=1581
-  _DESCRIBECLIENTQUOTASRESPONSE._serialized_end=1653
-  _SECURITYSERVICE._serialized_start=2743
-  _SECURITYSERVICE._serialized_end=3379
+  _DESCRIBEACLSREQUEST._serialized_end=611
+  _DESCRIBEACLSRESPONSE._serialized_start=613
+  _DESCRIBEACLSRESPONSE._serialized_end=674
+  _DELETEACLSREQUEST._serialized_start=677
+  _DELETEACLSREQUEST._serialized_end=844
+  _DELETEACLSRESPONSE._serialized_start=846
+  _DELETEACLSRESPONSE._serialized_end=923
+  _USERALTERATION._serialized_start=925
+  _USERALTERATION._serialized_end=1033
+  _ALTERUSERSREQUEST._serialized_start=1035
+  _ALTERUSERSREQUEST._serialized_end=1124
+  _ALTERUSERSRESPONSE._serialized_start=1126
+  _ALTERUSERSRESPONSE._serialized_end=1164
+  _DESCRIBEUSERSREQUEST._serialized_start=1166
+  _DESCRIBEUSERSREQUEST._serialized_end=1210
+  _USERCREDENTIAL._serialized_start=1212
+  _USERCREDENTIAL._serialized_end=1281
+  _DESCRIBEUSERSRESPONSE._serialized_start=1283
+  _DESCRIBEUSERSRESPONSE._serialized_end=1356
+  _CLIENTQUOTA._serialized_start=1359
+  _CLIENTQUOTA._serialized_end=1512
+  _ALTERCLIENTQUOTASREQUEST._serialized_start=1514
+  _ALTERCLIENTQUOTASREQUEST._serialized_end=1602
+  _ALTERCLIENTQUOTASRESPONSE._serialized_start=1604
+  _ALTERCLIENTQUOTASRESPONSE._serialized_end=1649
+  _DESCRIBECLIENTQUOTASREQUEST._serialized_start=1651
+  _DESCRIBECLIENTQUOTASREQUEST._serialized_end=1728
+  _DESCRIBECLIENTQUOTASRESPONSE._serialized_start=1730
+  _DESCRIBECLIENTQUOTASRESPONSE._serialized_end=1802
+  _SECURITYSERVICE._serialized_start=2892
+  _SECURITYSERVICE._serialized_end=3528
 # @@protoc_insertion_point(module_scope)

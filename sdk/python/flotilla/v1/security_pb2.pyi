@@ -83,16 +83,20 @@ class AlterUsersResponse(_message.Message):
     def __init__(self, revision: _Optional[int] = ...) -> None: ...
 
 class ClientQuota(_message.Message):
-    __slots__ = ["client_id", "key", "user", "value"]
+    __slots__ = ["client_id", "fractional_value", "ip", "key", "user", "value"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
+    FRACTIONAL_VALUE_FIELD_NUMBER: _ClassVar[int]
+    IP_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
     USER_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
     client_id: str
+    fractional_value: float
+    ip: str
     key: str
     user: str
     value: int
-    def __init__(self, user: _Optional[str] = ..., client_id: _Optional[str] = ..., key: _Optional[str] = ..., value: _Optional[int] = ...) -> None: ...
+    def __init__(self, user: _Optional[str] = ..., client_id: _Optional[str] = ..., key: _Optional[str] = ..., value: _Optional[int] = ..., fractional_value: _Optional[float] = ..., ip: _Optional[str] = ...) -> None: ...
 
 class CreateAclsRequest(_message.Message):
     __slots__ = ["acls", "request_id"]
@@ -109,16 +113,18 @@ class CreateAclsResponse(_message.Message):
     def __init__(self, revision: _Optional[int] = ...) -> None: ...
 
 class DeleteAclsRequest(_message.Message):
-    __slots__ = ["filters", "include_keys", "include_transactional_ids", "request_id"]
+    __slots__ = ["filters", "include_host_ranges", "include_keys", "include_transactional_ids", "request_id"]
     FILTERS_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_HOST_RANGES_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_KEYS_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_TRANSACTIONAL_IDS_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     filters: _containers.RepeatedCompositeFieldContainer[AclBinding]
+    include_host_ranges: bool
     include_keys: bool
     include_transactional_ids: bool
     request_id: bytes
-    def __init__(self, filters: _Optional[_Iterable[_Union[AclBinding, _Mapping]]] = ..., request_id: _Optional[bytes] = ..., include_transactional_ids: bool = ..., include_keys: bool = ...) -> None: ...
+    def __init__(self, filters: _Optional[_Iterable[_Union[AclBinding, _Mapping]]] = ..., request_id: _Optional[bytes] = ..., include_transactional_ids: bool = ..., include_keys: bool = ..., include_host_ranges: bool = ...) -> None: ...
 
 class DeleteAclsResponse(_message.Message):
     __slots__ = ["acls", "revision"]
@@ -129,16 +135,18 @@ class DeleteAclsResponse(_message.Message):
     def __init__(self, acls: _Optional[_Iterable[_Union[AclBinding, _Mapping]]] = ..., revision: _Optional[int] = ...) -> None: ...
 
 class DescribeAclsRequest(_message.Message):
-    __slots__ = ["filter", "include_keys", "include_transactional_ids", "min_revision"]
+    __slots__ = ["filter", "include_host_ranges", "include_keys", "include_transactional_ids", "min_revision"]
     FILTER_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_HOST_RANGES_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_KEYS_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_TRANSACTIONAL_IDS_FIELD_NUMBER: _ClassVar[int]
     MIN_REVISION_FIELD_NUMBER: _ClassVar[int]
     filter: AclBinding
+    include_host_ranges: bool
     include_keys: bool
     include_transactional_ids: bool
     min_revision: int
-    def __init__(self, filter: _Optional[_Union[AclBinding, _Mapping]] = ..., min_revision: _Optional[int] = ..., include_transactional_ids: bool = ..., include_keys: bool = ...) -> None: ...
+    def __init__(self, filter: _Optional[_Union[AclBinding, _Mapping]] = ..., min_revision: _Optional[int] = ..., include_transactional_ids: bool = ..., include_keys: bool = ..., include_host_ranges: bool = ...) -> None: ...
 
 class DescribeAclsResponse(_message.Message):
     __slots__ = ["acls"]
@@ -147,10 +155,12 @@ class DescribeAclsResponse(_message.Message):
     def __init__(self, acls: _Optional[_Iterable[_Union[AclBinding, _Mapping]]] = ...) -> None: ...
 
 class DescribeClientQuotasRequest(_message.Message):
-    __slots__ = ["min_revision"]
+    __slots__ = ["include_extended", "min_revision"]
+    INCLUDE_EXTENDED_FIELD_NUMBER: _ClassVar[int]
     MIN_REVISION_FIELD_NUMBER: _ClassVar[int]
+    include_extended: bool
     min_revision: int
-    def __init__(self, min_revision: _Optional[int] = ...) -> None: ...
+    def __init__(self, min_revision: _Optional[int] = ..., include_extended: bool = ...) -> None: ...
 
 class DescribeClientQuotasResponse(_message.Message):
     __slots__ = ["quotas"]

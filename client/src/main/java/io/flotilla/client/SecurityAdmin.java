@@ -20,8 +20,10 @@ import io.flotilla.proto.v1.DescribeUsersRequest;
 import io.flotilla.proto.v1.SecurityServiceGrpc;
 import java.security.SecureRandom;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -55,6 +57,7 @@ public final class SecurityAdmin {
         var request = DescribeAclsRequest.newBuilder()
                 .setFilter(SecurityMessages.toMessage(filter))
                 .setIncludeKeys(true)
+                .setIncludeHostRanges(true)
                 .setIncludeTransactionalIds(true)
                 .setMinRevision(revision.get());
         return calls.call(SecurityServiceGrpc.getDescribeAclsMethod(), request.build()).getAclsList().stream()
@@ -66,6 +69,7 @@ public final class SecurityAdmin {
     public List<Acl> deleteAcls(Collection<AclFilter> filters) {
         var request = DeleteAclsRequest.newBuilder()
                 .setIncludeKeys(true)
+                .setIncludeHostRanges(true)
                 .setIncludeTransactionalIds(true)
                 .setRequestId(requestId());
         filters.forEach(filter -> request.addFilters(SecurityMessages.toMessage(filter)));
@@ -129,23 +133,51 @@ public final class SecurityAdmin {
         return users;
     }
 
-    /** @param quotas an empty value deletes its quota */
+    /** As {@link #alterQuotaValues}, for whole numbers. */
     public void alterQuotas(Map<QuotaKey, OptionalLong> quotas) {
+        Map<QuotaKey, Optional<Number>> values = new LinkedHashMap<>();
+        quotas.forEach(
+                (key, value) -> values.put(key, value.isPresent() ? Optional.of(value.getAsLong()) : Optional.empty()));
+        alter(values);
+    }
+
+    /**
+     * Sets or deletes quotas. Throws IllegalArgumentException for a value that its type does not allow.
+     *
+     * @param quotas an empty value deletes its quota
+     */
+    public void alterQuotaValues(Map<QuotaKey, Optional<Number>> quotas) {
+        quotas.forEach((key, value) -> value.ifPresent(key.type()::validated));
+        alter(quotas);
+    }
+
+    private void alter(Map<QuotaKey, Optional<Number>> quotas) {
         var request = AlterClientQuotasRequest.newBuilder().setRequestId(requestId());
         quotas.forEach((key, value) -> request.addQuotas(SecurityMessages.toMessage(key, value)));
         observeRevision(calls.call(SecurityServiceGrpc.getAlterClientQuotasMethod(), request.build())
                 .getRevision());
     }
 
+    /** Omits the quotas that need feature level 17; {@link #describeQuotaValues} returns all. */
     public SortedMap<QuotaKey, Long> describeQuotas() {
         SortedMap<QuotaKey, Long> quotas = new TreeMap<>();
-        calls.call(
-                        SecurityServiceGrpc.getDescribeClientQuotasMethod(),
-                        DescribeClientQuotasRequest.newBuilder()
-                                .setMinRevision(revision.get())
-                                .build())
-                .getQuotasList()
-                .forEach(quota -> quotas.put(SecurityMessages.quota(quota).key(), quota.getValue()));
+        describe(false).forEach((key, value) -> quotas.put(key, value.longValue()));
+        return quotas;
+    }
+
+    /** Returns all quotas. A value is a Double if its type is fractional, and otherwise a Long. */
+    public SortedMap<QuotaKey, Number> describeQuotaValues() {
+        return describe(true);
+    }
+
+    private SortedMap<QuotaKey, Number> describe(boolean extended) {
+        SortedMap<QuotaKey, Number> quotas = new TreeMap<>();
+        var request = DescribeClientQuotasRequest.newBuilder()
+                .setMinRevision(revision.get())
+                .setIncludeExtended(extended);
+        calls.call(SecurityServiceGrpc.getDescribeClientQuotasMethod(), request.build()).getQuotasList().stream()
+                .map(SecurityMessages::quota)
+                .forEach(quota -> quotas.put(quota.key(), quota.value().orElseThrow()));
         return quotas;
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.cli.cluster;
 
+import com.google.common.collect.Maps;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.CostOfChange;
@@ -20,12 +21,12 @@ import io.flotilla.model.security.QuotaKey;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
@@ -74,7 +75,7 @@ public final class ConfigsCommand implements Callable<Integer> {
             names = "--entity-type",
             required = true,
             paramLabel = "TYPE",
-            description = "topics, brokers, broker-loggers, groups, users or clients;"
+            description = "topics, brokers, broker-loggers, groups, users, clients or ips;"
                     + " both users and clients for the quotas of a pair")
     private List<EntityType> entityTypes = new ArrayList<>();
 
@@ -84,7 +85,8 @@ public final class ConfigsCommand implements Callable<Integer> {
         BROKER_LOGGERS,
         GROUPS,
         USERS,
-        CLIENTS;
+        CLIENTS,
+        IPS;
 
         /** picocli accepts this spelling too. */
         @Override
@@ -96,17 +98,23 @@ public final class ConfigsCommand implements Callable<Integer> {
     @Option(
             names = "--entity-name",
             paramLabel = "NAME",
-            description = "topic name, broker id, group id, user or client id; --describe defaults to all")
+            description = "topic name, broker id, group id, user, client id or IP address; --describe defaults to all")
     private List<String> entityNames = new ArrayList<>();
 
-    @Option(names = "--entity-default", description = "the default of all brokers, users or clients")
+    @Option(names = "--entity-default", description = "the default of all brokers, users, clients or IP addresses")
     private List<Boolean> entityDefaults = new ArrayList<>();
+
+    @Option(
+            names = "--literal-name",
+            description = "--entity-name '<default>' means the user or client with that name, and not the default")
+    private boolean literalName;
 
     @Option(
             names = "--add-config",
             paramLabel = "KEY=VALUE,...",
-            description = "with --alter: configs to set; the quotas are producer_byte_rate, consumer_byte_rate and"
-                    + " max_connections")
+            description = "with --alter: configs to set; the quotas are producer_byte_rate, consumer_byte_rate,"
+                    + " request_percentage, controller_mutation_rate and max_connections, or for ips"
+                    + " connection_creation_rate")
     private @Nullable String add;
 
     @Option(names = "--delete-config", paramLabel = "KEY,...", description = "with --alter: configs to delete")
@@ -120,7 +128,7 @@ public final class ConfigsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        if (entityTypes.stream().allMatch(type -> type == EntityType.USERS || type == EntityType.CLIENTS)) {
+        if (entityTypes.stream().allMatch(EnumSet.of(EntityType.USERS, EntityType.CLIENTS, EntityType.IPS)::contains)) {
             return action.alter ? alterQuotas(quotaEntity()) : describeQuotas(quotaEntity());
         }
         if (action.describe && entityTypes.size() == 1 && entityNames.isEmpty() && !entityDefaults.contains(true)) {
@@ -239,7 +247,7 @@ public final class ConfigsCommand implements Callable<Integer> {
         List<String> names = new ArrayList<>();
         for (OptionSpec option : spec.commandLine().getParseResult().matchedOptions()) {
             if (option.longestName().equals("--entity-name")) {
-                names.add(named.next());
+                names.add(literalName ? QuotaKey.named(named.next()) : named.next());
             } else if (option.longestName().equals("--entity-default") && defaults.next()) {
                 names.add(QuotaKey.DEFAULT);
             }
@@ -251,13 +259,17 @@ public final class ConfigsCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "give each --entity-type once, with at most one non-empty --entity-name or --entity-default");
         }
+        if (entityTypes.contains(EntityType.IPS) && entityTypes.size() > 1) {
+            throw new ParameterException(spec.commandLine(), "--entity-type ips cannot be combined with another type");
+        }
         Map<EntityType, String> byType = new EnumMap<>(EntityType.class);
         for (int i = 0; i < names.size(); i++) {
             byType.put(entityTypes.get(i), names.get(i));
         }
         return new QuotaEntity(
                 entityTypes.contains(EntityType.USERS) ? byType.get(EntityType.USERS) : "",
-                entityTypes.contains(EntityType.CLIENTS) ? byType.get(EntityType.CLIENTS) : "");
+                entityTypes.contains(EntityType.CLIENTS) ? byType.get(EntityType.CLIENTS) : "",
+                entityTypes.contains(EntityType.IPS) ? byType.get(EntityType.IPS) : "");
     }
 
     private int alterQuotas(QuotaEntity entity) throws IOException, CommandFailure {
@@ -271,9 +283,9 @@ public final class ConfigsCommand implements Callable<Integer> {
         }
         Map<String, String> values = new LinkedHashMap<>();
         added().forEach(pair -> values.put(pair.getKey(), pair.getValue()));
-        Map<QuotaKey, OptionalLong> changes = entity.changes(values, list(delete));
+        Map<QuotaKey, Optional<Number>> changes = entity.changes(values, list(delete));
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
-            admin.security().alterQuotas(changes);
+            admin.security().alterQuotaValues(changes);
         }
         spec.commandLine().getOut().println("changed quotas of " + entity);
         spec.commandLine().getOut().flush();
@@ -281,16 +293,26 @@ public final class ConfigsCommand implements Callable<Integer> {
     }
 
     private int describeQuotas(QuotaEntity entity) throws IOException, CommandFailure {
-        Table table = new Table("User", "ClientId", "Config", "Value");
+        boolean ips = entityTypes.contains(EntityType.IPS);
+        Table table = ips ? new Table("Ip", "Config", "Value") : new Table("User", "ClientId", "Config", "Value");
         List<Map<String, Object>> json = new ArrayList<>();
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
-            admin.security().describeQuotas().forEach((key, value) -> {
-                if (entity.matches(key)) {
-                    String config = key.type().key();
-                    table.row(orDash(key.user()), orDash(key.clientId()), config, value);
-                    json.add(Map.of("user", key.user(), "clientId", key.clientId(), "config", config, "value", value));
-                }
-            });
+            Maps.filterKeys(admin.security().describeQuotaValues(), entity::matches)
+                    .forEach((key, value) -> {
+                        String config = key.type().key();
+                        if (ips) {
+                            table.row(key.ip(), config, value);
+                            json.add(Map.of("ip", key.ip(), "config", config, "value", value));
+                        } else {
+                            table.row(
+                                    orDash(QuotaEntity.shown(key.user())),
+                                    orDash(QuotaEntity.shown(key.clientId())),
+                                    config,
+                                    value);
+                            json.add(Map.of(
+                                    "user", key.user(), "clientId", key.clientId(), "config", config, "value", value));
+                        }
+                    });
         }
         output.print(spec.commandLine().getOut(), () -> table, () -> json);
         return 0;

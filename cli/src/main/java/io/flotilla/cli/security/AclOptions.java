@@ -63,10 +63,16 @@ final class AclOptions {
     @Option(names = "--deny-principal", paramLabel = "User:NAME", description = "principal to deny; overrides allow")
     private List<String> denied = new ArrayList<>();
 
-    @Option(names = "--allow-host", paramLabel = "IP", description = "address of --allow-principal; default: *")
+    @Option(
+            names = "--allow-host",
+            paramLabel = "IP",
+            description = "address or CIDR range of --allow-principal; default: *")
     private List<String> allowedHosts = new ArrayList<>();
 
-    @Option(names = "--deny-host", paramLabel = "IP", description = "address of --deny-principal; default: *")
+    @Option(
+            names = "--deny-host",
+            paramLabel = "IP",
+            description = "address or CIDR range of --deny-principal; default: *")
     private List<String> deniedHosts = new ArrayList<>();
 
     @Option(

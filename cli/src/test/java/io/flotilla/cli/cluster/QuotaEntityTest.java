@@ -8,7 +8,7 @@ import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.model.security.QuotaKey;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 
@@ -17,9 +17,9 @@ class QuotaEntityTest {
     @Test
     void entityNamesAndDefaultsArePairedWithEntityTypesInOrder() {
         assertThat(parse("--entity-type clients --entity-default --entity-type users --entity-name alice"))
-                .isEqualTo(new QuotaEntity("alice", QuotaKey.DEFAULT));
+                .isEqualTo(new QuotaEntity("alice", QuotaKey.DEFAULT, ""));
         assertThat(parse("--entity-type users --entity-type clients --entity-name alice --entity-name app"))
-                .isEqualTo(new QuotaEntity("alice", "app"));
+                .isEqualTo(new QuotaEntity("alice", "app", ""));
     }
 
     @Test
@@ -33,10 +33,11 @@ class QuotaEntityTest {
 
     @Test
     void aLimitMayBeWrittenAsKafkaPrintsIt() throws CommandFailure {
-        assertThat(new QuotaEntity("a", "").changes(Map.of("producer_byte_rate", "1.0E7"), List.of("max_connections")))
+        assertThat(new QuotaEntity("a", "", "")
+                        .changes(Map.of("producer_byte_rate", "1.0E7"), List.of("max_connections")))
                 .isEqualTo(Map.of(
-                        new QuotaKey("a", "", PRODUCER_BYTE_RATE), OptionalLong.of(10_000_000),
-                        new QuotaKey("a", "", MAX_CONNECTIONS), OptionalLong.empty()));
+                        new QuotaKey("a", "", PRODUCER_BYTE_RATE), Optional.of(10_000_000L),
+                        new QuotaKey("a", "", MAX_CONNECTIONS), Optional.empty()));
     }
 
     private static QuotaEntity parse(String arguments) {

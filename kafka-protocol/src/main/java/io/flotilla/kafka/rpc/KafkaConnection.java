@@ -1,7 +1,6 @@
 package io.flotilla.kafka.rpc;
 
 import com.google.common.base.Ascii;
-import com.google.common.primitives.Ints;
 import io.flotilla.broker.request.network.ClientSecurity;
 import io.flotilla.broker.request.network.ConnectionQuotas;
 import io.flotilla.broker.request.network.MemoryBudget;
@@ -15,6 +14,7 @@ import io.flotilla.kafka.protocol.EncodedResponse;
 import io.flotilla.kafka.protocol.InvalidFrameException;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.SupportedApi;
+import io.flotilla.kafka.protocol.ThrottleTimes;
 import io.flotilla.kafka.record.StoredRecords;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaException;
@@ -41,6 +41,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
@@ -104,6 +107,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
     /** Set while the client is throttled, or the broker catches up; no request is read until a timer clears it. */
     private boolean muted;
 
+    private long mutedUntilNanos;
+
+    /** Whether the last request had a request_percentage. If not, the time to decode the next one is not measured. */
+    private boolean timed;
+
     private boolean lastWasProduce;
     private @Nullable Future<?> unmuteTimer;
     private int unsentResponses;
@@ -116,10 +124,15 @@ final class KafkaConnection extends ChannelDuplexHandler {
 
     private record Header(SupportedApi api, short version, int correlationId, long startNanos) {}
 
-    /** The header is null for a raw SASL token, and the caller for a request that needs no authentication. */
+    /**
+     * The header is null for a raw SASL token, and the caller for a request that needs no authentication.
+     *
+     * @param timeQuota the caller's request_percentage
+     */
     private record InFlight(
             @Nullable Header header,
             @Nullable CallContext caller,
+            ClientQuotas.@Nullable Quota timeQuota,
             int chargedBytes,
             CompletableFuture<Optional<ApiMessage>> response) {}
 
@@ -271,7 +284,9 @@ final class KafkaConnection extends ChannelDuplexHandler {
                 account.release(request.chargedBytes());
                 Optional<ApiMessage> response = request.response().join();
                 if (response.isPresent()) {
+                    long startNanos = request.timeQuota() == null ? 0 : broker.nowNanos();
                     send(encode(request, response.get()));
+                    recordTime(request.timeQuota(), startNanos);
                     wrote = true;
                 }
                 Header header = request.header();
@@ -330,6 +345,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
     private void start(FrameReader.Frame frame) {
         Header header = null;
         CallContext caller = null;
+        ClientQuotas.Quota timeQuota = null;
+        long startNanos = timed ? broker.nowNanos() : 0;
         int chargedBytes = lastWasProduce ? 0 : frame.body().readableBytes();
         PendingResponse pending;
         try {
@@ -348,14 +365,17 @@ final class KafkaConnection extends ChannelDuplexHandler {
                 caller = PUBLIC_APIS.contains(request.api())
                         ? null
                         : admit(frame.body().readableBytes());
+                timeQuota = timeQuota(request.api(), caller);
                 pending = caller == null ? PendingResponse.of(handlePublic(request)) : apis.handle(request, caller);
+                recordTime(timeQuota, timed ? startNanos : header.startNanos());
+                timed = timeQuota != null;
             }
         } catch (RuntimeException e) {
             frame.release();
             throw e;
         }
         account.charge(chargedBytes);
-        inFlight.add(new InFlight(header, caller, chargedBytes, pending.response()));
+        inFlight.add(new InFlight(header, caller, timeQuota, chargedBytes, pending.response()));
         // The reservation outlives the frame, to cover the converted batches until they are appended.
         MemoryBudget.Reservation reservation = frame.reservation();
         var unusedConsumed = pending.consumed().whenComplete((done, failure) -> reservation.release());
@@ -389,9 +409,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
      * Throws a FlotillaException, which closes the connection, unless the client is authenticated and within its quota.
      */
     private CallContext admit(int requestBytes) {
-        var caller = CallContext.ofClient(
-                        session.principal(), clientId, host, broker.security().listener())
-                .withSource(session.source());
+        CallContext caller = caller();
         broker.security().admit(channel, caller);
         if (lastWasProduce) {
             mute(broker.security().quotas().record(caller, QuotaKey.Type.PRODUCER_BYTE_RATE, requestBytes));
@@ -399,12 +417,57 @@ final class KafkaConnection extends ChannelDuplexHandler {
         return caller;
     }
 
-    /** KIP-219: the response tells the client to pause, and the connection is muted in case it does not. */
-    private void throttle(@Nullable CallContext caller, ApiMessage response) {
+    private CallContext caller() {
+        return CallContext.ofClient(
+                        session.principal(), clientId, host, broker.security().listener())
+                .withSource(session.source());
+    }
+
+    /** As in Kafka, SASL requests are exempt, and so is ApiVersions before a login. */
+    private ClientQuotas.@Nullable Quota timeQuota(SupportedApi api, @Nullable CallContext caller) {
         ClientQuotas quotas = broker.security().quotas();
-        if (caller != null && response instanceof ProduceResponseData produced) {
-            produced.setThrottleTimeMs(millis(quotas.delayNanos(caller, QuotaKey.Type.PRODUCER_BYTE_RATE)));
-        } else if (caller != null && response instanceof FetchResponseData fetched) {
+        if (!quotas.isInUse(QuotaKey.Type.REQUEST_PERCENTAGE)) {
+            return null;
+        }
+        CallContext known = caller;
+        if (api == SupportedApi.API_VERSIONS && session.isAuthenticated()) {
+            try {
+                known = caller();
+            } catch (FlotillaException e) {
+                return null; // the next request is refused, unless it starts a login
+            }
+        }
+        return known == null
+                ? null
+                : quotas.find(known, QuotaKey.Type.REQUEST_PERCENTAGE).orElse(null);
+    }
+
+    private void recordTime(ClientQuotas.@Nullable Quota quota, long startNanos) {
+        if (quota != null) {
+            broker.security().quotas().recordRequestTime(quota, broker.nowNanos() - startNanos);
+        }
+    }
+
+    /** KIP-219: the response tells the client to pause, and the connection is muted in case it does not. */
+    private void throttle(InFlight request, ApiMessage response) {
+        CallContext caller = request.caller();
+        long delayNanos = caller == null ? 0 : rateDelayNanos(caller, response);
+        ClientQuotas.Quota timeQuota = request.timeQuota();
+        if (timeQuota != null) {
+            delayNanos = Math.max(delayNanos, broker.security().quotas().recordRequestTime(timeQuota, 0));
+        }
+        if (delayNanos > 0) {
+            ThrottleTimes.set(response, delayNanos);
+            mute(delayNanos);
+        }
+    }
+
+    /** The pause for the quota on bytes or on mutations that applies to this response. */
+    private long rateDelayNanos(CallContext caller, ApiMessage response) {
+        ClientQuotas quotas = broker.security().quotas();
+        if (response instanceof ProduceResponseData) {
+            return quotas.delayNanos(caller, QuotaKey.Type.PRODUCER_BYTE_RATE);
+        } else if (response instanceof FetchResponseData fetched) {
             if (session.hasExpired()) { // during a long poll; the client fetches again once it has authenticated
                 StoredRecords.release(fetched);
             }
@@ -412,38 +475,47 @@ final class KafkaConnection extends ChannelDuplexHandler {
                     .flatMap(topic -> topic.partitions().stream())
                     .mapToLong(FetchResponse::recordsSize)
                     .sum();
-            long delayNanos = quotas.record(caller, QuotaKey.Type.CONSUMER_BYTE_RATE, bytes);
-            fetched.setThrottleTimeMs(millis(delayNanos));
-            mute(delayNanos);
-        } else if (caller != null && response instanceof ShareFetchResponseData fetched) {
+            return quotas.record(caller, QuotaKey.Type.CONSUMER_BYTE_RATE, bytes);
+        } else if (response instanceof ShareFetchResponseData fetched) {
             long bytes = fetched.responses().stream()
                     .flatMap(topic -> topic.partitions().stream())
                     .mapToLong(ShareFetchResponse::recordsSize)
                     .sum();
-            long delayNanos = quotas.record(caller, QuotaKey.Type.CONSUMER_BYTE_RATE, bytes);
-            fetched.setThrottleTimeMs(millis(delayNanos));
-            mute(delayNanos);
+            return quotas.record(caller, QuotaKey.Type.CONSUMER_BYTE_RATE, bytes);
+        } else if (response instanceof CreateTopicsResponseData created) {
+            return TimeUnit.MILLISECONDS.toNanos(created.throttleTimeMs());
+        } else if (response instanceof DeleteTopicsResponseData deleted) {
+            return TimeUnit.MILLISECONDS.toNanos(deleted.throttleTimeMs());
         }
+        return response instanceof CreatePartitionsResponseData extended
+                ? TimeUnit.MILLISECONDS.toNanos(extended.throttleTimeMs())
+                : 0;
     }
 
-    private static int millis(long nanos) {
-        return Ints.saturatedCast(TimeUnit.NANOSECONDS.toMillis(nanos));
-    }
-
+    /** A shorter pause does not end a longer one. */
     private void mute(long nanos) {
-        if (nanos > 0) {
-            muted = true;
-            Runnable unmute = () -> {
-                muted = false;
-                advance();
-            };
-            unmuteTimer = channel.eventLoop().schedule(unmute, nanos, TimeUnit.NANOSECONDS);
+        if (nanos == 0) {
+            return;
         }
+        long untilNanos = broker.nowNanos() + nanos;
+        if (muted && unmuteTimer != null) {
+            if (untilNanos - mutedUntilNanos <= 0) {
+                return;
+            }
+            unmuteTimer.cancel(false);
+        }
+        muted = true;
+        mutedUntilNanos = untilNanos;
+        Runnable unmute = () -> {
+            muted = false;
+            advance();
+        };
+        unmuteTimer = channel.eventLoop().schedule(unmute, nanos, TimeUnit.NANOSECONDS);
     }
 
     private ResponseFrame encode(InFlight request, ApiMessage response) {
         try {
-            throttle(request.caller(), response);
+            throttle(request, response);
             Header header = request.header();
             return header == null
                     ? ResponseFrame.ofToken(channel.alloc(), ((SaslAuthenticateResponseData) response).authBytes())

@@ -8,6 +8,7 @@ import io.flotilla.mirror.compare.Difference;
 import io.flotilla.mirror.compare.Findings;
 import io.flotilla.mirror.compare.Selection;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
@@ -67,7 +68,7 @@ public final class AclCopier {
     }
 
     private static CompletableFuture<Void> copy(Pass pass, SecurityImage here, Collection<AclBinding> bindings) {
-        Set<Acl> there = convertAll(bindings, pass.findings());
+        Set<Acl> there = convertAll(bindings, pass.local().image().featureLevel(), pass.findings());
         Selection selection = Selection.of(pass.mirror().settings());
         NavigableSet<String> mirrored = new TreeSet<>();
         NavigableSet<String> promoted = new TreeSet<>();
@@ -127,7 +128,7 @@ public final class AclCopier {
         Set<Acl> copied = Set.copyOf(wanted);
         for (AclBinding deny : source) {
             if (deny.entry().permissionType() == AclPermissionType.ALLOW
-                    || convertAll(List.of(deny), new Findings()).stream()
+                    || convertAll(List.of(deny), FeatureRange.CURRENT.max(), new Findings()).stream()
                             .anyMatch(acl -> copied.contains(acl) || here.acls().contains(acl))) {
                 continue;
             }
@@ -162,11 +163,17 @@ public final class AclCopier {
                         || !principal.startsWith(Acl.USER));
     }
 
-    public static Set<Acl> convertAll(Iterable<AclBinding> bindings, Findings findings) {
+    /** Returns the ACLs that a cluster can store at this feature level, and notes the others. */
+    public static Set<Acl> convertAll(Iterable<AclBinding> bindings, int level, Findings findings) {
         Set<Acl> acls = new TreeSet<>();
         for (AclBinding binding : bindings) {
             try {
-                acls.add(convert(binding));
+                Acl acl = convert(binding);
+                if (acl.hasHostRange() && level < FeatureRange.ACL_HOST_RANGES) {
+                    throw new IllegalArgumentException(
+                            "a range of hosts needs feature level " + FeatureRange.ACL_HOST_RANGES);
+                }
+                acls.add(acl);
             } catch (IllegalArgumentException e) {
                 findings.note(
                         "ACL " + binding,

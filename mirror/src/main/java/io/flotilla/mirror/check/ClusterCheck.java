@@ -14,6 +14,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.security.Acl;
+import io.flotilla.model.security.QuotaEntities;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.ConfigResourceType;
@@ -38,7 +39,6 @@ import org.apache.kafka.common.Node;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.SecurityDisabledException;
-import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 
 /** Checks what the source's clients rely on besides records and offsets: configs, keys, users, quotas, ACLs. Blocks. */
@@ -238,20 +238,21 @@ public record ClusterCheck(Task task, TargetCluster local, SourceCluster source,
     private void checkQuota(Map<String, String> entity, String key, double value) {
         String resource = "quota " + key + " of " + Maps.toMap(entity.keySet(), type -> name(entity, type));
         try {
-            var quota = new QuotaKey(
-                    name(entity, ClientQuotaEntity.USER),
-                    name(entity, ClientQuotaEntity.CLIENT_ID),
-                    QuotaKey.Type.named(key));
+            QuotaKey quota = QuotaEntities.key(entity, QuotaKey.Type.named(key));
             if (!local.image().security().quotas().containsKey(quota)) {
-                findings.note(resource, "it is not copied", "set it to " + (long) value + " with 'flotilla configs'");
+                findings.note(
+                        resource,
+                        "it is not copied",
+                        "set it to " + quota.type().validated(value) + " with 'flotilla configs'");
             }
         } catch (IllegalArgumentException e) {
-            findings.note(resource, "it is not supported", "limit the client's byte rates or connections instead");
+            findings.note(
+                    resource, "it is not supported: " + e.getMessage(), "set an equivalent with 'flotilla configs'");
         }
     }
 
     private static String name(Map<String, String> entity, String type) {
-        return Objects.requireNonNullElse(entity.getOrDefault(type, ""), QuotaKey.DEFAULT);
+        return Objects.requireNonNullElse(entity.get(type), QuotaKey.DEFAULT);
     }
 
     private void checkAcls(boolean copy) {
@@ -260,7 +261,8 @@ public record ClusterCheck(Task task, TargetCluster local, SourceCluster source,
         }
         var call = source.admin().describeAcls(AclBindingFilter.ANY).values();
         try {
-            Set<Acl> missing = AclCopier.convertAll(source.get(call), findings);
+            Set<Acl> missing =
+                    AclCopier.convertAll(source.get(call), local.image().featureLevel(), findings);
             missing.removeIf(local.image().security().acls()::contains);
             if (!copy && !missing.isEmpty()) {
                 findings.note("ACLs", "this cluster lacks " + missing.size() + " of the source's", "add --copy-acls");

@@ -57,6 +57,17 @@ class AclCopierTest {
     }
 
     @Test
+    void hostRangeIsCopiedOnlyFromItsFeatureLevel() {
+        var range = List.of(new AclBinding(
+                binding("pay", "User:a", AclPermissionType.DENY).pattern(),
+                new AccessControlEntry("User:a", "10.0.0.0/8", AclOperation.ALL, AclPermissionType.DENY)));
+
+        assertThat(AclCopier.convertAll(range, 17, findings)).hasSize(1);
+        assertThat(AclCopier.convertAll(range, 16, findings)).isEmpty();
+        assertThat(findings.list()).hasSize(1);
+    }
+
+    @Test
     void allowIsCopiedWithOrAfterItsDeny() {
         var source = List.of(
                 binding("*", "User:a", AclPermissionType.ALLOW), binding("pay", "User:a", AclPermissionType.DENY));

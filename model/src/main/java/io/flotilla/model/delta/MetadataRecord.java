@@ -14,7 +14,6 @@ import io.flotilla.model.security.ScramCredential;
 import io.flotilla.model.security.ScramUser;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.UUID;
 import org.pcollections.TreePSet;
 
@@ -87,7 +86,7 @@ public sealed interface MetadataRecord {
     record ScramCredentialSet(ScramUser user, Optional<ScramCredential> credential) implements MetadataRecord {}
 
     /** A quota was set, or removed when there is no value. */
-    record QuotaSet(QuotaKey key, OptionalLong value) implements MetadataRecord {}
+    record QuotaSet(QuotaKey key, Optional<Number> value) implements MetadataRecord {}
 
     /** Producer ids below {@code next} have been allocated. */
     record ProducerIdsReserved(long next) implements MetadataRecord {}

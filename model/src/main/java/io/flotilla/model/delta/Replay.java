@@ -104,8 +104,8 @@ public final class Replay {
             return image.withSecurity(image.security().withAcl(set.acl(), set.present(), set.copiedFrom()));
         } else if (record instanceof ScramCredentialSet set) {
             return image.withSecurity(image.security().withCredential(set.user(), set.credential()));
-        } else if (record instanceof QuotaSet set) {
-            return image.withSecurity(image.security().withQuota(set.key(), set.value()));
+        } else if (record instanceof QuotaSet quota) {
+            return image.withSecurity(image.security().withQuota(quota.key(), quota.value()));
         } else if (record instanceof ProducerIdsReserved reserved) {
             return image.withNextProducerId(reserved.next());
         } else if (record instanceof ResponseCached cached) {

@@ -27,7 +27,6 @@ import io.flotilla.model.security.SecurityImage;
 import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -80,7 +79,7 @@ public final class Snapshot {
         SecurityImage security = image.security();
         security.acls().stream().forEach(acl -> sink.accept(new AclSet(acl, true, security.copiedFrom(acl))));
         security.credentials().forEach((user, keys) -> sink.accept(new ScramCredentialSet(user, Optional.of(keys))));
-        security.quotas().forEach((key, value) -> sink.accept(new QuotaSet(key, OptionalLong.of(value))));
+        security.quotas().forEach((key, value) -> sink.accept(new QuotaSet(key, Optional.of(value))));
         sink.accept(new ProducerIdsReserved(image.nextProducerId()));
         for (UUID request : image.requests().oldestFirst()) {
             sink.accept(new ResponseCached(

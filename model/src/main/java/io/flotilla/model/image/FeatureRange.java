@@ -173,6 +173,12 @@ public record FeatureRange(int min, int max) {
     /** From this level on: log directories keep removed records in a trash, by default in a cluster created so. */
     public static final int TRASH = 17;
 
+    /** From this level on: quotas on request time, mutations and IP addresses, and for the name {@code <default>}. */
+    public static final int EXTENDED_QUOTAS = 17;
+
+    /** From this level on: the host of an ACL can be a range. */
+    public static final int ACL_HOST_RANGES = 17;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

@@ -8,7 +8,7 @@ import java.util.regex.Pattern;
  * invalid one.
  *
  * @param principal {@code User:NAME}, or {@code User:*} for all
- * @param host the client's IP address, or * for all
+ * @param host the client's IP address, a range in CIDR notation, or * for all
  */
 public record Acl(ResourcePattern pattern, String principal, String host, AclOperation operation, boolean allow)
         implements Comparable<Acl> {
@@ -34,10 +34,25 @@ public record Acl(ResourcePattern pattern, String principal, String host, AclOpe
         if (!principal.startsWith(USER) || principal.equals(USER)) {
             throw new IllegalArgumentException("principal '" + principal + "' must have the form User:NAME");
         }
-        if (!HOSTS.matcher(host).matches()) {
-            throw new IllegalArgumentException("host '" + host + "' must be *, an IPv4 address, or an IPv6 address"
-                    + " with all eight groups in lower case and without leading zeros");
+        if (!HOSTS.matcher(host).matches() && IpRange.ofCidr(host).isEmpty()) {
+            throw new IllegalArgumentException("host '" + host + "' must be *, a range such as 192.0.2.0/24 or"
+                    + " 2001:db8::/32, an IPv4 address, or an IPv6 address with all eight groups in lower case and"
+                    + " without leading zeros");
         }
+    }
+
+    /** Whether the host is a range; such ACLs need feature level 17. */
+    public boolean hasHostRange() {
+        return host.indexOf('/') >= 0;
+    }
+
+    /** Whether it applies to a client with this IP address. */
+    public boolean coversHost(String address) {
+        return hasHostRange()
+                ? IpRange.ofPeer(address)
+                        .filter(IpRange.ofCidr(host).orElseThrow()::contains)
+                        .isPresent()
+                : host.equals(ANY_HOST) || host.equals(address);
     }
 
     @Override

@@ -67,6 +67,10 @@ public record AclFilter(
         return resourceType.equals(Optional.of(Resource.Type.TRANSACTIONAL_ID));
     }
 
+    public boolean namesHostRange() {
+        return host.indexOf('/') >= 0;
+    }
+
     public boolean namesKeys() {
         return resourceType.equals(Optional.of(Resource.Type.KEY));
     }

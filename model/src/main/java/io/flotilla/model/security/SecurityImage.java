@@ -1,7 +1,6 @@
 package io.flotilla.model.security;
 
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
@@ -9,7 +8,7 @@ import org.pcollections.TreePMap;
 public record SecurityImage(
         AclsImage acls,
         PMap<ScramUser, ScramCredential> credentials,
-        PMap<QuotaKey, Long> quotas,
+        PMap<QuotaKey, Number> quotas,
         PMap<Acl, String> copiedAcls) {
     public static final SecurityImage EMPTY =
             new SecurityImage(AclsImage.EMPTY, TreePMap.empty(), TreePMap.empty(), TreePMap.empty());
@@ -39,11 +38,8 @@ public record SecurityImage(
                 copiedAcls);
     }
 
-    public SecurityImage withQuota(QuotaKey key, OptionalLong value) {
+    public SecurityImage withQuota(QuotaKey key, Optional<Number> value) {
         return new SecurityImage(
-                acls,
-                credentials,
-                value.isPresent() ? quotas.plus(key, value.getAsLong()) : quotas.minus(key),
-                copiedAcls);
+                acls, credentials, value.isPresent() ? quotas.plus(key, value.get()) : quotas.minus(key), copiedAcls);
     }
 }

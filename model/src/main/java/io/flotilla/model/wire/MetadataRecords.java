@@ -98,8 +98,8 @@ public final class MetadataRecords {
                     .setCopiedFrom(set.copiedFrom()));
         } else if (record instanceof ScramCredentialSet set) {
             message.setScramCredential(SecurityMessages.toMessage(set));
-        } else if (record instanceof QuotaSet set) {
-            message.setClientQuota(SecurityMessages.toMessage(set.key(), set.value()));
+        } else if (record instanceof QuotaSet quota) {
+            message.setClientQuota(SecurityMessages.toMessage(quota.key(), quota.value()));
         } else if (record instanceof ProducerIdsReserved reserved) {
             message.setProducerIds(ProducerIdsRecord.newBuilder().setNextProducerId(reserved.next()));
         } else if (record instanceof ResponseCached cached) {

@@ -20,7 +20,6 @@ import io.flotilla.proto.v1.AclResourceType;
 import io.flotilla.proto.v1.ClientQuota;
 import io.flotilla.proto.v1.UserAlteration;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /** Converts ACLs, credentials and quotas to and from messages. An invalid message throws IllegalArgumentException. */
 public final class SecurityMessages {
@@ -116,21 +115,32 @@ public final class SecurityMessages {
                                 message.getIterations())));
     }
 
-    public static ClientQuota toMessage(QuotaKey key, OptionalLong value) {
+    public static ClientQuota toMessage(QuotaKey key, Optional<Number> value) {
         ClientQuota.Builder message = ClientQuota.newBuilder()
                 .setUser(key.user())
                 .setClientId(key.clientId())
+                .setIp(key.ip())
                 .setKey(key.type().key());
-        value.ifPresent(message::setValue);
+        value.ifPresent(number -> {
+            if (key.type().isFractional()) {
+                message.setFractionalValue(number.doubleValue());
+            } else {
+                message.setValue(number.longValue());
+            }
+        });
         return message.build();
     }
 
     public static QuotaSet quota(ClientQuota message) {
-        QuotaKey key = new QuotaKey(message.getUser(), message.getClientId(), QuotaKey.Type.named(message.getKey()))
-                .validated();
-        if (message.hasValue() && message.getValue() < 1) {
-            throw new IllegalArgumentException(message.getKey() + " is " + message.getValue() + "; use at least 1");
+        QuotaKey.Type type = QuotaKey.Type.named(message.getKey());
+        QuotaKey key = new QuotaKey(message.getUser(), message.getClientId(), message.getIp(), type).validated();
+        if (message.hasFractionalValue() && (message.hasValue() || !type.isFractional())) {
+            throw new IllegalArgumentException(
+                    type.key() + (type.isFractional() ? " has two values; set one" : " is a whole number; set value"));
         }
-        return new QuotaSet(key, message.hasValue() ? OptionalLong.of(message.getValue()) : OptionalLong.empty());
+        Optional<Number> value = message.hasFractionalValue()
+                ? Optional.of(message.getFractionalValue())
+                : message.hasValue() ? Optional.of(message.getValue()) : Optional.empty();
+        return new QuotaSet(key, value.map(type::validated));
     }
 }

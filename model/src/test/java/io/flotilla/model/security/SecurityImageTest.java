@@ -15,7 +15,6 @@ import io.flotilla.model.wire.MetadataRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 /** ACLs, credentials and quotas survive a snapshot. */
@@ -30,8 +29,12 @@ class SecurityImageTest {
                 .withCredential(
                         new ScramUser("alice", mechanism),
                         Optional.of(mechanism.credential(new byte[] {1}, new byte[64], 8_192)))
-                .withQuota(new QuotaKey("alice", QuotaKey.DEFAULT, PRODUCER_BYTE_RATE), OptionalLong.of(1_024))
-                .withQuota(new QuotaKey("", "app", MAX_CONNECTIONS), OptionalLong.of(3));
+                .withQuota(new QuotaKey("alice", QuotaKey.DEFAULT, PRODUCER_BYTE_RATE), Optional.of(1_024L))
+                .withQuota(new QuotaKey("a", "", PRODUCER_BYTE_RATE), Optional.of(Long.MAX_VALUE - 1))
+                .withQuota(new QuotaKey(QuotaKey.NAMED_DEFAULT, "", QuotaKey.Type.REQUEST_PERCENTAGE), Optional.of(0.1))
+                .withQuota(QuotaKey.ofIp("::1"), Optional.of(5L))
+                .withAcl(new Acl(orders, "User:*", "2001:db8::/32", ALL, false), true)
+                .withQuota(new QuotaKey("", "app", MAX_CONNECTIONS), Optional.of(3L));
         MetadataImage image = MetadataImage.EMPTY
                 .withCluster("cluster", "history")
                 .withFeatureLevel(FeatureRange.SECURITY)

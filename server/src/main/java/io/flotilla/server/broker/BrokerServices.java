@@ -168,6 +168,7 @@ final class BrokerServices {
                 base.clock,
                 base.ports.lookups(),
                 base.security.authorizer(),
+                base.security.quotas(),
                 shares.admin::topicsOf,
                 shares::toCoordinator,
                 remote.map(RemoteEngine::generationPorts));

@@ -30,6 +30,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -159,8 +160,16 @@ public final class Exchange {
                 .toList();
     }
 
-    /** Counts the connection against the caller's quota; throws at the limit. Event loop only. */
+    /** Counts the connection against the caller's and its address's quotas; throws at a limit. Event loop only. */
     public void admit(CallContext caller) {
+        if (!connection.countedAsNew) {
+            Optional<FlotillaError> refusal =
+                    security().quotas().admitConnection(remoteAddress(), 0).refusal();
+            if (refusal.isPresent()) {
+                throw refusal.get().exception();
+            }
+            connection.countedAsNew = true;
+        }
         connection.security.admit(connection.channel, caller);
     }
 

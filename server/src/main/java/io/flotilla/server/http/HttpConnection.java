@@ -46,6 +46,9 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** Set by the first API request, together with a permit of apiConnections. */
     private MemoryBudget.@Nullable Connection memory;
 
+    /** Whether an API request has counted against connection_creation_rate. Status pages are exempt. */
+    boolean countedAsNew;
+
     private @Nullable Exchange exchange;
     private @Nullable Future<?> timeout;
 

@@ -99,7 +99,8 @@ public final class ClientNetwork implements AutoCloseable {
         this.workers = eventLoops("client-network", threads, load.measure(ioHandlers()));
         this.transport = new ClientTransport(budget, ListenerOptions.MESSAGE_BYTES_MAX, readers, codecs, clock);
         this.responseBuffers = new ResponseBuffers(budget.growthBytesMax());
-        this.connections = new ConnectionQuotas(limits(key -> Optional.empty()), EXCESS_CONNECTIONS_MAX, clock);
+        this.connections =
+                new ConnectionQuotas(limits(key -> Optional.empty()), EXCESS_CONNECTIONS_MAX, security.quotas(), clock);
         var unused = acceptor.scheduleWithFixedDelay(
                 budget::evictStalled, STALL_CHECK_MS, STALL_CHECK_MS, TimeUnit.MILLISECONDS);
         unused = acceptor.scheduleWithFixedDelay(

@@ -204,6 +204,10 @@ public final class NodeSecurity implements MetricGroup {
         return metadata().isPresent();
     }
 
+    public ClientQuotas quotas() {
+        return http.quotas();
+    }
+
     public Authorizer authorizer() {
         return authorizer;
     }

@@ -1,6 +1,9 @@
 package io.flotilla.broker.request.network;
 
 import io.flotilla.broker.loop.ThrottledWarning;
+import io.flotilla.broker.request.security.ClientQuotas;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.time.Clock;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -24,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Limits connections as Kafka does: beyond {@code max.connections} they wait until one closes, and beyond
- * {@code max.connections.per.ip} they are closed. A few of each are accepted as {@link Excess}, so that gRPC clients
+ * {@code max.connections.per.ip} they are closed. Beyond {@code connection_creation_rate} they wait for up to a second,
+ * and are closed unless the rate then admits them. A few of each are accepted as {@link Excess}, so that gRPC clients
  * learn the reason. A handler of all client listeners' server sockets, confined to their one event loop; any thread may
  * read the counts.
  */
@@ -35,6 +39,7 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
 
     private volatile Limits limits;
     private final int excessMax;
+    private final ClientQuotas quotas;
     private final ThrottledWarning warning;
     private final Map<InetAddress, Integer> openByIp = new HashMap<>();
     private final List<Channel> listeners = new ArrayList<>();
@@ -47,15 +52,18 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
     /** The connections that were accepted before the dynamic limits were known; null afterwards. */
     private @Nullable Map<Channel, InetAddress> provisional = new HashMap<>();
 
-    /** The excess connections beyond max.connections.per.ip. */
+    /** The excess connections beyond max.connections.per.ip or connection_creation_rate. */
     private int rejecting;
+
+    /** The connections that connection_creation_rate holds back; at most excessMax. They have no event loop yet. */
+    private int delayed;
 
     /**
      * Why a connection must not be served.
      *
      * @param waits whether it is admitted when another closes
      */
-    public record Excess(String reason, boolean waits) {}
+    public record Excess(ErrorCode code, String reason, boolean waits) {}
 
     /** The values of {@code max.connections}, {@code .per.ip} and {@code .per.ip.overrides}. */
     public record Limits(int max, int maxPerIp, Map<InetAddress, Integer> overrides) {
@@ -65,7 +73,8 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
     }
 
     /** @param excessMax how many connections to accept beyond each limit */
-    public ConnectionQuotas(Limits limits, int excessMax, Clock clock) {
+    public ConnectionQuotas(Limits limits, int excessMax, ClientQuotas quotas, Clock clock) {
+        this.quotas = quotas;
         this.excessMax = excessMax;
         this.limits = limits;
         this.warning = new ThrottledWarning(ConnectionQuotas.class, clock);
@@ -110,6 +119,48 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
     public void channelRead(ChannelHandlerContext listener, Object accepted) {
         Channel connection = (Channel) accepted;
         InetAddress ip = ((InetSocketAddress) connection.remoteAddress()).getAddress();
+        ClientQuotas.Admission admission =
+                quotas.admitConnection(ip, delayed < excessMax ? ClientQuotas.PAUSE_NANOS_MAX : 0);
+        if (admission.delayNanos() > 0) {
+            delay(listener, connection, ip, admission);
+        } else if (admission.refusal().isPresent()) {
+            warnOfRate(admission.refusal().get());
+            connection.unsafe().closeForcibly();
+        } else {
+            admit(listener, connection, ip);
+        }
+    }
+
+    /** Nothing is read meanwhile, so a client that reconnects at once causes few TLS handshakes. */
+    private void delay(
+            ChannelHandlerContext listener, Channel connection, InetAddress ip, ClientQuotas.Admission admission) {
+        delayed++;
+        Runnable resume = () -> {
+            delayed--;
+            if (!listener.channel().isOpen()) {
+                connection.unsafe().closeForcibly();
+            } else if (admission.refusal().isPresent()) {
+                FlotillaError refusal = admission.refusal().get();
+                warnOfRate(refusal);
+                reject(listener, connection, new Excess(refusal.code(), refusal.message(), false));
+            } else {
+                admit(listener, connection, ip);
+            }
+        };
+        listener.executor()
+                .schedule(resume, admission.delayNanos(), TimeUnit.NANOSECONDS)
+                .addListener(timer -> {
+                    if (timer.isCancelled()) { // the event loop has stopped
+                        connection.unsafe().closeForcibly();
+                    }
+                });
+    }
+
+    private void warnOfRate(FlotillaError refusal) {
+        warning.warn("Rejected a connection: " + refusal.message());
+    }
+
+    private void admit(ChannelHandlerContext listener, Channel connection, InetAddress ip) {
         if (openByIp.getOrDefault(ip, 0) >= limits.maxFrom(ip)) {
             reject(listener, connection, ip);
             return;
@@ -125,6 +176,7 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
                     listener,
                     connection,
                     new Excess(
+                            ErrorCode.OVERLOADED,
                             "this broker has reached max.connections=" + max
                                     + "; close unused clients or raise the limit",
                             true));
@@ -142,12 +194,16 @@ public final class ConnectionQuotas extends ChannelInboundHandlerAdapter {
                 " has reached max.connections.per.ip" + (limits.overrides().containsKey(ip) ? ".overrides=" : "=")
                         + limits.maxFrom(ip) + "; close unused clients or raise the limit";
         warning.warn("Rejected a connection from " + ip.getHostAddress() + ": it" + reason);
+        reject(listener, connection, new Excess(ErrorCode.OVERLOADED, ip.getHostAddress() + reason, false));
+    }
+
+    private void reject(ChannelHandlerContext listener, Channel connection, Excess excess) {
         if (rejecting >= excessMax) {
             connection.unsafe().closeForcibly(); // it has no event loop yet
             return;
         }
         rejecting++;
-        markExcess(listener, connection, new Excess(ip.getHostAddress() + reason, false));
+        markExcess(listener, connection, excess);
         accept(listener, connection, () -> rejecting--);
     }
 

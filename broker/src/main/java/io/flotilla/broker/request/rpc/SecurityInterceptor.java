@@ -51,7 +51,7 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
         if (excess != null && !mayRaiseLimit(call, control.channel())) {
             close(
                     call,
-                    FlotillaError.notApplied(ErrorCode.OVERLOADED, excess.reason())
+                    FlotillaError.notApplied(excess.code(), excess.reason())
                             .withRetryAfterMs(EXCESS_RETRY_AFTER_MS)
                             .exception());
             var unused = control.channel().close(); // gRPC sends the status first

@@ -20,17 +20,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Applies byte-rate quotas to an authenticated call: it stops reading requests while over the produce quota, and
- * reports that it is not ready for responses while over the consume quota. Thread-safe.
+ * Applies quotas to an authenticated call. It stops reading requests while over the produce quota, reports that it is
+ * not ready for responses while over the consume quota, and delays each request while over the request quota.
+ * Thread-safe.
  */
 final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCall<InputStream, InputStream> {
     private static final Set<String> PRODUCING =
             Set.of("Produce", "Publish", "PublishStream", "Transact", "Put", "Txn", "TxnBatch", "Lock");
     private static final Set<String> CONSUMING =
             Set.of("Fetch", "Read", "Consume", "Receive", "ReceiveStream", "Get", "List", "WatchKeys");
-
-    /** The longest pause before the quota is checked again, so that a changed quota takes effect soon. */
-    private static final long PAUSE_NANOS_MAX = 1_000_000_000L;
 
     private final CallContext caller;
     private final Attributes attributes;
@@ -68,14 +66,24 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
     }
 
     ServerCall.Listener<InputStream> start(ServerCallHandler<InputStream, InputStream> next, Metadata headers) {
-        service = next.startCall(this, headers);
+        quotas.runTimed(caller, () -> service = next.startCall(this, headers));
         return new ForwardingServerCallListener.SimpleForwardingServerCallListener<>(service) {
             @Override
             public void onMessage(InputStream message) {
                 if (producing) {
                     quotas.record(caller, QuotaKey.Type.PRODUCER_BYTE_RATE, size(message));
                 }
-                super.onMessage(message);
+                quotas.runTimed(caller, () -> service.onMessage(message));
+            }
+
+            @Override
+            public void onHalfClose() {
+                quotas.runTimed(caller, service::onHalfClose);
+            }
+
+            @Override
+            public void onReady() {
+                quotas.runTimed(caller, service::onReady);
             }
 
             @Override
@@ -99,12 +107,21 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
 
     @Override
     public void request(int messages) {
+        long delayNanos = quotas.delayNanos(caller, QuotaKey.Type.REQUEST_PERCENTAGE);
+        if (delayNanos == 0) {
+            requestWithinByteRate(messages);
+        } else {
+            after(delayNanos, () -> requestWithinByteRate(messages));
+        }
+    }
+
+    private void requestWithinByteRate(int messages) {
         QuotaKey.Type type = producing ? QuotaKey.Type.PRODUCER_BYTE_RATE : QuotaKey.Type.CONSUMER_BYTE_RATE;
         long delayNanos = producing || delaysRequest ? quotas.delayNanos(caller, type) : 0;
         if (delayNanos == 0) {
             super.request(messages);
         } else {
-            after(delayNanos, () -> request(messages));
+            after(delayNanos, () -> requestWithinByteRate(messages));
         }
     }
 
@@ -128,6 +145,7 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
         return delayNanos == 0 && super.isReady();
     }
 
+    /** Waits for at most a second, so that a changed quota takes effect soon. */
     private void after(long delayNanos, Runnable task) {
         Runnable unlessEnded = () -> {
             if (!ended) {
@@ -135,7 +153,8 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
             }
         };
         try {
-            var unused = loop.schedule(unlessEnded, Math.min(delayNanos, PAUSE_NANOS_MAX), TimeUnit.NANOSECONDS);
+            var unused = loop.schedule(
+                    unlessEnded, Math.min(delayNanos, ClientQuotas.PAUSE_NANOS_MAX), TimeUnit.NANOSECONDS);
         } catch (RejectedExecutionException stopped) {
             // The listener has closed the call.
         }

@@ -174,9 +174,7 @@ public final class Authorizer implements KvAuthorizer {
 
     /** A forwarded publish merges clients, so it has no host; the forwarding broker has already checked each one. */
     private static boolean coversHost(Acl acl, CallContext caller) {
-        return acl.host().equals(Acl.ANY_HOST)
-                || acl.host().equals(caller.host())
-                || (acl.allow() && caller.host().isEmpty());
+        return acl.coversHost(caller.host()) || (acl.allow() && caller.host().isEmpty());
     }
 
     @Override

@@ -1,80 +1,185 @@
 package io.flotilla.broker.request.security;
 
-import com.google.common.base.Ascii;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
-import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.SecurityImage;
 import io.flotilla.model.time.Clock;
-import java.util.List;
-import java.util.Map;
+import java.net.InetAddress;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/** Enforces the byte rates and connection counts of users and client ids on one broker. Thread-safe. */
+/**
+ * Enforces the quotas of users, client ids and IP addresses on one broker. A request looks up a quota only if some
+ * client has one of that type, and reads the clock only if its own caller has. Thread-safe.
+ */
 public final class ClientQuotas {
+    /** As in Kafka, request time and new connections cause no longer a pause than this. */
+    public static final long PAUSE_NANOS_MAX = 1_000_000_000L;
+
     private static final long SECOND_NANOS = 1_000_000_000L;
+
+    /** Kafka's default windows: it averages a rate over 10 to 11 s, and allows 11 s of mutations at once. */
+    private static final long WINDOW_NANOS = 10 * SECOND_NANOS;
+
+    private static final long MUTATION_BURST_NANOS = 11 * SECOND_NANOS;
+    private static final QuotaIndex NONE = new QuotaIndex(SecurityImage.EMPTY.quotas());
 
     private final Supplier<Optional<MetadataImage>> metadata;
     private final Clock clock;
-    private final TokenBuckets<Quota> buckets;
+    private final TokenBuckets<Quota> bytes;
+    private final TokenBuckets<Quota> requestTime;
+    private final TokenBuckets<Quota> mutations;
+    private final TokenBuckets<Quota> newConnections;
     private final Multiset<QuotaKey> connections = HashMultiset.create();
     private final LongAdder throttled = new LongAdder();
+    private volatile QuotaIndex index = NONE;
 
-    /** @param key the user and client id that share the limit, with actual names in place of defaults */
-    public record Quota(QuotaKey key, long limit) {}
+    /** @param key the user and client id, or the address, that share the limit, with names in place of defaults */
+    public record Quota(QuotaKey key, Number value) {
+        public long limit() {
+            return value.longValue();
+        }
+
+        /** The error for a client that must wait. */
+        public FlotillaError exceeded(long delayNanos) {
+            long delayMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(delayNanos));
+            return FlotillaError.notApplied(
+                            ErrorCode.THROTTLING_QUOTA_EXCEEDED,
+                            (key.ip().isEmpty() ? "this client" : key.ip()) + " is over its "
+                                    + key.type().key() + "=" + value + "; retry in " + delayMs + " ms")
+                    .withRetryAfterMs(delayMs);
+        }
+    }
+
+    /** @param refusal if present, the connection is not counted, and must not be served after the delay either */
+    public record Admission(long delayNanos, Optional<FlotillaError> refusal) {
+        private static final Admission AT_ONCE = new Admission(0, Optional.empty());
+    }
 
     public ClientQuotas(Supplier<Optional<MetadataImage>> metadata, Clock clock) {
         this.metadata = metadata;
         this.clock = clock;
-        this.buckets = new TokenBuckets<>(SECOND_NANOS, clock.nanos());
+        this.bytes = new TokenBuckets<>(SECOND_NANOS, clock.nanos());
+        this.requestTime = new TokenBuckets<>(WINDOW_NANOS, WINDOW_NANOS, clock.nanos());
+        this.mutations = new TokenBuckets<>(MUTATION_BURST_NANOS, clock.nanos());
+        this.newConnections = new TokenBuckets<>(WINDOW_NANOS, clock.nanos());
     }
 
-    /** The most specific quota, in Kafka's order: the user's, the default user's, then the client id's alone. */
+    private QuotaIndex index() {
+        Optional<MetadataImage> image = metadata.get();
+        if (image.isEmpty()) {
+            return NONE;
+        }
+        QuotaIndex known = index;
+        if (!known.isOf(image.get().security().quotas())) {
+            known = new QuotaIndex(image.get().security().quotas());
+            index = known;
+        }
+        return known;
+    }
+
+    /** Whether any client has a quota of this type. */
+    public boolean isInUse(QuotaKey.Type type) {
+        return index().has(type);
+    }
+
+    /** The most specific quota of a client, in Kafka's order. The broker's own work has none. */
     public Optional<Quota> find(CallContext caller, QuotaKey.Type type) {
-        Map<QuotaKey, Long> all = metadata.get()
-                .map(MetadataImage::security)
-                .orElse(SecurityImage.EMPTY)
-                .quotas();
-        if (all.isEmpty()) {
-            return Optional.empty();
-        }
-        String principal = Authorizer.principal(caller.principal());
-        String user = principal.startsWith(Acl.USER) ? principal.substring(Acl.USER.length()) : principal;
-        String clientId = Ascii.truncate(caller.clientId(), QuotaKey.NAME_CHARS_MAX + 1, "");
-        for (String byUser : List.of(user, QuotaKey.DEFAULT, "")) {
-            for (String byClient : List.of(clientId.isEmpty() ? QuotaKey.DEFAULT : clientId, QuotaKey.DEFAULT, "")) {
-                Long limit = all.get(new QuotaKey(byUser, byClient, type));
-                if (limit != null) {
-                    var shared = new QuotaKey(byUser.isEmpty() ? "" : user, byClient.isEmpty() ? "" : clientId, type);
-                    return Optional.of(new Quota(shared, limit));
-                }
-            }
-        }
-        return Optional.empty();
+        return index().find(caller, type);
     }
 
     /** Counts bytes, and returns how long the client must pause, in nanoseconds. Allows a one-second burst. */
-    public long record(CallContext caller, QuotaKey.Type type, long bytes) {
+    public long record(CallContext caller, QuotaKey.Type type, long count) {
         Optional<Quota> quota = find(caller, type);
-        if (quota.isEmpty()) {
-            return 0;
-        }
-        long nowNanos = clock.nanos();
-        if (bytes != 0) {
-            buckets.spend(quota.get(), bytes * SECOND_NANOS / quota.get().limit(), nowNanos);
-        }
-        long delayNanos = buckets.delayNanos(quota.get(), nowNanos);
-        if (delayNanos > 0 && bytes > 0) {
+        return quota.isEmpty() ? 0 : record(quota.get(), count);
+    }
+
+    private long record(Quota quota, long count) {
+        long delayNanos = spend(quota, count);
+        if (delayNanos > 0 && count > 0) {
             throttled.increment();
         }
         return delayNanos;
+    }
+
+    /** Counts bytes, nanoseconds, partitions or connections. Returns the time until the rate has covered them. */
+    long spend(Quota quota, long count) {
+        QuotaKey.Type type = quota.key().type();
+        TokenBuckets<Quota> buckets = switch (type) {
+            case REQUEST_PERCENTAGE -> requestTime;
+            case CONTROLLER_MUTATION_RATE -> mutations;
+            case CONNECTION_CREATION_RATE -> newConnections;
+            default -> bytes;
+        };
+        long nowNanos = clock.nanos();
+        if (count != 0) {
+            double nanosAtRateOne = (double) count * (type == QuotaKey.Type.REQUEST_PERCENTAGE ? 100 : SECOND_NANOS);
+            long costNanos = (long) (nanosAtRateOne / quota.value().doubleValue());
+            long max = TokenBucket.COST_NANOS_MAX;
+            buckets.spend(quota, Math.max(-max, Math.min(max, costNanos)), nowNanos);
+        }
+        return buckets.delayNanos(quota, nowNanos);
+    }
+
+    /** Counts time that was spent on a request. Returns the pause, which is at most {@link #PAUSE_NANOS_MAX}. */
+    public long recordRequestTime(Quota quota, long nanos) {
+        return Math.min(record(quota, nanos), PAUSE_NANOS_MAX);
+    }
+
+    /** Runs a step of a request, and counts its time against the caller's {@code request_percentage}. */
+    public void runTimed(CallContext caller, Runnable step) {
+        Optional<Quota> quota = find(caller, QuotaKey.Type.REQUEST_PERCENTAGE);
+        if (quota.isEmpty()) {
+            step.run();
+            return;
+        }
+        long startNanos = clock.nanos();
+        try {
+            step.run();
+        } finally {
+            record(quota.get(), clock.nanos() - startNanos);
+        }
+    }
+
+    /** The caller's {@code controller_mutation_rate}, for one request. */
+    public MutationQuota mutations(CallContext caller, MutationQuota.Mode mode) {
+        return new MutationQuota(this, find(caller, QuotaKey.Type.CONTROLLER_MUTATION_RATE), mode);
+    }
+
+    /** Checks and counts in one step, so that concurrent requests cannot all pass. */
+    Optional<FlotillaError> admitMutations(Quota quota, int partitions, boolean strict) {
+        synchronized (mutations) {
+            long delayNanos = spend(quota, 0);
+            if (delayNanos > 0) {
+                throttled.increment();
+                if (strict) {
+                    return Optional.of(quota.exceeded(delayNanos));
+                }
+            }
+            spend(quota, partitions);
+            return Optional.empty();
+        }
+    }
+
+    /** Counts a new connection against {@code connection_creation_rate}, unless it would have to wait too long. */
+    public Admission admitConnection(InetAddress address, long waitNanosMax) {
+        QuotaIndex quotas = index();
+        Optional<Quota> quota = quotas.has(QuotaKey.Type.CONNECTION_CREATION_RATE)
+                ? quotas.ofAddress(address.getHostAddress())
+                : Optional.empty();
+        long delayNanos = quota.isEmpty() ? 0 : record(quota.get(), 1);
+        if (delayNanos <= waitNanosMax) {
+            return delayNanos == 0 ? Admission.AT_ONCE : new Admission(delayNanos, Optional.empty());
+        }
+        spend(quota.orElseThrow(), -1);
+        return new Admission(waitNanosMax, Optional.of(quota.get().exceeded(delayNanos)));
     }
 
     /** How long the client must still pause. */

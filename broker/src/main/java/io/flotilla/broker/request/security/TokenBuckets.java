@@ -11,6 +11,7 @@ final class TokenBuckets<K> {
     private static final long SWEEP_INTERVAL_NANOS = 1_000_000_000L;
 
     private final long burstNanos;
+    private final long debtNanosMax;
     private final Map<K, TokenBucket> buckets = CacheBuilder.newBuilder()
             .maximumSize(BUCKETS_MAX)
             .<K, TokenBucket>build()
@@ -18,6 +19,12 @@ final class TokenBuckets<K> {
     private volatile long sweptNanos;
 
     TokenBuckets(long burstNanos, long nowNanos) {
+        this(burstNanos, TokenBucket.DEBT_NANOS_MAX, nowNanos);
+    }
+
+    /** @param debtNanosMax costs that would take longer to pay are forgiven */
+    TokenBuckets(long burstNanos, long debtNanosMax, long nowNanos) {
+        this.debtNanosMax = debtNanosMax;
         this.burstNanos = burstNanos;
         this.sweptNanos = nowNanos;
     }
@@ -32,7 +39,7 @@ final class TokenBuckets<K> {
             });
         }
         buckets.compute(key, (same, known) -> {
-            TokenBucket bucket = known == null ? new TokenBucket(burstNanos, nowNanos) : known;
+            TokenBucket bucket = known == null ? new TokenBucket(burstNanos, debtNanosMax, nowNanos) : known;
             bucket.spend(costNanos, nowNanos);
             return bucket;
         });

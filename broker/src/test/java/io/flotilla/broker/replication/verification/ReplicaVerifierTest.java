@@ -26,6 +26,7 @@ import io.flotilla.broker.request.api.admin.StaticBrokerConfig;
 import io.flotilla.broker.request.rpc.InProcessBroker;
 import io.flotilla.broker.request.rpc.admin.AdminService;
 import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.MetadataImage;
@@ -83,6 +84,7 @@ class ReplicaVerifierTest {
                     loop,
                     loop,
                     Authorizer.DISABLED,
+                    new ClientQuotas(Optional::empty, loop),
                     group -> CompletableFuture.completedFuture(Set.of()),
                     request -> coordinator.remove(),
                     Optional.empty()),

@@ -2,6 +2,7 @@ package io.flotilla.broker.request.network;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.model.time.SystemClock;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.Unpooled;
@@ -15,6 +16,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -94,8 +96,11 @@ class ConnectionQuotasTest {
     }
 
     private ConnectionQuotas listen(int max, int maxPerIp) {
-        ConnectionQuotas quotas =
-                new ConnectionQuotas(new ConnectionQuotas.Limits(max, maxPerIp, Map.of()), 0, new SystemClock());
+        ConnectionQuotas quotas = new ConnectionQuotas(
+                new ConnectionQuotas.Limits(max, maxPerIp, Map.of()),
+                0,
+                new ClientQuotas(Optional::empty, new SystemClock()),
+                new SystemClock());
         listener = bind(quotas);
         return quotas;
     }

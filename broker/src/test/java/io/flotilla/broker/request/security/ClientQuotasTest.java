@@ -5,16 +5,24 @@ import static io.flotilla.broker.request.security.TestNode.HOST;
 import static io.flotilla.broker.request.security.TestNode.SECOND_NANOS;
 import static io.flotilla.broker.request.security.TestNode.caller;
 import static io.flotilla.model.security.QuotaKey.Type.CONSUMER_BYTE_RATE;
+import static io.flotilla.model.security.QuotaKey.Type.CONTROLLER_MUTATION_RATE;
 import static io.flotilla.model.security.QuotaKey.Type.MAX_CONNECTIONS;
 import static io.flotilla.model.security.QuotaKey.Type.PRODUCER_BYTE_RATE;
+import static io.flotilla.model.security.QuotaKey.Type.REQUEST_PERCENTAGE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.net.InetAddresses;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.delta.MetadataRecord.QuotaSet;
 import io.flotilla.model.security.QuotaKey;
+import io.flotilla.model.time.Clock;
 import java.lang.ref.WeakReference;
+import java.lang.reflect.Proxy;
+import java.net.InetAddress;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 /** Quotas are chosen and shared as in Kafka. */
@@ -90,13 +98,111 @@ class ClientQuotasTest {
         assertThat(quotas.delayNanos(ALICE, PRODUCER_BYTE_RATE)).isEqualTo(89 * SECOND_NANOS);
     }
 
+    @Test
+    void theQuotaOfTheNameDefaultAppliesOnlyToThatName() {
+        set(QuotaKey.NAMED_DEFAULT, "", PRODUCER_BYTE_RATE, 1);
+
+        assertThat(quotas.find(ALICE, PRODUCER_BYTE_RATE)).isEmpty();
+        assertThat(quotas.find(caller("<default>", "app", HOST), PRODUCER_BYTE_RATE))
+                .isPresent();
+    }
+
+    @Test
+    void theBrokersOwnWorkHasNoQuota() {
+        set(QuotaKey.DEFAULT, "", CONTROLLER_MUTATION_RATE, 1);
+
+        assertThat(quotas.find(CallContext.internal("mirror"), CONTROLLER_MUTATION_RATE))
+                .isEmpty();
+    }
+
+    @Test
+    void anUnlimitedClientCausesNoClockRead() {
+        var reads = new AtomicInteger();
+        var counting = (Clock) Proxy.newProxyInstance(
+                getClass().getClassLoader(), new Class<?>[] {Clock.class}, (proxy, method, arguments) ->
+                        (long) reads.incrementAndGet());
+        var counted = new ClientQuotas(node::metadata, counting);
+        List.of(PRODUCER_BYTE_RATE, REQUEST_PERCENTAGE, CONTROLLER_MUTATION_RATE)
+                .forEach(type -> set("bob", "", type, 1));
+        set(QuotaKey.ofIp(HOST), 1);
+        reads.set(0);
+
+        counted.record(ALICE, PRODUCER_BYTE_RATE, 1);
+        counted.runTimed(ALICE, () -> {});
+        counted.delayNanos(ALICE, REQUEST_PERCENTAGE);
+        counted.mutations(ALICE, MutationQuota.Mode.REFUSE_TOPICS).admit(1);
+        counted.admitConnection(InetAddress.getLoopbackAddress(), 0);
+
+        assertThat(reads).hasValue(0);
+    }
+
+    @Test
+    void requestTimeIsAveragedOverTenSecondsAndThenForgotten() {
+        set("alice", "", REQUEST_PERCENTAGE, 0.5);
+        ClientQuotas.Quota quota = quotas.find(ALICE, REQUEST_PERCENTAGE).orElseThrow();
+
+        assertThat(quotas.recordRequestTime(quota, 50_000_000)).isZero();
+        assertThat(quotas.recordRequestTime(quota, 1_000_000)).isEqualTo(SECOND_NANOS / 5);
+        assertThat(quotas.recordRequestTime(quota, 60 * SECOND_NANOS)).isEqualTo(SECOND_NANOS);
+        node.clock.passMs(10_000);
+        assertThat(quotas.delayNanos(ALICE, REQUEST_PERCENTAGE)).isZero();
+    }
+
+    @Test
+    void aTopicLargerThanTheBurstIsAdmittedOnceTheEarlierOnesAreCovered() {
+        set("alice", "", CONTROLLER_MUTATION_RATE, 2);
+        MutationQuota request = quotas.mutations(ALICE, MutationQuota.Mode.REFUSE_TOPICS);
+
+        assertThat(request.admit(30)).isEmpty();
+        assertThat(request.throttleNanos()).isZero();
+        assertThat(request.admit(30).orElseThrow().retryAfterMs()).isEqualTo(4_000);
+        node.clock.passMs(1_000);
+        assertThat(request.throttleNanos()).isEqualTo(3 * SECOND_NANOS);
+        node.clock.passMs(3_000);
+        assertThat(request.admit(30)).isEmpty();
+    }
+
+    @Test
+    void theSmallestRateDoesNotOverflow() {
+        set("alice", "", CONTROLLER_MUTATION_RATE, Double.MIN_VALUE);
+        MutationQuota request = quotas.mutations(ALICE, MutationQuota.Mode.THROTTLE);
+
+        for (int i = 0; i < 1_000; i++) {
+            assertThat(request.admit(Integer.MAX_VALUE)).isEmpty();
+            assertThat(request.throttleNanos()).isPositive();
+        }
+    }
+
+    @Test
+    void aConnectionBeyondTheRateWaitsForAtMostASecondAndARefusedOneDoesNotCount() {
+        set(QuotaKey.ofIp(QuotaKey.DEFAULT), 1_000);
+        set(QuotaKey.ofIp("2001:DB8::1"), 1);
+        InetAddress address = InetAddresses.forString("2001:db8:0:0:0:0:0:1");
+        for (int i = 0; i < 10; i++) {
+            assertThat(quotas.admitConnection(address, SECOND_NANOS).delayNanos())
+                    .isZero();
+        }
+
+        assertThat(quotas.admitConnection(address, SECOND_NANOS))
+                .isEqualTo(new ClientQuotas.Admission(SECOND_NANOS, Optional.empty()));
+        assertThat(quotas.admitConnection(address, SECOND_NANOS).refusal()).isPresent();
+        assertThat(quotas.admitConnection(InetAddresses.forString(HOST), 0).refusal())
+                .isEmpty();
+        node.clock.passMs(2_000);
+        assertThat(quotas.admitConnection(address, 0).refusal()).isEmpty();
+    }
+
     private WeakReference<String> produceAsNewClient() {
         String clientId = "client-" + node.clock.nanos();
         quotas.record(caller("bob", clientId, HOST), PRODUCER_BYTE_RATE, 2_000);
         return new WeakReference<>(clientId);
     }
 
-    private void set(String user, String clientId, QuotaKey.Type type, long limit) {
-        node.apply(new QuotaSet(new QuotaKey(user, clientId, type), OptionalLong.of(limit)));
+    private void set(String user, String clientId, QuotaKey.Type type, Number limit) {
+        set(new QuotaKey(user, clientId, type), limit);
+    }
+
+    private void set(QuotaKey key, Number limit) {
+        node.apply(new QuotaSet(key, Optional.of(key.type().validated(limit))));
     }
 }

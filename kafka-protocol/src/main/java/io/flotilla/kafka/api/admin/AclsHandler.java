@@ -69,6 +69,10 @@ public record AclsHandler(KafkaContext context, KafkaRequest request, CallContex
                     throw new IllegalArgumentException("an ACL for " + valid.operation() + " on "
                             + valid.pattern().type() + " needs feature level " + FeatureRange.KAFKA_PARITY);
                 }
+                if (valid.hasHostRange() && context.image().featureLevel() < FeatureRange.ACL_HOST_RANGES) {
+                    throw new IllegalArgumentException(
+                            "an ACL for a range of hosts needs feature level " + FeatureRange.ACL_HOST_RANGES);
+                }
                 create.addAcls(SecurityMessages.toMessage(valid));
             } catch (IllegalArgumentException e) {
                 result.setErrorCode(Errors.INVALID_REQUEST.code()).setErrorMessage(e.getMessage());

@@ -4,11 +4,13 @@ import static org.apache.kafka.common.internals.Topic.CLUSTER_METADATA_TOPIC_NAM
 
 import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.request.security.MutationQuota;
 import io.flotilla.kafka.api.handler.ByTopic;
 import io.flotilla.kafka.api.handler.Chunks;
 import io.flotilla.kafka.api.handler.KafkaContext;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.ThrottleTimes;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.image.CompactionSettings;
@@ -63,6 +65,11 @@ public record TopicsHandler(KafkaContext context, KafkaRequest request, CallCont
     private static final int DEFAULT = -1;
     private static final short TOPIC_ID_VERSION = 6;
 
+    // The versions from which clients know THROTTLING_QUOTA_EXCEEDED.
+    private static final short STRICT_CREATE_TOPICS = 6;
+    private static final short STRICT_DELETE_TOPICS = 5;
+    private static final short STRICT_CREATE_PARTITIONS = 3;
+
     public CompletionStage<? extends ApiMessage> handle() {
         return switch (request.api()) {
             case CREATE_TOPICS ->
@@ -90,14 +97,20 @@ public record TopicsHandler(KafkaContext context, KafkaRequest request, CallCont
         if (create.getTopicsCount() == 0) {
             return CompletableFuture.completedFuture(response);
         }
+        MutationQuota quota = quota(STRICT_CREATE_TOPICS);
         return context.admin()
-                .createTopics(create.build(), context.within(caller, body.timeoutMs()))
+                .createTopics(create.build(), context.within(caller, body.timeoutMs()), quota)
                 .thenApply(results -> {
                     for (int i = 0; i < results.getResultsCount(); i++) {
                         response.topics().add(created(results.getResults(i), create.getTopics(i), image));
                     }
-                    return response;
+                    return response.setThrottleTimeMs(ThrottleTimes.millis(quota.throttleNanos()));
                 });
+    }
+
+    private MutationQuota quota(short strictVersion) {
+        var mode = request.version() >= strictVersion ? MutationQuota.Mode.REFUSE_TOPICS : MutationQuota.Mode.THROTTLE;
+        return context.security().quotas().mutations(caller, mode);
     }
 
     /** The request layer takes 0 for the default, where Kafka takes -1. */
@@ -202,10 +215,12 @@ public record TopicsHandler(KafkaContext context, KafkaRequest request, CallCont
                                 topic.topicId().equals(Uuid.ZERO_UUID)
                                         ? ByteString.EMPTY
                                         : Ids.bytes(TopicIds.of(topic.topicId()))));
+        MutationQuota quota = quota(STRICT_DELETE_TOPICS);
         return context.admin()
-                .deleteTopics(delete.build(), context.within(caller, body.timeoutMs()))
+                .deleteTopics(delete.build(), context.within(caller, body.timeoutMs()), quota)
                 .thenApply(results -> {
-                    var response = new DeleteTopicsResponseData();
+                    var response = new DeleteTopicsResponseData()
+                            .setThrottleTimeMs(ThrottleTimes.millis(quota.throttleNanos()));
                     for (DeleteTopicResult result : results.getResultsList()) {
                         ApiError error = KafkaErrors.ofEntry(result.getError());
                         boolean unnamed = result.getName().isEmpty() && request.version() >= TOPIC_ID_VERSION;
@@ -237,6 +252,7 @@ public record TopicsHandler(KafkaContext context, KafkaRequest request, CallCont
                         .addAllBrokerIds(assignments.get(i).brokerIds());
             }
         }
+        MutationQuota quota = quota(STRICT_CREATE_PARTITIONS);
         return Chunks.runChanges(
                         extend.getTopicsList(),
                         chunk -> context.admin()
@@ -245,9 +261,11 @@ public record TopicsHandler(KafkaContext context, KafkaRequest request, CallCont
                                                 .setValidateOnly(body.validateOnly())
                                                 .addAllTopics(chunk)
                                                 .build(),
-                                        context.within(caller, body.timeoutMs()))
+                                        context.within(caller, body.timeoutMs()),
+                                        quota)
                                 .thenApply(CreatePartitionsResponse::getResultsList))
                 .thenApply(results -> new CreatePartitionsResponseData()
+                        .setThrottleTimeMs(ThrottleTimes.millis(quota.throttleNanos()))
                         .setResults(results.stream()
                                 .map(result -> extended(result, unassigned.contains(result.getTopic())))
                                 .toList()));

@@ -1,9 +1,11 @@
 package io.flotilla.quorum.command.admin;
 
 import io.flotilla.model.delta.MetadataRecord.AclSet;
+import io.flotilla.model.delta.MetadataRecord.QuotaSet;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclFilter;
+import io.flotilla.model.security.QuotaKey;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.security.SecurityImage;
 import io.flotilla.model.wire.SecurityMessages;
@@ -11,6 +13,7 @@ import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.internal.v1.SecurityOperation;
 import io.flotilla.proto.internal.v1.SecurityResult;
 import io.flotilla.proto.v1.AclBinding;
+import io.flotilla.proto.v1.ClientQuota;
 import io.flotilla.quorum.command.decision.Draft;
 import java.util.List;
 import java.util.stream.Stream;
@@ -38,8 +41,7 @@ final class AlterSecurity {
                 .map(SecurityMessages::filter)
                 .toList();
         if (draft.image().featureLevel() < FeatureRange.KV && namesKeys(operation)) {
-            throw new IllegalArgumentException("an ACL for keys needs feature level " + FeatureRange.KV
-                    + "; upgrade all nodes, then raise the level");
+            throw needsLevel("an ACL for keys", FeatureRange.KV);
         }
         boolean keep =
                 operation.getKeepTransactionalIdAcls() && draft.image().featureLevel() >= FeatureRange.TRANSACTIONS;
@@ -65,6 +67,9 @@ final class AlterSecurity {
         deleted.forEach(acl -> draft.add(new AclSet(acl, false)));
         for (AclBinding message : operation.getCreateAclsList()) {
             Acl acl = SecurityMessages.acl(message);
+            if (acl.hasHostRange() && draft.image().featureLevel() < FeatureRange.ACL_HOST_RANGES) {
+                throw needsLevel("an ACL for a range of hosts", FeatureRange.ACL_HOST_RANGES);
+            }
             // A user who creates a copied ACL again takes it over, so that the mirror no longer revokes it.
             boolean takenOver =
                     source.isEmpty() && !security(draft).copiedFrom(acl).isEmpty();
@@ -73,13 +78,34 @@ final class AlterSecurity {
             }
         }
         operation.getCredentialsList().forEach(message -> draft.add(SecurityMessages.credential(message)));
-        operation.getQuotasList().forEach(message -> draft.add(SecurityMessages.quota(message)));
+        operation.getQuotasList().forEach(message -> draft.add(quota(draft, message)));
         checkCount("ACLs", security(draft).acls().size(), ACLS_MAX);
         checkCount("credentials", security(draft).credentials().size(), CREDENTIALS_MAX);
         checkCount("quotas", security(draft).quotas().size(), QUOTAS_MAX);
         SecurityResult.Builder result = SecurityResult.newBuilder();
         deleted.forEach(acl -> result.addDeletedAcls(SecurityMessages.toMessage(acl)));
         return new Administration.Result(AdministrativeResult.newBuilder().setAlterSecurity(result), deleted.size());
+    }
+
+    private static QuotaSet quota(Draft draft, ClientQuota message) {
+        if (draft.image().featureLevel() >= FeatureRange.EXTENDED_QUOTAS) {
+            return SecurityMessages.quota(message);
+        }
+        // Older voters reject the new keys, but ignore the new fields.
+        boolean ofAddress = QuotaKey.Type.named(message.getKey()) == QuotaKey.Type.CONNECTION_CREATION_RATE;
+        QuotaSet quota = SecurityMessages.quota(
+                ofAddress
+                        ? message
+                        : message.toBuilder().clearIp().clearFractionalValue().build());
+        if (quota.key().isExtended()) {
+            throw needsLevel("this " + message.getKey() + " quota", FeatureRange.EXTENDED_QUOTAS);
+        }
+        return quota;
+    }
+
+    private static IllegalArgumentException needsLevel(String subject, int level) {
+        return new IllegalArgumentException(
+                subject + " needs feature level " + level + "; upgrade all nodes, then raise the level");
     }
 
     private static boolean namesKeys(SecurityOperation operation) {

@@ -23,8 +23,9 @@ import io.flotilla.proto.v1.ClientQuota;
 import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import io.flotilla.quorum.command.decision.Draft;
+import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 /** ACL, credential and quota changes are atomic, idempotent and bounded. */
@@ -78,6 +79,38 @@ class AlterSecurityTest {
     }
 
     @Test
+    void hostRangesAndTheQuotasThatVersionOneRejectsNeedFeatureLevelSeventeen() {
+        var range = new Acl(new ResourcePattern(Resource.Type.TOPIC, false, "t"), "User:a", "10.0.0.0/8", READ, true);
+        List<SecurityOperation.Builder> operations = new ArrayList<>();
+        operations.add(SecurityOperation.newBuilder().addCreateAcls(SecurityMessages.toMessage(range)));
+        for (QuotaKey key : List.of(
+                new QuotaKey("a", "", QuotaKey.Type.REQUEST_PERCENTAGE),
+                new QuotaKey("", "a", QuotaKey.Type.CONTROLLER_MUTATION_RATE),
+                new QuotaKey(QuotaKey.NAMED_DEFAULT, "", MAX_CONNECTIONS),
+                QuotaKey.ofIp("192.0.2.1"))) {
+            operations.add(SecurityOperation.newBuilder().addQuotas(SecurityMessages.toMessage(key, Optional.of(1))));
+        }
+
+        for (var operation : operations) {
+            TestCluster.atLevel(16, 1).refused(ErrorCode.INVALID_REQUEST, command(operation));
+            TestCluster.atLevel(17, 1).accepted(command(operation));
+        }
+    }
+
+    @Test
+    void fieldsThatOlderVotersIgnoreChangeNoDecisionBelowFeatureLevelSeventeen() {
+        var quota =
+                ClientQuota.newBuilder().setUser("a").setKey("max_connections").setValue(1);
+        var operation = SecurityOperation.newBuilder()
+                .addQuotas(quota.setIp("192.0.2.1").setFractionalValue(0.5));
+
+        cluster.accepted(command(operation));
+
+        assertThat(cluster.image().security().quotas()).containsOnlyKeys(new QuotaKey("a", "", MAX_CONNECTIONS));
+        TestCluster.atLevel(17, 1).refused(ErrorCode.INVALID_REQUEST, command(operation));
+    }
+
+    @Test
     void oneInvalidEntryRejectsTheWholeRequest() {
         var zero = ClientQuota.newBuilder()
                 .setUser("alice")
@@ -116,7 +149,7 @@ class AlterSecurityTest {
     void aClusterAtItsLimitAcceptsNoFurtherQuota() {
         SecurityImage full = SecurityImage.EMPTY;
         for (int user = 0; user < AlterSecurity.QUOTAS_MAX; user++) {
-            full = full.withQuota(new QuotaKey("u" + user, "", MAX_CONNECTIONS), OptionalLong.of(1));
+            full = full.withQuota(new QuotaKey("u" + user, "", MAX_CONNECTIONS), Optional.of(1L));
         }
         var draft = new Draft(cluster.image().withSecurity(full));
         var quota = ClientQuota.newBuilder()

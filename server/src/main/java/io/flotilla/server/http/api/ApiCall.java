@@ -50,7 +50,7 @@ record ApiCall(
 
     /** Runs a step on a worker thread, unless the client has disconnected. */
     void execute(Runnable step) {
-        exchange.runOn(workers, step);
+        exchange.runOn(workers, () -> exchange.security().quotas().runTimed(caller, step));
     }
 
     /** Continues on a worker thread with the result, or responds with the failure. */

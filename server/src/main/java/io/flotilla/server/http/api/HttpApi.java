@@ -181,6 +181,7 @@ public final class HttpApi {
                                 "a " + method + " request takes no body; use query parameters, or POST to publish");
                     }
                     exchange.admit(caller);
+                    applyQuota(exchange, caller, QuotaKey.Type.REQUEST_PERCENTAGE);
                     if (UNDER_QUOTA.contains(path)) {
                         applyQuota(
                                 exchange,
@@ -189,15 +190,9 @@ public final class HttpApi {
                                         ? QuotaKey.Type.CONSUMER_BYTE_RATE
                                         : QuotaKey.Type.PRODUCER_BYTE_RATE);
                     }
-                    handler.accept(new ApiCall(
-                            exchange,
-                            resource,
-                            target.parameters(parameters),
-                            caller,
-                            memory,
-                            running,
-                            workers,
-                            clock));
+                    var call = new ApiCall(
+                            exchange, resource, target.parameters(parameters), caller, memory, running, workers, clock);
+                    exchange.security().quotas().runTimed(caller, () -> handler.accept(call));
                 }));
     }
 

@@ -44,7 +44,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -252,7 +251,7 @@ public final class Operator {
                 .addCredentials(SecurityMessages.toMessage(credential))
                 .addQuotas(SecurityMessages.toMessage(
                         new QuotaKey(name, "", QuotaKey.Type.MAX_CONNECTIONS),
-                        present ? OptionalLong.of(1) : OptionalLong.empty()));
+                        present ? Optional.of(1L) : Optional.empty()));
         administer(AdministrativeOperation.newBuilder()
                 .setAlterSecurity(present ? change.addCreateAcls(acl) : change.addDeleteFilters(acl)));
     }

@@ -120,6 +120,8 @@ public final class NoEarlyFormat implements Predicate {
             }
         });
         require(image.security().equals(SecurityImage.EMPTY) ? 0 : 7, "a user, an ACL or a quota", where);
+        image.security().quotas().keySet().forEach(key -> require(key.isExtended() ? 17 : 0, key.toString(), where));
+        image.security().acls().stream().forEach(acl -> require(acl.hasHostRange() ? 17 : 0, acl.host(), where));
         for (Map<String, String> configs : image.groupConfigs().values()) {
             configs.keySet().forEach(key -> require(key.equals(DeadLetterPrincipal.KEY) ? 15 : 11, key, where));
         }

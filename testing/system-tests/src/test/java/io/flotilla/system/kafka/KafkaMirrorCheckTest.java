@@ -58,7 +58,7 @@ class KafkaMirrorCheckTest {
             the source deletes those of expiring
             WARNING user alice: its password is not copied
             WARNING quota producer_byte_rate of {user=alice}: it is not copied
-            WARNING quota request_percentage of {user=alice}: it is not supported
+            WARNING quota request_percentage of {user=alice}: it is not copied
             WARNING broker config delegation.token.secret.key: delegation tokens are not supported
             WARNING broker config sasl.enabled.mechanisms=AWS_MSK_IAM: this mechanism is not supported
             WARNING ACLs: this cluster lacks 1 of the source's

@@ -17,6 +17,8 @@ import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.request.api.AuthorizedItems;
 import io.flotilla.broker.request.api.RevisionWaiter;
 import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.broker.request.security.ClientQuotas;
+import io.flotilla.broker.request.security.MutationQuota;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
@@ -98,6 +100,8 @@ import java.util.function.Supplier;
 public final class AdminApi {
     private final AdminOperations operations;
     private final Authorizer authorizer;
+    private final ClientQuotas quotas;
+    private final Supplier<MetadataImage> image;
     private final SecurityApi security;
     private final DeadLetterConfigs deadLetters;
     private final RetainingGroupChecks retainingGroups;
@@ -120,6 +124,7 @@ public final class AdminApi {
             Clock clock,
             ControlLoop loop,
             Authorizer authorizer,
+            ClientQuotas quotas,
             Function<String, CompletableFuture<Set<String>>> shareTopics,
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator,
             Optional<GenerationPorts> store) {
@@ -131,6 +136,8 @@ public final class AdminApi {
         this.generations = new GenerationChecks(revisions, image, clock, store);
         this.securityKeys = new SecurityKeyChecks(authorizer, image);
         this.authorizer = authorizer;
+        this.quotas = quotas;
+        this.image = image;
         this.security = new SecurityApi(operations, revisions, authorizer);
     }
 
@@ -139,11 +146,18 @@ public final class AdminApi {
     }
 
     public CompletableFuture<CreateTopicsResponse> createTopics(CreateTopicsRequest request, CallContext caller) {
-        var items = new AuthorizedItems<>(
+        return createTopics(request, caller, quotas.mutations(caller, MutationQuota.Mode.REFUSE_REQUEST));
+    }
+
+    public CompletableFuture<CreateTopicsResponse> createTopics(
+            CreateTopicsRequest request, CallContext caller, MutationQuota quota) {
+        var items = new PartitionMutations<>(
                 request.getTopicsList(),
                 topic -> checkCreation(topic.getName(), caller)
                         .or(() -> retainingGroups.check(topic, caller))
-                        .or(() -> tiering.check(topic.getConfigsMap())));
+                        .or(() -> tiering.check(topic.getConfigsMap())),
+                quota,
+                topic -> request.getValidateOnly() ? 0 : PartitionMutations.created(topic, image.get()));
         CompletableFuture<CreateTopicsResponse> allowed =
                 items.run(CreateTopicsResponse.getDefaultInstance(), entries -> {
                     var reduced = request.toBuilder()
@@ -160,6 +174,7 @@ public final class AdminApi {
                         .clearResults()
                         .addAllResults(items.merge(
                                 response.getResultsList(),
+                                CreateTopicResult::hasError,
                                 (topic, error) -> CreateTopicResult.newBuilder()
                                         .setName(topic.getName())
                                         .setError(Errors.toMessage(error))
@@ -168,7 +183,16 @@ public final class AdminApi {
     }
 
     public CompletableFuture<DeleteTopicsResponse> deleteTopics(DeleteTopicsRequest request, CallContext caller) {
-        var items = new AuthorizedItems<>(request.getTopicsList(), topic -> checkDeletion(topic, caller));
+        return deleteTopics(request, caller, quotas.mutations(caller, MutationQuota.Mode.REFUSE_REQUEST));
+    }
+
+    public CompletableFuture<DeleteTopicsResponse> deleteTopics(
+            DeleteTopicsRequest request, CallContext caller, MutationQuota quota) {
+        var items = new PartitionMutations<>(
+                request.getTopicsList(),
+                topic -> checkDeletion(topic, caller),
+                quota,
+                topic -> PartitionMutations.deleted(topic, image.get()));
         CompletableFuture<DeleteTopicsResponse> allowed =
                 items.run(DeleteTopicsResponse.getDefaultInstance(), entries -> {
                     var reduced = request.toBuilder()
@@ -183,6 +207,7 @@ public final class AdminApi {
                         .clearResults()
                         .addAllResults(items.merge(
                                 response.getResultsList(),
+                                DeleteTopicResult::hasError,
                                 (topic, error) -> DeleteTopicResult.newBuilder()
                                         .setName(topic.getName())
                                         .setId(topic.getId())
@@ -193,8 +218,16 @@ public final class AdminApi {
 
     public CompletableFuture<CreatePartitionsResponse> createPartitions(
             CreatePartitionsRequest request, CallContext caller) {
-        var items = new AuthorizedItems<>(
-                request.getTopicsList(), topic -> authorizer.check(caller, ALTER, Resource.topic(topic.getTopic())));
+        return createPartitions(request, caller, quotas.mutations(caller, MutationQuota.Mode.REFUSE_REQUEST));
+    }
+
+    public CompletableFuture<CreatePartitionsResponse> createPartitions(
+            CreatePartitionsRequest request, CallContext caller, MutationQuota quota) {
+        var items = new PartitionMutations<>(
+                request.getTopicsList(),
+                topic -> authorizer.check(caller, ALTER, Resource.topic(topic.getTopic())),
+                quota,
+                topic -> request.getValidateOnly() ? 0 : PartitionMutations.added(topic, image.get()));
         CompletableFuture<CreatePartitionsResponse> allowed =
                 items.run(CreatePartitionsResponse.getDefaultInstance(), entries -> {
                     var reduced = request.toBuilder()
@@ -209,6 +242,7 @@ public final class AdminApi {
                         .clearResults()
                         .addAllResults(items.merge(
                                 response.getResultsList(),
+                                CreatePartitionsResult::hasError,
                                 (topic, error) -> CreatePartitionsResult.newBuilder()
                                         .setTopic(topic.getTopic())
                                         .setError(Errors.toMessage(error))

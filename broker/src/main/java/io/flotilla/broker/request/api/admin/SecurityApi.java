@@ -36,7 +36,7 @@ import io.flotilla.proto.v1.DescribeUsersRequest;
 import io.flotilla.proto.v1.DescribeUsersResponse;
 import io.flotilla.proto.v1.UserAlteration;
 import java.util.List;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
@@ -167,10 +167,11 @@ public final class SecurityApi {
                 DESCRIBE_CONFIGS,
                 () -> revisions.read(request.getMinRevision(), caller, image -> {
                     var response = DescribeClientQuotasResponse.newBuilder();
-                    image.security()
-                            .quotas()
-                            .forEach((key, value) ->
-                                    response.addQuotas(SecurityMessages.toMessage(key, OptionalLong.of(value))));
+                    image.security().quotas().forEach((key, value) -> {
+                        if (request.getIncludeExtended() || !key.isExtended()) {
+                            response.addQuotas(SecurityMessages.toMessage(key, Optional.of(value)));
+                        }
+                    });
                     return response.build();
                 }));
     }

@@ -56,7 +56,8 @@ public final class AdminService {
                                         .addAllAcls(visible(
                                                 response.getAclsList(),
                                                 request.getFiltersList(),
-                                                request.getIncludeTransactionalIds()))
+                                                request.getIncludeTransactionalIds(),
+                                                request.getIncludeHostRanges()))
                                         .build()))
                 .unary(SecurityServiceGrpc.getAlterUsersMethod(), api::alterUsers)
                 .unary(SecurityServiceGrpc.getAlterClientQuotasMethod(), api::alterQuotas)
@@ -69,7 +70,8 @@ public final class AdminService {
                                         .addAllAcls(visible(
                                                 response.getAclsList(),
                                                 List.of(request.getFilter()),
-                                                request.getIncludeTransactionalIds()))
+                                                request.getIncludeTransactionalIds(),
+                                                request.getIncludeHostRanges()))
                                         .build()))
                 .cancellable(SecurityServiceGrpc.getDescribeUsersMethod(), api::describeUsers)
                 .cancellable(SecurityServiceGrpc.getDescribeClientQuotasMethod(), api::describeQuotas)
@@ -77,15 +79,19 @@ public final class AdminService {
     }
 
     /**
-     * Omits the ACLs whose resource type or operation older gRPC clients reject: those that have no effect, and those
-     * of transactional ids unless the request asks for them.
+     * Omits the ACLs whose fields older gRPC clients reject: those that have no effect, and those of transactional ids
+     * or host ranges unless the request asks for them.
      */
-    private static List<AclBinding> visible(List<AclBinding> acls, List<AclBinding> filters, boolean transactionalIds) {
+    private static List<AclBinding> visible(
+            List<AclBinding> acls, List<AclBinding> filters, boolean transactionalIds, boolean hostRanges) {
         boolean requested = transactionalIds
                 || filters.stream().map(SecurityMessages::filter).anyMatch(AclFilter::namesTransactionalIds);
         Predicate<AclFilter> omitted = requested ? AclFilter::isKafkaOnly : AclFilter::needsKafkaParity;
+        boolean ranges =
+                hostRanges || filters.stream().map(SecurityMessages::filter).anyMatch(AclFilter::namesHostRange);
         return acls.stream()
                 .filter(acl -> !omitted.test(SecurityMessages.filter(acl)))
+                .filter(acl -> ranges || !SecurityMessages.filter(acl).namesHostRange())
                 .toList();
     }
 

@@ -24,6 +24,7 @@ import io.flotilla.broker.request.api.admin.LogLevels;
 import io.flotilla.broker.request.api.admin.StaticBrokerConfig;
 import io.flotilla.broker.request.rpc.InProcessBroker;
 import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.model.delta.MetadataRecord.BrokerConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
@@ -104,6 +105,7 @@ public class AdminServiceTest {
                     loop,
                     loop,
                     Authorizer.DISABLED,
+                    new ClientQuotas(Optional::empty, loop),
                     group -> CompletableFuture.completedFuture(Set.of()),
                     request -> new CompletableFuture<>(),
                     Optional.empty()),
