@@ -1,16 +1,11 @@
 package io.flotilla.cli;
 
-import static io.flotilla.server.config.ServerKey.LOG_CLEANER_DELETE_RETENTION_MS;
-import static io.flotilla.server.config.ServerKey.LOG_MESSAGE_TIMESTAMP_TYPE;
-import static io.flotilla.server.config.ServerKey.LOG_RETENTION_MS;
-import static io.flotilla.server.config.ServerKey.LOG_SEGMENT_BYTES;
-import static io.flotilla.server.config.ServerKey.MIN_INSYNC_REPLICAS;
-
 import io.flotilla.client.AdminConfig;
 import io.flotilla.client.ConsumerConfig;
 import io.flotilla.client.ProducerConfig;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.ConfigDescriptions;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.ValidValues;
@@ -18,6 +13,7 @@ import io.flotilla.server.config.ServerKey;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -105,25 +101,8 @@ final class ConfigReference {
         String scope = BrokerConfigKey.validateKey(0, key.key()).isPresent()
                 ? "all brokers"
                 : perBrokerOnly ? "one broker" : "one or all";
-        String description = switch (key) {
-            case CORDONED_LOG_DIRS -> "`*` keeps new replicas off the broker";
-            case SAVED_THROTTLED_RATE -> "set by `flotilla brokers --throttle`, to restore the earlier rate";
-            case FOLLOWER_REPLICATION_THROTTLED_RATE -> "bytes/s that a broker fetches for all reassignments";
-            case REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND -> "bytes/s that a broker copies between directories";
-            case NUM_PARTITIONS, DEFAULT_REPLICATION_FACTOR -> "used when a topic is created without it";
-            case MIN_INSYNC_REPLICAS,
-                    MESSAGE_MAX_BYTES,
-                    COMPRESSION_TYPE,
-                    COMPRESSION_GZIP_LEVEL,
-                    COMPRESSION_LZ4_LEVEL,
-                    COMPRESSION_ZSTD_LEVEL,
-                    UNCLEAN_LEADER_ELECTION_ENABLE -> "inherited by every topic without an override";
-            case AUTO_BALANCE_ENABLE, AUTO_BALANCE_BROKER_TIMEOUT_MS, AUTO_BALANCE_MAX_MOVES ->
-                "see [automatic balancing](../operate/scaling.md#automatic-balancing)";
-            case MAX_PARTITIONS -> "partitions in the cluster";
-            case MAX_BROKER_PARTITIONS -> "replicas per broker; checked when partitions are created, added or moved";
-            default -> throw new IllegalArgumentException(key + " has no description");
-        };
+        String description =
+                ConfigDescriptions.of(key).orElseThrow(() -> new IllegalArgumentException(key + " has no description"));
         return List.of(code(key.key()), brokerDefault(key.key(), key.defaultValue()), scope, description);
     }
 
@@ -143,76 +122,12 @@ final class ConfigReference {
 
     private static List<String> topicRow(TopicConfigKey key) {
         String valid = describe(key.validValues());
-        TopicDoc doc = describe(key);
-        return List.of(code(key.key()), code(key.defaultValue()), valid, doc.serverKey(), doc.description());
-    }
-
-    private static TopicDoc describe(TopicConfigKey key) {
-        return switch (key) {
-            case DURABILITY ->
-                new TopicDoc(ServerKey.LOG_DURABILITY, "whether `acks=all` waits for fsync; fixed at creation");
-            case MIN_INSYNC_REPLICAS ->
-                new TopicDoc(MIN_INSYNC_REPLICAS, "smallest ISR for `acks=all`; capped by the replication factor");
-            case MAX_MESSAGE_BYTES -> new TopicDoc(ServerKey.MESSAGE_MAX_BYTES, "largest batch");
-            case UNCLEAN_LEADER_ELECTION_ENABLE ->
-                new TopicDoc(ServerKey.UNCLEAN_LEADER_ELECTION_ENABLE, "elect an incomplete replica as a last resort");
-            case MESSAGE_TIMESTAMP_TYPE ->
-                new TopicDoc(LOG_MESSAGE_TIMESTAMP_TYPE, "whether records carry the producer's or the leader's time");
-            case SEGMENT_BYTES ->
-                new TopicDoc(LOG_SEGMENT_BYTES, "a segment rolls before it exceeds this size, or 1 GiB");
-            case SEGMENT_MS -> new TopicDoc(ServerKey.LOG_ROLL_MS, "a segment rolls before its records span more time");
-            case RETENTION_MS -> new TopicDoc(LOG_RETENTION_MS, "age at which a segment is deleted; -1 for never");
-            case RETENTION_BYTES ->
-                new TopicDoc(ServerKey.LOG_RETENTION_BYTES, "size that deletion leaves; negative for no limit");
-            case FILE_DELETE_DELAY_MS ->
-                new TopicDoc(ServerKey.LOG_SEGMENT_DELETE_DELAY_MS, "how long deleted files stay, up to 24 days");
-            case CLEANUP_POLICY -> new TopicDoc(ServerKey.LOG_CLEANUP_POLICY, "retention, compaction, both or neither");
-            case MIN_CLEANABLE_DIRTY_RATIO ->
-                new TopicDoc(ServerKey.LOG_CLEANER_MIN_CLEANABLE_RATIO, "uncompacted share that triggers compaction");
-            case MIN_COMPACTION_LAG_MS ->
-                new TopicDoc(
-                        ServerKey.LOG_CLEANER_MIN_COMPACTION_LAG_MS,
-                        "how long a record is safe from compaction; at most `max.compaction.lag.ms`");
-            case MAX_COMPACTION_LAG_MS ->
-                new TopicDoc(
-                        ServerKey.LOG_CLEANER_MAX_COMPACTION_LAG_MS,
-                        "age that forces compaction, also of an idle partition");
-            case DELETE_RETENTION_MS ->
-                new TopicDoc(LOG_CLEANER_DELETE_RETENTION_MS, "how long a tombstone stays after its first compaction");
-            case MESSAGE_TIMESTAMP_BEFORE_MAX_MS -> timestampBound(key, "in the past");
-            case MESSAGE_TIMESTAMP_AFTER_MAX_MS -> timestampBound(key, "in the future");
-            case MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS -> timestampBound(key, "off, where those two are unlimited");
-            case ADD_REPLICAS_ON_UNCORDON -> new TopicDoc("", "set if a cordon lowered the default replication factor");
-            case TRASH_RETENTION_MS -> new TopicDoc(ServerKey.LOG_TRASH_RETENTION_MS, "time in the trash; 0 for none");
-            case BACKUP_ENABLE -> new TopicDoc("", "whether checkpoints save the topic's records");
-            case RETENTION_SHARE_GROUPS -> new TopicDoc("", "share groups whose unfinished records are kept");
-            case PARTITION_MAX_BYTES -> new TopicDoc("", "size at which writes are rejected; -1 for no limit");
-            case ERRORS_DEADLETTERQUEUE_GROUP_ENABLE ->
-                new TopicDoc("", "whether share groups may write dead letters to the topic");
-            case FLUSH_MESSAGES, FLUSH_MS ->
-                new TopicDoc("", "no effect: a `synced` topic fsyncs every batch; refused on a `replicated` topic");
-            case COMPRESSION_TYPE ->
-                new TopicDoc(ServerKey.COMPRESSION_TYPE, "[codec of stored batches](records.md#compression)");
-            case COMPRESSION_GZIP_LEVEL, COMPRESSION_LZ4_LEVEL, COMPRESSION_ZSTD_LEVEL ->
-                new TopicDoc(ServerKey.valueOf(key.name()), "level for recompression");
-            case INDEX_INTERVAL_BYTES, SEGMENT_INDEX_BYTES, SEGMENT_JITTER_MS, PREALLOCATE ->
-                new TopicDoc("", "no effect: tunes Kafka's storage format");
-            case LEADER_REPLICATION_THROTTLED_REPLICAS, FOLLOWER_REPLICATION_THROTTLED_REPLICAS ->
-                new TopicDoc("", "no effect: the follower's throttle applies to every reassignment");
-            case REMOTE_STORAGE_ENABLE -> new TopicDoc("", "tiers the topic, which must not be compacted");
-            case REMOTE_LOG_COPY_DISABLE -> new TopicDoc("", "stops uploads, and keeps the remote records");
-            case REMOTE_LOG_DELETE_ON_DISABLE -> new TopicDoc("", "must be true to disable tiering");
-            case LOCAL_RETENTION_MS -> localRetention(ServerKey.LOG_LOCAL_RETENTION_MS, "retention.ms");
-            case LOCAL_RETENTION_BYTES -> localRetention(ServerKey.LOG_LOCAL_RETENTION_BYTES, "retention.bytes");
-        };
-    }
-
-    private static TopicDoc timestampBound(TopicConfigKey key, String where) {
-        return new TopicDoc(ServerKey.valueOf("LOG_" + key.name()), "how far a timestamp may be " + where);
-    }
-
-    private static TopicDoc localRetention(ServerKey serverKey, String fallback) {
-        return new TopicDoc(serverKey, "retention of uploaded records on disk; -2 for " + code(fallback));
+        String serverKey = Stream.of(BrokerConfigKey.values())
+                .filter(other -> other.topicKey().equals(Optional.of(key))
+                        || (other == BrokerConfigKey.LOG_DURABILITY && key == TopicConfigKey.DURABILITY))
+                .map(other -> code(other.key()))
+                .collect(Collectors.joining());
+        return List.of(code(key.key()), code(key.defaultValue()), valid, serverKey, ConfigDescriptions.of(key));
     }
 
     private static Stream<List<String>> clientRows() {
@@ -235,11 +150,5 @@ final class ConfigReference {
 
     private static String code(String value) {
         return value.isEmpty() ? "unset" : "`" + value + "`";
-    }
-
-    private record TopicDoc(String serverKey, String description) {
-        TopicDoc(ServerKey serverKey, String description) {
-            this(code(serverKey.key()), description);
-        }
     }
 }

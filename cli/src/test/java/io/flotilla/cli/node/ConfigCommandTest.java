@@ -111,7 +111,7 @@ class ConfigCommandTest {
                 node.id=one
                 num.partition=3
                 listeners=CLIENT://a:1,INTERNAL://a:1
-                broker.heartbeat.interval.ms=2000
+                broker.heartbeat.interval.ms=9000
                 controller.quorum.voters=a
                 controller.quorum.bootstrap.servers=a
                 """;

@@ -34,6 +34,7 @@ final class DeferrableCommands {
             BrokerConfigKey.SAVED_THROTTLED_RATE.key(),
             BrokerConfigKey.CORDONED_LOG_DIRS.key(),
             BrokerConfigKey.FOLLOWER_REPLICATION_THROTTLED_RATE.key(),
+            BrokerConfigKey.LEADER_REPLICATION_THROTTLED_RATE.key(),
             BrokerConfigKey.REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND.key());
 
     private DeferrableCommands() {}

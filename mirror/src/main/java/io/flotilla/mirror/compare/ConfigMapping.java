@@ -112,6 +112,9 @@ public final class ConfigMapping {
     }
 
     private static boolean isGroupOverride(ConfigEntry entry) {
+        if (GroupConfigKey.named(entry.name()).filter(GroupConfigKey::isHidden).isPresent()) {
+            return false; // it has no effect, and a lower feature level would reject it
+        }
         return entry.source() == ConfigEntry.ConfigSource.DYNAMIC_GROUP_CONFIG
                 || OTHER_GROUP_DEFAULTS.stream()
                         .anyMatch(key -> key.key().equals(entry.name())

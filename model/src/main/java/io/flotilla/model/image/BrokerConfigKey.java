@@ -21,7 +21,10 @@ public enum BrokerConfigKey {
                     "* for all directories of the broker, or empty for none",
                     List.of("", "*")::contains)),
     FOLLOWER_REPLICATION_THROTTLED_RATE(
-            "follower.replication.throttled.rate", Long.toString(Long.MAX_VALUE), Scope.ANY, ValidValues.longsFrom(1)),
+            "follower.replication.throttled.rate", Long.toString(Long.MAX_VALUE), Scope.ANY, ValidValues.longsFrom(0)),
+    /** Stored for Kafka's tools, which set it together with the follower's rate. It has no effect. */
+    LEADER_REPLICATION_THROTTLED_RATE(
+            "leader.replication.throttled.rate", Long.toString(Long.MAX_VALUE), Scope.ANY, ValidValues.longsFrom(0)),
     /** Only {@code flotilla brokers --throttle} reads it. */
     SAVED_THROTTLED_RATE(
             "follower.replication.throttled.rate.saved",
@@ -35,11 +38,12 @@ public enum BrokerConfigKey {
             "replica.alter.log.dirs.io.max.bytes.per.second",
             Long.toString(Long.MAX_VALUE),
             Scope.ANY,
-            ValidValues.longsFrom(1)),
+            ValidValues.longsFrom(0)),
     NUM_PARTITIONS("num.partitions", "1", Scope.ALL, ValidValues.ints(1, 10_000)),
     DEFAULT_REPLICATION_FACTOR("default.replication.factor", "0", Scope.ALL, ValidValues.ints(0, Short.MAX_VALUE)),
-    MIN_INSYNC_REPLICAS("min.insync.replicas", "2", Scope.ALL, ValidValues.ints(1, Short.MAX_VALUE)),
-    MESSAGE_MAX_BYTES("message.max.bytes", "1048588", Scope.LEADER, ValidValues.intsFrom(1024)),
+    MIN_INSYNC_REPLICAS("min.insync.replicas", "2", Scope.ALL, ValidValues.intsFrom(1)),
+    MESSAGE_MAX_BYTES("message.max.bytes", "1048588", Scope.LEADER, ValidValues.intsFrom(0)),
+    MAX_DECOMPRESSED_MESSAGE_BYTES("max.decompressed.message.bytes", TopicConfigKey.MAX_DECOMPRESSED_MESSAGE_BYTES),
     COMPRESSION_TYPE(TopicConfigKey.COMPRESSION_TYPE),
     COMPRESSION_GZIP_LEVEL(TopicConfigKey.COMPRESSION_GZIP_LEVEL),
     COMPRESSION_LZ4_LEVEL(TopicConfigKey.COMPRESSION_LZ4_LEVEL),
@@ -78,8 +82,8 @@ public enum BrokerConfigKey {
             "log.cleaner.io.max.bytes.per.second",
             new ValidValues(ConfigType.DOUBLE, "a number of at least 1", value -> Double.parseDouble(value) >= 1)),
     LOG_CLEANER_DEDUPE_BUFFER_SIZE("log.cleaner.dedupe.buffer.size", ValidValues.longsFrom(1 << 20)),
-    LOG_CLEANER_BACKOFF_MS("log.cleaner.backoff.ms", ValidValues.between(ConfigType.LONG, 1, Integer.MAX_VALUE)),
-    PRODUCER_ID_EXPIRATION_MS("producer.id.expiration.ms", "86400000", Scope.SERVER, ValidValues.longsFrom(1_000)),
+    LOG_CLEANER_BACKOFF_MS("log.cleaner.backoff.ms", ValidValues.longsFrom(0)),
+    PRODUCER_ID_EXPIRATION_MS("producer.id.expiration.ms", "86400000", Scope.SERVER, ValidValues.longsFrom(1)),
     BACKUP_RETENTION_MS(
             "backup.retention.ms", "86400000", Scope.SERVER, ValidValues.between(ConfigType.LONG, 0, 1L << 42)),
     MAX_CONNECTIONS("max.connections", ValidValues.intsFrom(0)),
@@ -94,7 +98,7 @@ public enum BrokerConfigKey {
     LOG_DURABILITY("log.durability", "synced", Scope.CONTROLLERS, ValidValues.oneOf("synced", "replicated")),
     AUTO_LEADER_REBALANCE_ENABLE("auto.leader.rebalance.enable", "true", Scope.CONTROLLERS, ValidValues.BOOLEAN),
     LEADER_IMBALANCE_CHECK_INTERVAL_SECONDS(
-            "leader.imbalance.check.interval.seconds", "300", Scope.CONTROLLERS, ValidValues.ints(1, 86_400)),
+            "leader.imbalance.check.interval.seconds", "300", Scope.CONTROLLERS, ValidValues.intsFrom(1)),
     LEADER_IMBALANCE_PER_BROKER_PERCENTAGE(
             "leader.imbalance.per.broker.percentage", "10", Scope.CONTROLLERS, ValidValues.ints(0, 100)),
     AUTO_CREATE_TOPICS_ENABLE("auto.create.topics.enable", "true", Scope.BROKERS, ValidValues.BOOLEAN),
@@ -122,20 +126,25 @@ public enum BrokerConfigKey {
     OFFSETS_TOPIC_REPLICATION_FACTOR("offsets.topic.replication.factor", 0, 0, Short.MAX_VALUE),
     OFFSETS_RETENTION_MINUTES("offsets.retention.minutes", 10_080, 1, Integer.MAX_VALUE),
     OFFSET_METADATA_MAX_BYTES("offset.metadata.max.bytes", 4_096, 0, 65_536),
-    GROUP_INITIAL_REBALANCE_DELAY_MS("group.initial.rebalance.delay.ms", 200, 0, 60_000),
+    GROUP_INITIAL_REBALANCE_DELAY_MS("group.initial.rebalance.delay.ms", 200, 0, Integer.MAX_VALUE),
     GROUP_CONSUMER_SESSION_TIMEOUT_MS("group.consumer.session.timeout.ms", 10_000, 1, Integer.MAX_VALUE),
     GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS("group.consumer.min.session.timeout.ms", 6_000, 1, Integer.MAX_VALUE),
     GROUP_CONSUMER_MAX_SESSION_TIMEOUT_MS("group.consumer.max.session.timeout.ms", 60_000, 1, Integer.MAX_VALUE),
     GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS("group.consumer.heartbeat.interval.ms", 3_000, 1, Integer.MAX_VALUE),
     GROUP_CONSUMER_MAX_SIZE("group.consumer.max.size", Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
-    GROUP_MIN_SESSION_TIMEOUT_MS("group.min.session.timeout.ms", 6_000, 1, Integer.MAX_VALUE),
-    GROUP_MAX_SESSION_TIMEOUT_MS("group.max.session.timeout.ms", 1_800_000, 1, Integer.MAX_VALUE),
+    GROUP_MIN_SESSION_TIMEOUT_MS("group.min.session.timeout.ms", 6_000, 0, Integer.MAX_VALUE),
+    GROUP_MAX_SESSION_TIMEOUT_MS("group.max.session.timeout.ms", 1_800_000, 0, Integer.MAX_VALUE),
     GROUP_MAX_SIZE("group.max.size", Integer.MAX_VALUE, 1, Integer.MAX_VALUE),
     GROUP_SHARE_RECORD_LOCK_DURATION_MS(GroupConfigKey.SHARE_RECORD_LOCK_DURATION_MS),
     GROUP_SHARE_PARTITION_MAX_RECORD_LOCKS(GroupConfigKey.SHARE_PARTITION_MAX_RECORD_LOCKS),
     GROUP_SHARE_DELIVERY_COUNT_LIMIT(GroupConfigKey.SHARE_DELIVERY_COUNT_LIMIT),
     GROUP_SHARE_SESSION_TIMEOUT_MS(GroupConfigKey.SHARE_SESSION_TIMEOUT_MS),
     GROUP_SHARE_HEARTBEAT_INTERVAL_MS(GroupConfigKey.SHARE_HEARTBEAT_INTERVAL_MS),
+    ERRORS_DEADLETTERQUEUE_AUTO_CREATE_TOPICS_ENABLE(
+            "errors.deadletterqueue.auto.create.topics.enable", "false", Scope.BROKERS, ValidValues.BOOLEAN),
+    /** Kafka's default is "dlq.", which the dead-letter topics of queues do not have. */
+    ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX(
+            "errors.deadletterqueue.topic.name.prefix", "", Scope.BROKERS, ValidValues.ANY_TEXT),
     TRANSACTION_STATE_LOG_NUM_PARTITIONS(
             "transaction.state.log.num.partitions", 50, 1, TransactionalProducerIds.PARTITIONS_MAX),
     TRANSACTION_STATE_LOG_REPLICATION_FACTOR("transaction.state.log.replication.factor", 0, 0, Short.MAX_VALUE),
@@ -251,6 +260,7 @@ public enum BrokerConfigKey {
             case BACKUP_RETENTION_MS -> FeatureRange.CHECKPOINT_PINS;
             case LOG_MESSAGE_TIMESTAMP_DIFFERENCE_MAX_MS -> FeatureRange.TIMESTAMP_DIFFERENCE;
             case LOG_TRASH_RETENTION_MS -> FeatureRange.TRASH;
+            case LEADER_REPLICATION_THROTTLED_RATE, MAX_DECOMPRESSED_MESSAGE_BYTES -> FeatureRange.KAFKA_CONFIGS;
             case MAX_PARTITIONS -> FeatureRange.REGISTERED_HEAP;
             case SAVED_THROTTLED_RATE -> FeatureRange.SAVED_THROTTLE;
             case COMPRESSION_TYPE, COMPRESSION_GZIP_LEVEL, COMPRESSION_LZ4_LEVEL, COMPRESSION_ZSTD_LEVEL ->
@@ -299,6 +309,11 @@ public enum BrokerConfigKey {
     /** Whether the metadata stores one value of the key for the cluster, from feature level 17. */
     public boolean isClusterKey() {
         return owner() != Owner.NODE;
+    }
+
+    /** Whether the key limits the rate at which replicas are copied. */
+    public boolean isThrottle() {
+        return scope == Scope.ANY;
     }
 
     /** Whether the key decides who a client is, or what it may do. */
@@ -370,9 +385,25 @@ public enum BrokerConfigKey {
     /** Validates the value of a known key, and returns the error message if it is invalid. */
     public static Optional<String> validateValue(int featureLevel, String key, String value) {
         return named(key)
-                .flatMap(known -> known.validValues.validate(key, value))
-                .or(() -> TopicConfigKey.allowsLargeBatches(key, value)
-                        ? TopicConfigKey.needsLevel(key + "=" + value, FeatureRange.LARGE_BATCHES, featureLevel)
-                        : Optional.empty());
+                .flatMap(known -> known.validValues
+                        .validate(key, value)
+                        .or(() -> TopicConfigKey.needsLevel(key + "=" + value, known.levelOf(value), featureLevel)));
+    }
+
+    /** Older voters reject a valid value below this level, and commands in old logs must replay unchanged. */
+    private int levelOf(String value) {
+        if (TopicConfigKey.allowsLargeBatches(key, value)) {
+            return FeatureRange.LARGE_BATCHES;
+        }
+        ValidValues before = switch (this) {
+            case FOLLOWER_REPLICATION_THROTTLED_RATE, REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND ->
+                ValidValues.longsFrom(1);
+            case MIN_INSYNC_REPLICAS -> ValidValues.ints(1, Short.MAX_VALUE);
+            case MESSAGE_MAX_BYTES -> ValidValues.intsFrom(1_024);
+            case LOG_CLEANER_BACKOFF_MS -> ValidValues.intsFrom(1);
+            case PRODUCER_ID_EXPIRATION_MS -> ValidValues.longsFrom(1_000);
+            default -> validValues;
+        };
+        return before.contains(value) ? 0 : FeatureRange.KAFKA_CONFIGS;
     }
 }

@@ -179,6 +179,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: the host of an ACL can be a range. */
     public static final int ACL_HOST_RANGES = 17;
 
+    /** From this level on: the configs that Kafka 4.4 added, those that were dropped before, and Kafka's ranges. */
+    public static final int KAFKA_CONFIGS = 17;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

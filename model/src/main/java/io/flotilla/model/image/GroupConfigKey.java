@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * The group configs: Flotilla's own, and all of Kafka 4.3's. Some of those are stored but have no effect. Controller
- * decisions depend on the keys and ranges, so a change needs a feature level.
+ * The group configs: Flotilla's own, and Kafka 4.4's except the newer keys of streams groups. Some are stored but have
+ * no effect. Controller decisions depend on the keys and ranges, so a change needs a feature level.
  */
 @SuppressWarnings("ImmutableEnumChecker") // the predicates of ValidValues are stateless
 public enum GroupConfigKey {
@@ -101,12 +101,18 @@ public enum GroupConfigKey {
             "consumer.assignment.interval.ms", "1000", intsFrom(0), "no effect: tunes Kafka's coordinator"),
     SHARE_ASSIGNMENT_INTERVAL_MS(
             "share.assignment.interval.ms", "1000", intsFrom(0), "no effect: every member gets all partitions"),
+    CONSUMER_ASSIGNOR_OFFLOAD_ENABLE("consumer.assignor.offload.enable", "true", BOOLEAN, Values.NO_OFFLOAD),
+    SHARE_ASSIGNOR_OFFLOAD_ENABLE("share.assignor.offload.enable", "true", BOOLEAN, Values.NO_OFFLOAD),
     STREAMS_SESSION_TIMEOUT_MS("streams.session.timeout.ms", "45000", intsFrom(1), Values.NO_STREAMS_GROUPS),
     STREAMS_HEARTBEAT_INTERVAL_MS("streams.heartbeat.interval.ms", "5000", intsFrom(1), Values.NO_STREAMS_GROUPS),
     STREAMS_NUM_STANDBY_REPLICAS("streams.num.standby.replicas", "0", intsFrom(0), Values.NO_STREAMS_GROUPS),
     STREAMS_INITIAL_REBALANCE_DELAY_MS(
             "streams.initial.rebalance.delay.ms", "3000", intsFrom(0), Values.NO_STREAMS_GROUPS),
     STREAMS_ASSIGNMENT_INTERVAL_MS("streams.assignment.interval.ms", "1000", intsFrom(0), Values.NO_STREAMS_GROUPS);
+
+    /** Why a config of streams groups is refused. */
+    public static final String NO_STREAMS_PROTOCOL = "Flotilla does not have Kafka Streams' own group protocol"
+            + " (group.protocol=streams); Streams works with its default, group.protocol=classic";
 
     /** The most groups that may have configs. */
     public static final int GROUPS_MAX = 10_000;
@@ -142,6 +148,16 @@ public enum GroupConfigKey {
         return documentation;
     }
 
+    /** Whether DescribeConfigs leaves the key out unless a group sets it, as Kafka does with its internal keys. */
+    public boolean isHidden() {
+        return this == CONSUMER_ASSIGNOR_OFFLOAD_ENABLE || this == SHARE_ASSIGNOR_OFFLOAD_ENABLE;
+    }
+
+    /** The lowest feature level at which the key can be set. */
+    public int featureLevel() {
+        return isHidden() ? FeatureRange.KAFKA_CONFIGS : FeatureRange.SHARE_GROUPS;
+    }
+
     /** The value set in {@code configs}, else the default. */
     public String valueIn(Map<String, String> configs) {
         return configs.getOrDefault(key, defaultValue);
@@ -169,6 +185,9 @@ public enum GroupConfigKey {
     /** Returns an error message if the key is unknown or the value is invalid. An empty Optional deletes the key. */
     public static Optional<String> validate(String key, Optional<String> value) {
         Optional<GroupConfigKey> known = named(key);
+        if (known.isEmpty() && key.startsWith("streams.")) {
+            return Optional.of("group config '" + key + "' is not supported: " + NO_STREAMS_PROTOCOL);
+        }
         if (known.isEmpty()) {
             return Optional.of("unknown group config '" + key + "'; the configs that have an effect: "
                     + Arrays.stream(values())
@@ -177,6 +196,13 @@ public enum GroupConfigKey {
                             .collect(Collectors.joining(", ")));
         }
         return value.flatMap(text -> known.get().validValues.validate(key, text));
+    }
+
+    /** As {@link #validate(String, Optional)}, and checks that the feature level has the key. */
+    public static Optional<String> validate(int featureLevel, String key, Optional<String> value) {
+        return validate(key, value)
+                .or(() -> named(key)
+                        .flatMap(known -> TopicConfigKey.needsLevel(key, known.featureLevel(), featureLevel)));
     }
 
     /** Returns an error message if members would time out between two heartbeats. Ignores invalid values. */
@@ -199,6 +225,7 @@ public enum GroupConfigKey {
     }
 
     private static final class Values {
+        static final String NO_OFFLOAD = "no effect: tunes the threads of Kafka's coordinator";
         static final String NO_STREAMS_GROUPS = "no effect: Kafka Streams uses the classic protocol";
         static final ValidValues OFFSET_RESETS = new ValidValues(
                 ConfigType.STRING,

@@ -22,6 +22,7 @@ import java.util.OptionalLong;
  * @param retainingGroups the share groups whose unfinished records are kept
  * @param partitionBytesMax a partition of this size rejects records; Long.MAX_VALUE for no limit
  * @param trashRetentionMs how long removed records stay in the trash
+ * @param recordBytesMax the largest decompressed record of a compressed batch
  * @param followsSource a mirror copies the log, so its source applies the retention and the size limit
  */
 public record LogSettings(
@@ -38,9 +39,16 @@ public record LogSettings(
         List<String> retainingGroups,
         long partitionBytesMax,
         long trashRetentionMs,
+        int recordBytesMax,
         boolean followsSource) {
     /** Largest segment: 1 GiB, well below the 2 GiB limit of protobuf parsers. */
     public static final int SEGMENT_BYTES_MAX = 1 << 30;
+
+    /** Kafka's default and greatest value of max.decompressed.message.bytes. */
+    public static final int RECORD_BYTES_UNLIMITED = Integer.MAX_VALUE - 8;
+
+    /** Each segment takes heap and files, so internal.segment.bytes is raised to this. */
+    private static final int SEGMENT_BYTES_MIN = 1 << 10;
 
     /** No overrides. */
     public static final LogSettings NONE = of(Map.of());
@@ -51,7 +59,10 @@ public record LogSettings(
     }
 
     static LogSettings of(Map<String, String> configs, boolean followsSource) {
-        OptionalLong bytes = number(configs, TopicConfigKey.SEGMENT_BYTES);
+        OptionalLong internal = number(configs, TopicConfigKey.INTERNAL_SEGMENT_BYTES);
+        OptionalLong bytes = internal.isPresent()
+                ? clamp(internal, SEGMENT_BYTES_MIN, SEGMENT_BYTES_MAX)
+                : number(configs, TopicConfigKey.SEGMENT_BYTES);
         long bytesMax = number(configs, TopicConfigKey.PARTITION_MAX_BYTES).orElse(-1);
         return new LogSettings(
                 bytes.isPresent()
@@ -69,6 +80,7 @@ public record LogSettings(
                 Queues.retainingGroups(configs),
                 bytesMax < 0 ? Long.MAX_VALUE : bytesMax,
                 number(configs, TopicConfigKey.TRASH_RETENTION_MS).orElse(0),
+                Integer.parseInt(TopicConfigKey.MAX_DECOMPRESSED_MESSAGE_BYTES.valueIn(configs)),
                 followsSource);
     }
 

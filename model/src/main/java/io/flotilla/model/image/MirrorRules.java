@@ -135,6 +135,7 @@ public final class MirrorRules {
                     UNCLEAN_LEADER_ELECTION_ENABLE,
                     ADD_REPLICAS_ON_UNCORDON,
                     BACKUP_ENABLE,
+                    INTERNAL_SEGMENT_BYTES,
                     TRASH_RETENTION_MS -> false;
             default -> key.hasEffect() && !key.isTiering();
         };

@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The topic configs: {@code durability}, {@code add.replicas.on.uncordon}, {@code backup.enable}, the dead-letter
- * opt-in of KIP-1191, and all of Kafka 4.3's. Some of those are stored but have no effect.
+ * The topic configs: {@code durability}, {@code add.replicas.on.uncordon}, {@code backup.enable}, and all of Kafka
+ * 4.4's. Some of those are stored but have no effect.
  */
 @SuppressWarnings("ImmutableEnumChecker") // the predicates of ValidValues are stateless
 public enum TopicConfigKey {
@@ -54,6 +54,12 @@ public enum TopicConfigKey {
     COMPRESSION_GZIP_LEVEL("compression.gzip.level", "-1", Values.GZIP_LEVELS, FeatureRange.KAFKA_PARITY),
     COMPRESSION_LZ4_LEVEL("compression.lz4.level", "9", ints(1, 17), FeatureRange.KAFKA_PARITY),
     COMPRESSION_ZSTD_LEVEL("compression.zstd.level", "3", ints(-131_072, 22), FeatureRange.KAFKA_PARITY),
+    MAX_DECOMPRESSED_MESSAGE_BYTES(
+            "max.decompressed.message.bytes",
+            Integer.toString(LogSettings.RECORD_BYTES_UNLIMITED),
+            ints(1, LogSettings.RECORD_BYTES_UNLIMITED),
+            FeatureRange.KAFKA_CONFIGS),
+    INTERNAL_SEGMENT_BYTES("internal.segment.bytes", "", intsFrom(Integer.MIN_VALUE), FeatureRange.KAFKA_CONFIGS),
     // The following keys have no effect.
     FLUSH_MESSAGES("flush.messages", Values.UNLIMITED, longsFrom(1), FeatureRange.KAFKA_PARITY),
     FLUSH_MS("flush.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.KAFKA_PARITY),
@@ -65,6 +71,11 @@ public enum TopicConfigKey {
             "leader.replication.throttled.replicas", "", Values.REPLICAS, FeatureRange.KAFKA_PARITY),
     FOLLOWER_REPLICATION_THROTTLED_REPLICAS(
             "follower.replication.throttled.replicas", "", Values.REPLICAS, FeatureRange.KAFKA_PARITY),
+    REMOTE_COPY_LAG_MS("remote.copy.lag.ms", "0", longsFrom(-1), FeatureRange.KAFKA_CONFIGS),
+    REMOTE_COPY_LAG_BYTES("remote.copy.lag.bytes", "-1", longsFrom(-1), FeatureRange.KAFKA_CONFIGS),
+    /** Kafka 4.0 removed this key and the next, but older definitions of topics have them. */
+    MESSAGE_FORMAT_VERSION("message.format.version", "", ValidValues.ANY_TEXT, FeatureRange.KAFKA_CONFIGS),
+    MESSAGE_DOWNCONVERSION_ENABLE("message.downconversion.enable", "", BOOLEAN, FeatureRange.KAFKA_CONFIGS),
     // The keys of tiering.
     REMOTE_STORAGE_ENABLE("remote.storage.enable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
     REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
@@ -110,6 +121,13 @@ public enum TopicConfigKey {
         return compareTo(FLUSH_MESSAGES) < 0 || isTiering();
     }
 
+    /** Whether DescribeConfigs leaves the key out unless a topic sets it, as Kafka does with its internal keys. */
+    public boolean isHidden() {
+        return this == INTERNAL_SEGMENT_BYTES
+                || this == MESSAGE_FORMAT_VERSION
+                || this == MESSAGE_DOWNCONVERSION_ENABLE;
+    }
+
     /** Whether this is {@code remote.storage.enable}, or has an effect only with it. */
     public boolean isTiering() {
         return compareTo(REMOTE_STORAGE_ENABLE) >= 0;
@@ -135,7 +153,7 @@ public enum TopicConfigKey {
         if (known.isEmpty()) {
             return Optional.of("unknown topic config '" + key + "'; the configs that have an effect: "
                     + Arrays.stream(values())
-                            .filter(TopicConfigKey::hasEffect)
+                            .filter(other -> other.hasEffect() && !other.isHidden())
                             .map(TopicConfigKey::key)
                             .collect(Collectors.joining(", ")));
         }

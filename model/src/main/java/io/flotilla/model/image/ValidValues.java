@@ -17,6 +17,8 @@ public record ValidValues(ConfigType type, String description, Predicate<String>
     static final ValidValues NOT_BLANK =
             new ValidValues(ConfigType.STRING, "a text that is not empty", value -> !value.isBlank());
 
+    static final ValidValues ANY_TEXT = new ValidValues(ConfigType.STRING, "any text", value -> true);
+
     static ValidValues oneOf(String... values) {
         return new ValidValues(ConfigType.STRING, "one of " + String.join(", ", values), List.of(values)::contains);
     }

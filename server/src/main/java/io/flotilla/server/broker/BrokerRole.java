@@ -25,6 +25,7 @@ import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
+import io.flotilla.server.config.DescribedKeys;
 import io.flotilla.server.config.Groups;
 import io.flotilla.server.config.KafkaConfig;
 import io.flotilla.server.config.NodeConfig;
@@ -289,7 +290,7 @@ public final class BrokerRole implements AutoCloseable {
                         config.recompressFetches(),
                         config.fetchBytesMax(),
                         () -> base.settings().kafka().autoCreateTopics(),
-                        KafkaConfig.configTypes()),
+                        DescribedKeys.of(base.config)),
                 services.clientPath,
                 new KafkaContext.Apis(
                         services.ids,

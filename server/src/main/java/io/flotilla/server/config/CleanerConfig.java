@@ -1,5 +1,6 @@
 package io.flotilla.server.config;
 
+import com.google.common.primitives.Ints;
 import io.flotilla.model.image.BrokerConfigKey;
 import java.util.Optional;
 import java.util.function.Function;
@@ -35,7 +36,7 @@ public record CleanerConfig(int threads, double bytesPerSecond, long keyBytes, i
                                 Long.parseLong(bytes), Runtime.getRuntime().maxMemory() / 4))
                         .orElse(keyBytes),
                 dynamic.apply(BrokerConfigKey.LOG_CLEANER_BACKOFF_MS)
-                        .map(Integer::valueOf)
+                        .map(ms -> Math.max(1, Ints.saturatedCast(Long.parseLong(ms))))
                         .orElse(backoffMs));
     }
 }

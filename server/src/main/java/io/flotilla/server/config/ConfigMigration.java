@@ -145,8 +145,10 @@ public final class ConfigMigration {
             Optional<String> meant = Suggestion.nearest(key, ServerKey.names());
             if (ServerKey.named(key).isEmpty() && isSafeToDrop(key)) {
                 entries.remove(key);
+                Optional<String> hint = ForeignKeys.unsupported(key).map(reason -> ": " + reason);
                 notes.add(WARNING + "removed the unknown key " + key
-                        + meant.map(near -> "; did you mean " + near + "?").orElse(""));
+                        + hint.or(() -> meant.map(near -> "; did you mean " + near + "?"))
+                                .orElse(""));
             }
         }
     }

@@ -1,5 +1,7 @@
 package io.flotilla.server.config;
 
+import io.flotilla.model.image.ConfigType;
+import io.flotilla.model.image.GroupConfigKey;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -76,6 +78,47 @@ final class ForeignKeys {
             "both of Kafka's consumer protocols are always available",
             "group.coordinator.rebalance.protocols");
 
+    /** Further tuning keys of Kafka 4.4, which match one of these patterns. */
+    private static final Map<String, String> IGNORED_PATTERNS = Map.of(
+            "it tunes Kafka's metadata log or controller",
+            "(internal\\.)?metadata\\.(log\\.(max|segment)|max|delete)\\..*|controller\\.performance\\..*"
+                    + "|controller\\.quorum\\.(append\\.linger\\.ms|fetch\\.(snapshot\\.)?max\\.bytes)"
+                    + "|initial\\.broker\\.registration\\.timeout\\.ms|server\\.max\\.startup\\.time\\.ms"
+                    + "|early\\.start\\.listeners|unclean\\.leader\\.election\\.interval\\.ms"
+                    + "|unstable\\.(api|feature)\\.versions\\.enable",
+            "it tunes Kafka's coordinators",
+            "group\\.coordinator\\.(append\\.linger\\.ms|background\\.threads|cached\\.buffer\\.max\\.bytes)"
+                    + "|group\\.consumer\\.((min\\.|max\\.)?assignment\\.interval\\.ms|assignors"
+                    + "|(min|max)\\.heartbeat\\.interval\\.ms|assignor\\.offload\\.enable|migration\\.policy"
+                    + "|regex\\.refresh\\.interval\\.ms)|group\\.share\\.dlq\\.manager\\.class\\.name"
+                    + "|transaction\\..*\\.(cleanup\\.interval\\.ms|load\\.buffer\\.size)"
+                    + "|add\\.partitions\\.to\\.txn\\..*|producer\\.id\\.expiration\\.check\\.interval\\.ms",
+            "Flotilla has its own timing for this",
+            "log\\.(dir\\.failure\\.timeout|initial\\.task\\.delay)\\.ms|socket\\.connection\\.setup\\..*"
+                    + "|connection\\.failed\\.authentication\\.delay\\.ms|(.*\\.)?quota\\.window\\.(num|size\\.seconds)"
+                    + "|delete\\.records\\.purgatory\\..*|log\\.remote\\.copy\\.lag\\.(ms|bytes)",
+            "Flotilla always behaves as with Kafka's default",
+            "transaction\\.partition\\.verification\\.enable|follower\\.fetch\\.last\\.tiered\\.offset\\.enable"
+                    + "|max\\.request\\.partition\\.size\\.limit",
+            "metrics are served at http.listener",
+            "(kafka\\.)?metrics\\.(reporters|num\\.samples|sample\\.window\\.ms|recording\\.level|polling\\..*)"
+                    + "|metric\\.reporters");
+
+    /** Keys that ask for something which Flotilla does not do, by pattern. */
+    private static final Map<String, String> UNSUPPORTED = Map.of(
+            "group\\.streams\\..*", GroupConfigKey.NO_STREAMS_PROTOCOL,
+            "telemetry\\.max\\.bytes", "Flotilla does not collect client metrics (KIP-714); remove the key",
+            "log\\.cleaner\\.enable", "remove it; log.cleaner.threads=0 disables compaction",
+            "transaction\\.two\\.phase\\.commit\\.enable", "Flotilla has no two-phase commit; remove the key",
+            "controller\\.quorum\\.auto\\.join\\.enable", "add a controller with 'flotilla metadata-quorum'",
+            "client\\.quota\\.callback\\.class", "Flotilla loads no plug-ins; set quotas for users and client ids",
+            "max\\.connection\\.creation\\.rate", "use the quota connection_creation_rate, or max.connections");
+
+    private static final List<String> KAFKA_DEFAULTS = List.of(
+            "log.cleaner.enable=true",
+            "transaction.two.phase.commit.enable=false",
+            "controller.quorum.auto.join.enable=false");
+
     private ForeignKeys() {}
 
     /** Why a key has no effect, if it is safe to ignore. */
@@ -84,7 +127,20 @@ final class ForeignKeys {
                 .filter(group -> List.of(group.getValue().split("\\s+")).contains(key))
                 .map(Map.Entry::getKey)
                 .findFirst()
+                .or(() -> IGNORED_PATTERNS.entrySet().stream()
+                        .filter(group -> key.matches(group.getValue()))
+                        .map(Map.Entry::getKey)
+                        .findFirst())
                 .or(() -> tieringAdvice(key));
+    }
+
+    /**
+     * As {@link #ignoredBecause(String)}, and for an unsupported key whose value asks for what Flotilla does anyway.
+     */
+    static Optional<String> ignoredBecause(String key, String value) {
+        return KAFKA_DEFAULTS.contains(key + "=" + ConfigType.BOOLEAN.normalize(value))
+                ? Optional.of("Flotilla always behaves so")
+                : ignoredBecause(key);
     }
 
     /** What replaces a key of Kafka's tiered storage. */
@@ -94,6 +150,14 @@ final class ForeignKeys {
                         && ServerKey.named(key).isEmpty()
                 ? Optional.of("remote.storage.uri enables tiered storage, which has no plug-ins or fetch quotas")
                 : Optional.empty();
+    }
+
+    /** Why a key of a feature that Flotilla lacks is rejected. A migration may drop such a key. */
+    static Optional<String> unsupported(String key) {
+        return UNSUPPORTED.entrySet().stream()
+                .filter(group -> key.matches(group.getKey()))
+                .map(Map.Entry::getValue)
+                .findFirst();
     }
 
     /** Advice for a rejected key; empty if Kafka does not have it either. */

@@ -57,7 +57,7 @@ public record Groups(
                         properties.number(ServerKey.OFFSETS_RETENTION_CHECK_INTERVAL_MS),
                         properties.number(ServerKey.OFFSET_METADATA_MAX_BYTES)),
                 new Sessions(
-                        properties.number(ServerKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS),
+                        sessionTimeoutMs(properties),
                         kafkaSessionTimeoutMs(properties),
                         properties.number(ServerKey.GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS),
                         properties.number(ServerKey.GROUP_CONSUMER_MAX_SESSION_TIMEOUT_MS),
@@ -73,6 +73,15 @@ public record Groups(
                         properties.number(ServerKey.GROUP_MIN_SESSION_TIMEOUT_MS),
                         properties.number(ServerKey.GROUP_MAX_SESSION_TIMEOUT_MS),
                         properties.number(ServerKey.GROUP_MAX_SIZE)));
+    }
+
+    /** The default rises as far as Kafka's, if the minimum or the heartbeat interval was chosen to suit that. */
+    private static int sessionTimeoutMs(ServerProperties properties) {
+        int timeoutMs = properties.number(ServerKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS);
+        long neededMs = Math.max(
+                properties.number(ServerKey.GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS),
+                2 * properties.longNumber(ServerKey.GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS));
+        return Math.max(timeoutMs, (int) Math.min(neededMs, kafkaSessionTimeoutMs(properties)));
     }
 
     /** The default for Kafka consumers is longer than the native one: they may take longer to find a coordinator. */
@@ -112,11 +121,18 @@ public record Groups(
                         classic.membersMax()));
     }
 
-    /** Adds a problem for each inconsistent combination of group settings. */
+    /** Adds a problem for each inconsistent combination of group settings that Kafka would refuse too. */
     static void check(ServerProperties properties, List<String> problems) {
+        int timeoutMs = sessionTimeoutMs(properties);
+        int heartbeatMs = properties.number(ServerKey.GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS);
         problems.addAll(GroupTimeouts.conflicts(key -> ServerKey.named(key.key())
                 .filter(properties::isValid)
-                .map(properties::text)
+                .map(known -> switch (known) {
+                    case GROUP_CONSUMER_SESSION_TIMEOUT_MS -> Integer.toString(timeoutMs);
+                    case GROUP_CONSUMER_HEARTBEAT_INTERVAL_MS -> // coordinator() shortens one above half the timeout
+                        heartbeatMs < timeoutMs ? "" : properties.text(known);
+                    default -> properties.text(known);
+                })
                 .orElse("")));
     }
 }

@@ -1,10 +1,5 @@
 package io.flotilla.server.config;
 
-import io.flotilla.model.image.ConfigType;
-import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
-
 /**
  * The settings that apply only to Kafka's protocol.
  *
@@ -26,10 +21,5 @@ public record KafkaConfig(
                 properties.flag(ServerKey.AUTO_CREATE_TOPICS_ENABLE),
                 properties.number(ServerKey.MAX_INCREMENTAL_FETCH_SESSION_CACHE_SLOTS),
                 properties.text(ServerKey.MIRROR_CREDENTIALS_DIR));
-    }
-
-    /** The type of each server key, for DescribeConfigs. */
-    public static Map<String, ConfigType> configTypes() {
-        return Stream.of(ServerKey.values()).collect(Collectors.toUnmodifiableMap(ServerKey::key, ServerKey::type));
     }
 }

@@ -55,6 +55,9 @@ public record NodeConfig(
 
     static final String RACK_AWARE_SELECTOR = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
+    /** Kafka's default, with which its files may have a heartbeat interval above our default session timeout. */
+    private static final int KAFKA_SESSION_TIMEOUT_MS = 9_000;
+
     private static final int PROBE_TIMEOUT_MS_MIN = 200;
     private static final String HIDDEN = "[hidden]";
     public static final String METADATA_FOLDER = "__metadata";
@@ -272,7 +275,9 @@ public record NodeConfig(
                 properties.number(ServerKey.REPLICA_LAG_TIME_MAX_MS),
                 properties.number(ServerKey.BROKER_SESSION_TIMEOUT_MS),
                 probeTimeoutMs(properties),
-                properties.number(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS),
+                Math.min(
+                        properties.number(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS),
+                        properties.number(ServerKey.BROKER_SESSION_TIMEOUT_MS) / 2),
                 properties.flag(ServerKey.CONTROLLED_SHUTDOWN_ENABLE),
                 !properties.text(ServerKey.REPLICA_SELECTOR_CLASS).isEmpty(),
                 Math.min(
@@ -356,9 +361,11 @@ public record NodeConfig(
     private static void timing(ServerProperties properties, List<String> problems) {
         int session = properties.number(ServerKey.BROKER_SESSION_TIMEOUT_MS);
         int heartbeat = properties.number(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS);
+        int limit = properties.isGiven(ServerKey.BROKER_SESSION_TIMEOUT_MS) ? session : KAFKA_SESSION_TIMEOUT_MS;
         if (properties.isValid(ServerKey.BROKER_SESSION_TIMEOUT_MS, ServerKey.BROKER_HEARTBEAT_INTERVAL_MS)
-                && heartbeat * 2L > session) {
-            problems.add("broker.heartbeat.interval.ms=" + heartbeat + " must be at most half of "
+                && properties.isGiven(ServerKey.BROKER_HEARTBEAT_INTERVAL_MS)
+                && heartbeat >= limit) {
+            problems.add("broker.heartbeat.interval.ms=" + heartbeat + " must be less than "
                     + "broker.session.timeout.ms=" + session + ", or a healthy broker could be fenced");
         }
         int probe = probeTimeoutMs(properties);

@@ -288,7 +288,7 @@ public enum ServerKey {
     MIN_INSYNC_REPLICAS(
             "min.insync.replicas",
             "2",
-            ValueCheck.between(1, Short.MAX_VALUE),
+            ValueCheck.between(1, Integer.MAX_VALUE),
             "minimum ISR size for acks=all; capped by the replication factor"),
     LOG_DURABILITY(
             "log.durability",
@@ -367,15 +367,13 @@ public enum ServerKey {
             ValueCheck.between(0, Integer.MAX_VALUE),
             "maximum open files across all log.dirs, at most half of ulimit -n; 0 derives it from ulimit -n"),
     LOG_CLEANUP_POLICY(
-            "log.cleanup.policy",
-            "delete",
-            ValueCheck.listOf("delete", "compact"),
-            "delete (retention by age and size), compact (keep the latest record per key) or both"),
+            BrokerConfigKey.LOG_CLEANUP_POLICY,
+            "delete (retention by age and size), compact (keep the latest record per key), both, or empty for neither"),
     LOG_CLEANER_THREADS(
             "log.cleaner.threads",
             "1",
-            ValueCheck.between(1, 64),
-            "number of log cleaner threads; each compacts one log at a time"),
+            ValueCheck.between(0, 64),
+            "number of log cleaner threads; each compacts one log at a time, and 0 disables compaction"),
     LOG_CLEANER_IO_MAX_BYTES_PER_SECOND(
             "log.cleaner.io.max.bytes.per.second",
             "1.7976931348623157E308",
@@ -444,8 +442,8 @@ public enum ServerKey {
             ValueCheck.between(0, Integer.MAX_VALUE),
             "when producer state is full, a leader rejects new producers rather than evict one that has been idle "
                     + "for less than this"),
-    MESSAGE_MAX_BYTES(
-            "message.max.bytes", "1048588", ValueCheck.between(1024, Integer.MAX_VALUE), "maximum record batch size"),
+    MESSAGE_MAX_BYTES(BrokerConfigKey.MESSAGE_MAX_BYTES, "maximum record batch size"),
+    MAX_DECOMPRESSED_MESSAGE_BYTES(BrokerConfigKey.MAX_DECOMPRESSED_MESSAGE_BYTES, "default of the topic config"),
     COMPRESSION_TYPE(TopicConfigKey.COMPRESSION_TYPE),
     COMPRESSION_GZIP_LEVEL(TopicConfigKey.COMPRESSION_GZIP_LEVEL),
     COMPRESSION_LZ4_LEVEL(TopicConfigKey.COMPRESSION_LZ4_LEVEL),
@@ -489,7 +487,7 @@ public enum ServerKey {
     REPLICA_LAG_TIME_MAX_MS(
             "replica.lag.time.max.ms",
             "3000",
-            ValueCheck.between(250, 600_000),
+            ValueCheck.between(250, Integer.MAX_VALUE),
             "a follower that lags for longer than this is removed from the ISR"),
     REPLICA_FETCH_MAX_BYTES(
             "replica.fetch.max.bytes",
@@ -514,7 +512,7 @@ public enum ServerKey {
     BROKER_SESSION_TIMEOUT_MS(
             "broker.session.timeout.ms",
             "3000",
-            ValueCheck.between(500, 600_000),
+            ValueCheck.between(500, KafkaRanges.DAY_MS),
             "a broker that sends no heartbeat for this long is fenced"),
     BROKER_PROBE_TIMEOUT_MS(
             "broker.probe.timeout.ms",
@@ -535,8 +533,8 @@ public enum ServerKey {
     BROKER_HEARTBEAT_INTERVAL_MS(
             "broker.heartbeat.interval.ms",
             "500",
-            ValueCheck.between(50, 60_000),
-            "interval between broker heartbeats"),
+            ValueCheck.between(50, KafkaRanges.DAY_MS / 2),
+            "interval between broker heartbeats; shortened to half of broker.session.timeout.ms"),
     AUTO_BALANCE_ENABLE(
             "auto.balance.enable",
             BrokerConfigKey.AUTO_BALANCE_ENABLE.defaultValue(),
@@ -586,7 +584,7 @@ public enum ServerKey {
     GROUP_CONSUMER_SESSION_TIMEOUT_MS(
             BrokerConfigKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS,
             "a member that sends no heartbeat for this long is removed, unless it requests its own timeout; "
-                    + "if unset, Kafka's KIP-848 consumers get 45000"),
+                    + "if unset, Kafka's KIP-848 consumers get 45000, and others at least the minimum"),
     GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS(
             BrokerConfigKey.GROUP_CONSUMER_MIN_SESSION_TIMEOUT_MS, "minimum session timeout that a member may request"),
     GROUP_CONSUMER_MAX_SESSION_TIMEOUT_MS(
@@ -606,6 +604,12 @@ public enum ServerKey {
     GROUP_SHARE_DELIVERY_COUNT_LIMIT(GroupConfigKey.SHARE_DELIVERY_COUNT_LIMIT),
     GROUP_SHARE_SESSION_TIMEOUT_MS(GroupConfigKey.SHARE_SESSION_TIMEOUT_MS),
     GROUP_SHARE_HEARTBEAT_INTERVAL_MS(GroupConfigKey.SHARE_HEARTBEAT_INTERVAL_MS),
+    ERRORS_DEADLETTERQUEUE_AUTO_CREATE_TOPICS_ENABLE(
+            BrokerConfigKey.ERRORS_DEADLETTERQUEUE_AUTO_CREATE_TOPICS_ENABLE,
+            "create a missing dead-letter topic when a group's config is set to it, if the caller may create topics"),
+    ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX(
+            BrokerConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX,
+            "what the name of a dead-letter topic must start with when a group's config is set to it"),
     GROUP_COORDINATOR_MAX_GROUPS(
             "group.coordinator.max.groups",
             "20000",

@@ -198,7 +198,7 @@ public final class ServerProperties {
         }
         entries.forEach((name, value) -> {
             String origin = prefixes.getOrDefault(name, "");
-            Optional<String> ignored = ForeignKeys.ignoredBecause(name);
+            Optional<String> ignored = ForeignKeys.ignoredBecause(name, value);
             Optional<ListenerKey> prefixed = ListenerKey.parse(name);
             if (ignored.isPresent()) {
                 warnings.add(origin + name + " has no effect: " + ignored.get());
@@ -230,6 +230,7 @@ public final class ServerProperties {
         Optional<ServerKey> key = ServerKey.named(name);
         if (key.isEmpty()) {
             String advice = ForeignKeys.advice(name)
+                    .or(() -> ForeignKeys.unsupported(name))
                     .or(() -> Suggestion.nearest(name, ServerKey.names()).map(near -> "did you mean " + near + "?"))
                     .orElse("'flotilla config keys' lists the known ones");
             if (lenient && !origin.startsWith(KafkaVariables.OWN_PREFIX) && ConfigMigration.isSafeToDrop(name)) {
@@ -242,6 +243,11 @@ public final class ServerProperties {
     }
 
     private void check(ServerKey key) {
+        KafkaRanges.nearest(key, values.getOrDefault(key, "")).ifPresent(nearest -> {
+            String given = values.put(key, nearest);
+            warnings.add(
+                    origins.get(key) + key.key() + "=" + given + " is outside the supported range; using " + nearest);
+        });
         String value = values.get(key);
         if (value != null && FORMERLY_IGNORED.contains(key)) {
             key.defect(value).ifPresent(defect -> {

@@ -33,6 +33,7 @@ public final class StaticConfigs implements MetadataListener {
 
     private static final List<String> LOCAL = List.of(
             BrokerConfigKey.MESSAGE_MAX_BYTES.key(),
+            BrokerConfigKey.MAX_DECOMPRESSED_MESSAGE_BYTES.key(),
             BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_TYPE.key(),
             BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_BEFORE_MAX_MS.key(),
             BrokerConfigKey.LOG_MESSAGE_TIMESTAMP_AFTER_MAX_MS.key(),

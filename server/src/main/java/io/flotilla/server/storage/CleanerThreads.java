@@ -34,7 +34,7 @@ final class CleanerThreads {
         current = config;
         var shared = new SharedCleanerThrottle(config.bytesPerSecond(), clock);
         throttle = shared;
-        var cleaner = new LogCleaner(directories, config.keyBytes() / config.threads(), shared, clock);
+        var cleaner = new LogCleaner(directories, config.keyBytes() / Math.max(1, config.threads()), shared, clock);
         for (int i = 0; i < config.threads(); i++) {
             repeat(cleaner::cleanDirtyLogs, config.backoffMs(), shared);
         }

@@ -74,8 +74,8 @@ class RestoredSettingsTest {
         NodeFile file = file("broker.session.timeout.ms=1000");
         String before = Files.readString(file.path());
 
-        assertThatThrownBy(() -> file.add(new TreeMap<>(Map.of("broker.heartbeat.interval.ms", "900")), "Restored"))
-                .hasMessageContaining("at most half");
+        assertThatThrownBy(() -> file.add(new TreeMap<>(Map.of("broker.heartbeat.interval.ms", "1000")), "Restored"))
+                .hasMessageContaining("must be less than broker.session.timeout.ms");
         assertThat(file.path()).hasContent(before);
     }
 

@@ -120,6 +120,10 @@ class ClusterKeysTest {
                         .orElseThrow(),
                 ClusterSettings.onBroker(image, 1, BrokerConfigKey.BACKUP_RETENTION_MS)
                         .orElseThrow(),
+                ClusterSettings.onBroker(image, 1, BrokerConfigKey.ERRORS_DEADLETTERQUEUE_AUTO_CREATE_TOPICS_ENABLE)
+                        .orElseThrow(),
+                ClusterSettings.onBroker(image, 1, BrokerConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME_PREFIX)
+                        .orElseThrow(),
                 ClusterSettings.onBroker(image, 1, BrokerConfigKey.DELETE_TOPIC_ENABLE)
                         .orElseThrow());
     }

@@ -113,10 +113,10 @@ class NodeConfigTest {
                 .singleElement()
                 .asString()
                 .contains("group.consumer.max.session.timeout.ms=60000");
-        assertThat(problems(Map.of("group.consumer.heartbeat.interval.ms", "5001")))
+        assertThat(problems(Map.of("group.consumer.heartbeat.interval.ms", "45000")))
                 .singleElement()
                 .asString()
-                .contains("at most half of group.consumer.session.timeout.ms=10000");
+                .contains("at most half of group.consumer.session.timeout.ms=45000");
     }
 
     @Test
@@ -134,7 +134,7 @@ class NodeConfigTest {
                 ServerKey.REMOTE_LOG_MANAGER_COPY_MAX_BYTES_PER_SECOND);
         for (ServerKey key : ServerKey.values()) {
             if (formerlyIgnored.contains(key)) { // only a warning
-                assertThat(problems(Map.of(key.key(), "x\0y", "message.max.bytes", "0")))
+                assertThat(problems(Map.of(key.key(), "x\0y", "message.max.bytes", "-1")))
                         .singleElement()
                         .asString()
                         .startsWith("message.max.bytes");
@@ -195,8 +195,8 @@ class NodeConfigTest {
     }
 
     @Test
-    void aHeartbeatIntervalAboveHalfTheSessionTimeoutIsRefused() {
-        assertThat(problems(Map.of("broker.heartbeat.interval.ms", "2000")))
+    void aHeartbeatIntervalThatReachesTheSessionTimeoutIsRefused() {
+        assertThat(problems(Map.of("broker.heartbeat.interval.ms", "3000", "broker.session.timeout.ms", "3000")))
                 .singleElement()
                 .asString()
                 .contains("broker.session.timeout.ms=3000");

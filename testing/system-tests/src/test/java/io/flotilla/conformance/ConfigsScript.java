@@ -64,6 +64,9 @@ final class ConfigsScript extends KafkaScript {
                                 "message.timestamp.difference.max.ms",
                                 "retention.share.groups",
                                 "partition.max.bytes",
+                                "max.decompressed.message.bytes",
+                                "remote.copy.lag.bytes",
+                                "remote.copy.lag.ms",
                                 "errors.deadletterqueue.group.enable")
                         .contains(entry.name()))
                 .sorted(Comparator.comparing(ConfigEntry::name))

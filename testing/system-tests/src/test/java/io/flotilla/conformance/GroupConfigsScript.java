@@ -50,7 +50,6 @@ final class GroupConfigsScript extends KafkaScript {
             consumer.session.timeout.ms=50000
             consumer.session.timeout.ms=1000
             streams.num.standby.replicas=2
-            share.assignor.offload.enable=true
             nonsense=1
             """;
 

@@ -222,12 +222,14 @@ public final class FollowerThrottle implements ReplicaRequestSender {
         }
     }
 
-    /** Bytes per second, Long.MAX_VALUE without a limit. */
+    /** Bytes per second, at least 1; Long.MAX_VALUE without a limit. */
     private long rate() {
         BrokerConfigsImage configs = image.get().brokerConfigs();
         return configs.byBroker().isEmpty()
                 ? Long.MAX_VALUE
-                : Long.parseLong(configs.value(brokerId, BrokerConfigKey.FOLLOWER_REPLICATION_THROTTLED_RATE));
+                : Math.max(
+                        1,
+                        Long.parseLong(configs.value(brokerId, BrokerConfigKey.FOLLOWER_REPLICATION_THROTTLED_RATE)));
     }
 
     /** Reduces debtBytes by what the rate allowed since the last refill, and returns the rate. */

@@ -144,6 +144,7 @@ final class ValidationQueue {
         private final AppendRequest request;
         private final AppendCallback callback;
         private final int batchBytesMax = context.topicConfig().maxMessageBytes();
+        private final int recordBytesMax = context.topicConfig().log().recordBytesMax();
         private final BatchValidator.Cost cost;
         private final List<Runnable> afterwards = new ArrayList<>();
         private boolean ready;
@@ -172,7 +173,9 @@ final class ValidationQueue {
             if (valid == null) {
                 this.cost = BatchValidator.cost(request.batches(), storedBytesMax());
             } else {
-                this.cost = target == null ? NO_COST : BatchValidator.cost(request.batches(), Integer.MAX_VALUE);
+                this.cost = target == null && valid.uncompressedSize() <= recordBytesMax
+                        ? NO_COST
+                        : BatchValidator.cost(request.batches(), Integer.MAX_VALUE);
                 this.result = new BatchValidator.Valid(
                         request.batches(),
                         valid.minTimestampMs(),
@@ -191,7 +194,8 @@ final class ValidationQueue {
             ready = !cost.decompresses() && cost.bytes() <= ON_LOOP_BYTES_MAX;
             if (!ready) {
                 context.services().validators().forCost(cost.bytes()).execute(() -> {
-                    runOffLoop(() -> DecompressionLimit.run(cost.decompresses() ? cost.bytes() : 0, this::validate));
+                    runOffLoop(() -> DecompressionLimit.run(
+                            cost.decompresses() ? cost.bytes() : 0, () -> limitRecords(validate())));
                     context.execute(this::onReady);
                 });
             }
@@ -218,13 +222,20 @@ final class ValidationQueue {
 
         private long recompressOffLoop(CodecLevel codec) {
             runOffLoop(() -> {
-                BatchValidator.Result outcome = recompress(codec);
+                BatchValidator.Result outcome = limitRecords(recompress(codec));
                 reservedBytes = outcome instanceof BatchValidator.Valid valid
                         ? valid.batches().remaining()
                         : 0;
                 return outcome;
             });
             return reservedBytes;
+        }
+
+        /** Applies max.decompressed.message.bytes. A request with a compressed batch is always checked off the loop. */
+        private BatchValidator.Result limitRecords(BatchValidator.Result checked) {
+            return checked instanceof BatchValidator.Valid valid && valid.unlessDuplicate() == null
+                    ? valid.with(valid.batches(), BatchValidator.checkRecordSizes(request.batches(), recordBytesMax))
+                    : checked;
         }
 
         private void runOffLoop(Supplier<BatchValidator.Result> validation) {

@@ -378,7 +378,9 @@ public final class LogDirMover {
         BrokerConfigsImage configs = context.image().get().brokerConfigs();
         return configs.byBroker().isEmpty()
                 ? Long.MAX_VALUE
-                : Long.parseLong(configs.value(
-                        context.brokerId(), BrokerConfigKey.REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND));
+                : Math.max(
+                        1,
+                        Long.parseLong(configs.value(
+                                context.brokerId(), BrokerConfigKey.REPLICA_ALTER_LOG_DIRS_IO_MAX_BYTES_PER_SECOND)));
     }
 }

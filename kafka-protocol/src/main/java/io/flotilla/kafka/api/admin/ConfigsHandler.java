@@ -1,21 +1,23 @@
 package io.flotilla.kafka.api.admin;
 
 import com.google.common.base.Splitter;
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Lists;
 import com.google.common.primitives.Ints;
 import io.flotilla.kafka.api.handler.KafkaContext;
 import io.flotilla.kafka.api.handler.LiveBroker;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.SupportedApi;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.ConfigType;
-import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
-import io.flotilla.model.image.ValidValues;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.AlterConfigsRequest;
@@ -49,8 +51,6 @@ import org.apache.kafka.common.message.AlterConfigsResponseData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
-import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsSynonym;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.ListConfigResourcesRequestData;
@@ -66,7 +66,12 @@ public record ConfigsHandler(KafkaContext context, KafkaRequest request, CallCon
     private static final byte TOPIC = 2;
     private static final byte BROKER = 4;
     private static final byte BROKER_LOGGER = 8;
+    private static final byte CLIENT_METRICS = 16;
     private static final byte GROUP = 32;
+
+    private static final ApiError NO_CLIENT_METRICS = new ApiError(
+            Errors.INVALID_REQUEST,
+            "Flotilla does not collect client metrics (KIP-714); use the clients' own metric reporters");
 
     private static final ApiError LOGGER_OPERATIONS =
             new ApiError(Errors.INVALID_REQUEST, "log levels take only SET and DELETE of IncrementalAlterConfigs");
@@ -116,6 +121,10 @@ public record ConfigsHandler(KafkaContext context, KafkaRequest request, CallCon
     /** Version 0 lists only client metrics subscriptions, of which there are none. */
     private CompletionStage<ListConfigResourcesResponseData> list(ListConfigResourcesRequestData body) {
         context.authorizer().require(caller, AclOperation.DESCRIBE_CONFIGS, Resource.CLUSTER);
+        if (!List.of(TOPIC, BROKER, BROKER_LOGGER, CLIENT_METRICS, GROUP).containsAll(body.resourceTypes())) {
+            return CompletableFuture.completedFuture(
+                    new ListConfigResourcesResponseData().setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
+        }
         return context.currentImage(caller).thenApply(image -> {
             var response = new ListConfigResourcesResponseData();
             Map<Byte, Collection<String>> names = Map.of(
@@ -160,74 +169,52 @@ public record ConfigsHandler(KafkaContext context, KafkaRequest request, CallCon
                                 caller))
                 .thenApply(found -> new DescribeConfigsResponseData()
                         .setResults(IntStream.range(0, resources.size())
-                                .mapToObj(i -> described(resources.get(i), found.getResults(i)))
+                                .mapToObj(i ->
+                                        described(resources.get(i), found.getResults(i), body.includeDocumentation()))
                                 .toList()));
     }
 
     private DescribeConfigsResponseData.DescribeConfigsResult described(
-            DescribeConfigsResource resource, DescribeConfigsResult found) {
-        ApiError error = KafkaErrors.ofEntry(found.getError());
-        if (error.is(Errors.UNKNOWN_TOPIC_OR_PARTITION)) {
-            error = TopicName.validate(resource.resourceName())
-                    .map(defect -> new ApiError(Errors.INVALID_TOPIC_EXCEPTION, defect))
-                    .orElse(error);
-        }
+            DescribeConfigsResource requested, DescribeConfigsResult found, boolean documented) {
+        ApiError error =
+                forKafka(requested.resourceType(), requested.resourceName(), KafkaErrors.ofEntry(found.getError()));
         var result = new DescribeConfigsResponseData.DescribeConfigsResult()
-                .setResourceType(resource.resourceType())
-                .setResourceName(resource.resourceName())
+                .setResourceType(requested.resourceType())
+                .setResourceName(requested.resourceName())
                 .setErrorCode(error.error().code())
                 .setErrorMessage(error.message());
-        List<String> keys = Objects.requireNonNullElse(resource.configurationKeys(), List.of());
-        for (ConfigEntry entry : found.getEntriesList()) {
+        ConfigResource resource = resource(requested.resourceType(), requested.resourceName());
+        List<String> keys = Objects.requireNonNullElse(requested.configurationKeys(), List.of());
+        ConfigEntries entries = entries();
+        for (ConfigEntry entry :
+                entries.of(resource, found.getEntriesList(), context.image().brokerConfigs())) {
             if (keys.isEmpty() || keys.contains(entry.getKey())) {
-                result.configs().add(described(forKafkaClients(entry), type(resource.resourceType(), entry.getKey())));
+                result.configs().add(entries.toKafka(resource.getType(), entry, documented));
             }
         }
         return result;
     }
 
-    /** The default of share.auto.offset.reset depends on the protocol of the group's first consumer. */
-    private static ConfigEntry forKafkaClients(ConfigEntry entry) {
-        return entry.getKey().equals(GroupConfigKey.SHARE_AUTO_OFFSET_RESET.key())
-                        && entry.getValue().isEmpty()
-                ? entry.toBuilder().setValue("latest").clearSynonyms().build()
-                : entry;
+    private ConfigEntries entries() {
+        return new ConfigEntries(context.settings().serverKeys());
     }
 
-    /** As in Kafka, a password is null, and so is a key that is unset and has no default. */
-    private static DescribeConfigsResourceResult described(ConfigEntry entry, ConfigType type) {
-        boolean sensitive = type == ConfigType.PASSWORD;
-        boolean unset = entry.getValue().isEmpty() && entry.getSource() == ConfigSource.CONFIG_SOURCE_DEFAULT;
-        List<DescribeConfigsSynonym> synonyms = entry.getSynonymsList().stream()
-                .map(synonym -> new DescribeConfigsSynonym()
-                        .setName(synonym.getKey())
-                        .setValue(sensitive ? null : synonym.getValue())
-                        .setSource(source(synonym.getSource())))
-                .toList();
-        return new DescribeConfigsResourceResult()
-                .setName(entry.getKey())
-                .setValue(sensitive || (unset && type != ConfigType.LIST) ? null : entry.getValue())
-                .setReadOnly(entry.getReadOnly())
-                .setIsSensitive(sensitive)
-                .setConfigSource(source(entry.getSource()))
-                .setConfigType(
-                        DescribeConfigsResponse.ConfigType.valueOf(type.name()).id())
-                .setDocumentation(null)
-                .setSynonyms(synonyms);
-    }
-
-    private ConfigType type(byte resourceType, String key) {
-        Optional<ValidValues> dynamic = switch (resourceType) {
-            case TOPIC -> TopicConfigKey.named(key).map(TopicConfigKey::validValues);
-            case GROUP -> GroupConfigKey.named(key).map(GroupConfigKey::validValues);
-            default -> BrokerConfigKey.named(key).map(BrokerConfigKey::validValues);
-        };
-        return dynamic.map(ValidValues::type)
-                .orElseGet(() -> context.settings()
-                        .configTypes()
-                        .getOrDefault(
-                                key.replaceFirst("^listener\\.name\\..+?\\.(?=ssl\\.|sasl\\.)", ""),
-                                ConfigType.STRING));
+    /** The error that Kafka gives where the request layer has another. */
+    private ApiError forKafka(byte type, String name, ApiError error) {
+        if (type == CLIENT_METRICS && error.is(Errors.INVALID_REQUEST)) {
+            return NO_CLIENT_METRICS;
+        }
+        if (type == TOPIC && error.is(Errors.UNKNOWN_TOPIC_OR_PARTITION)) {
+            if (name.isEmpty() && request.api() != SupportedApi.DESCRIBE_CONFIGS) {
+                return new ApiError(Errors.INVALID_REQUEST, "name a topic; the defaults of topics are broker configs");
+            }
+            return TopicName.validate(name)
+                    .map(defect -> new ApiError(Errors.INVALID_TOPIC_EXCEPTION, defect))
+                    .orElse(error);
+        }
+        return type == BROKER && (error.is(Errors.INVALID_CONFIG) || error.is(Errors.BROKER_ID_NOT_REGISTERED))
+                ? new ApiError(Errors.INVALID_REQUEST, error.message())
+                : error;
     }
 
     /** The old AlterConfigs replaces all of a resource's overrides. Omitting a security key does not remove it. */
@@ -307,7 +294,10 @@ public record ConfigsHandler(KafkaContext context, KafkaRequest request, CallCon
                 changes.put(config.name(), config.value());
             } else if (resource.resourceType() == BROKER_LOGGER) {
                 error = LOGGER_OPERATIONS;
-            } else if (type(resource.resourceType(), config.name()) == ConfigType.LIST) {
+            } else if (resource.resourceType() == CLIENT_METRICS) {
+                error = NO_CLIENT_METRICS;
+            } else if (entries().type(resource(resource.resourceType(), "").getType(), config.name())
+                    == ConfigType.LIST) {
                 Map<String, String> overrides = overrides(resource.resourceType(), resource.resourceName(), image);
                 String current = TopicConfigKey.named(config.name())
                         .map(key -> key.valueIn(image.topics().defaults().plusAll(overrides)))
@@ -335,39 +325,62 @@ public record ConfigsHandler(KafkaContext context, KafkaRequest request, CallCon
             boolean validateOnly,
             BiFunction<Alteration, ApiError, R> result) {
         AlterConfigsRequest.Builder alter = AlterConfigsRequest.newBuilder().setValidateOnly(validateOnly);
+        var named = HashMultiset.create(Lists.transform(alterations, each -> Map.entry(each.type(), each.name())));
+        List<ApiError> refusals = new ArrayList<>();
         for (Alteration alteration : alterations) {
-            if (alteration.error().isSuccess()) {
-                ConfigResource resource = resource(alteration.type(), alteration.name());
-                ConfigAlteration.Builder changes = alter.addAlterationsBuilder().setResource(resource);
-                Map<String, @Nullable String> kept = switch (alteration.type()) {
-                    case TOPIC ->
-                        IgnoredConfigs.filterTopic(
-                                alteration.name(), alteration.changes(), image.featureLevel(), context::warn);
-                    case BROKER_LOGGER -> alteration.changes();
-                    case GROUP -> IgnoredConfigs.filterGroup(alteration.changes());
-                    default -> IgnoredConfigs.filterBroker(alteration.name(), alteration.changes(), context::warn);
-                };
-                kept.forEach((key, value) -> {
-                    ConfigChange.Builder change = changes.addChangesBuilder().setKey(key);
-                    if (value != null) {
-                        change.setValue(value);
-                    }
-                });
+            ApiError error = named.count(Map.entry(alteration.type(), alteration.name())) > 1
+                    ? new ApiError(Errors.INVALID_REQUEST, "the request names this resource twice")
+                    : alteration.error();
+            if (error.isSuccess()) {
+                ConfigAlteration changes = forController(alteration, image.featureLevel());
+                Optional<FlotillaError> invalid = context.admin().requestError(changes, image, caller);
+                if (invalid.isPresent()) {
+                    var refusal =
+                            new ApiError(Errors.INVALID_CONFIG, invalid.get().message());
+                    error = forKafka(alteration.type(), alteration.name(), refusal);
+                } else {
+                    alter.addAlterations(changes);
+                }
             }
+            refusals.add(error);
         }
         CompletionStage<List<AlterConfigsResult>> applied = alter.getAlterationsCount() == 0
                 ? CompletableFuture.completedFuture(List.of())
                 : context.admin().alterConfigs(alter.build(), caller).thenApply(AlterConfigsResponse::getResultsList);
         return applied.thenApply(List::iterator).thenApply(results -> {
             List<R> all = new ArrayList<>();
-            for (Alteration each : alterations) {
+            for (int i = 0; i < alterations.size(); i++) {
+                Alteration each = alterations.get(i);
                 all.add(result.apply(
                         each,
-                        each.error().isFailure()
-                                ? each.error()
-                                : KafkaErrors.ofEntry(results.next().getError())));
+                        refusals.get(i).isFailure()
+                                ? refusals.get(i)
+                                : forKafka(
+                                        each.type(),
+                                        each.name(),
+                                        KafkaErrors.ofEntry(results.next().getError()))));
             }
             return all;
         });
+    }
+
+    private ConfigAlteration forController(Alteration alteration, int featureLevel) {
+        Map<String, @Nullable String> kept = switch (alteration.type()) {
+            case TOPIC ->
+                IgnoredConfigs.filterTopic(alteration.name(), alteration.changes(), featureLevel, context::warn);
+            case BROKER_LOGGER -> alteration.changes();
+            case GROUP -> IgnoredConfigs.filterGroup(alteration.changes(), featureLevel);
+            default ->
+                IgnoredConfigs.filterBroker(alteration.name(), alteration.changes(), featureLevel, context::warn);
+        };
+        ConfigAlteration.Builder changes =
+                ConfigAlteration.newBuilder().setResource(resource(alteration.type(), alteration.name()));
+        kept.forEach((key, value) -> {
+            ConfigChange.Builder change = changes.addChangesBuilder().setKey(key);
+            if (value != null) {
+                change.setValue(value);
+            }
+        });
+        return changes.build();
     }
 }

@@ -10,21 +10,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drops changes to Kafka configs that have no effect in Flotilla and that the controller cannot store, so that the
- * request still succeeds. In the maps, a null value deletes its key.
+ * Drops changes to Kafka configs that have no effect and that the controller cannot store, mostly at a lower feature
+ * level, so that the request still succeeds. In the maps, a null value deletes its key.
  */
 final class IgnoredConfigs {
-    /** Internal to Kafka, or removed in Kafka 4.0 but still brought along by mirrored topics. */
-    private static final Set<String> TOPIC =
-            Set.of("internal.segment.bytes", "message.downconversion.enable", "message.format.version");
-
-    private static final String LEADER_THROTTLE = "leader.replication.throttled.rate";
+    private static final BrokerConfigKey LEADER_THROTTLE = BrokerConfigKey.LEADER_REPLICATION_THROTTLED_RATE;
 
     private IgnoredConfigs() {}
 
@@ -36,7 +31,7 @@ final class IgnoredConfigs {
         changes.forEach((name, value) -> {
             Optional<TopicConfigKey> key = TopicConfigKey.named(name);
             if (value != null
-                    && !key.map(known -> isIgnored(known, value, featureLevel)).orElse(TOPIC.contains(name))) {
+                    && !key.map(known -> isIgnored(known, value, featureLevel)).orElse(false)) {
                 kept.put(name, value);
                 return;
             }
@@ -53,32 +48,39 @@ final class IgnoredConfigs {
 
     /** The changes to send to the controller. */
     static Map<String, @Nullable String> filterBroker(
-            String broker, Map<String, @Nullable String> changes, Consumer<String> log) {
+            String broker, Map<String, @Nullable String> changes, int featureLevel, Consumer<String> log) {
         Map<String, @Nullable String> kept = new TreeMap<>(changes);
-        if (kept.remove(LEADER_THROTTLE) != null) {
-            warn(List.of(LEADER_THROTTLE), broker, log);
+        if (featureLevel < LEADER_THROTTLE.featureLevel() && kept.remove(LEADER_THROTTLE.key()) != null) {
+            warn(List.of(LEADER_THROTTLE.key()), broker, log);
         }
         kept.entrySet()
                 .removeIf(change -> change.getValue() == null
-                        && BrokerConfigKey.named(change.getKey()).isEmpty());
+                        && BrokerConfigKey.named(change.getKey())
+                                .filter(key -> key.featureLevel() <= featureLevel)
+                                .isEmpty());
         return kept;
     }
 
     /** The changes to send to the controller. As in Kafka, deleting an unknown key succeeds. */
-    static Map<String, @Nullable String> filterGroup(Map<String, @Nullable String> changes) {
+    static Map<String, @Nullable String> filterGroup(Map<String, @Nullable String> changes, int featureLevel) {
         Map<String, @Nullable String> kept = new TreeMap<>(changes);
         kept.entrySet()
                 .removeIf(change -> change.getValue() == null
-                        && GroupConfigKey.named(change.getKey()).isEmpty());
+                        && GroupConfigKey.named(change.getKey())
+                                .filter(key -> !key.isHidden() || key.featureLevel() <= featureLevel)
+                                .isEmpty());
         return kept;
     }
 
     private static boolean isIgnored(TopicConfigKey key, String value, int featureLevel) {
+        if (key.isHidden()) {
+            return featureLevel < key.featureLevel();
+        }
         if (key.hasEffect() && !key.isCompression() && !key.isTiering()) {
             return false;
         }
         ConfigType type = key.validValues().type();
-        if (type == ConfigType.LIST && value.length() > ConfigLengths.CHARS_MAX) {
+        if (type == ConfigType.LIST && value.length() > ConfigLengths.LIST_CHARS_MAX) {
             return true; // the throttled replicas of a large reassignment
         }
         String normalized = type.normalize(value);

@@ -62,14 +62,21 @@ public record KafkaContext(
      * @param recompress whether fetches keep the codec of a batch that they convert
      * @param fetchBytesMax limits the records of a fetch response
      * @param autoCreateTopics whether a Metadata request may create topics
-     * @param configTypes the type of each key of server.properties
+     * @param serverKeys the keys of server.properties, and those of Kafka's that only tools read
      */
     public record Settings(
             int brokerId,
             boolean recompress,
             int fetchBytesMax,
             BooleanSupplier autoCreateTopics,
-            Map<String, ConfigType> configTypes) {}
+            Map<String, DescribedKey> serverKeys) {}
+
+    /**
+     * A broker key, as DescribeConfigs shows it.
+     *
+     * @param value what applies while the key is unset and has no fixed default; otherwise empty
+     */
+    public record DescribedKey(ConfigType type, String documentation, String value) {}
 
     /**
      * The request layer, besides the data path.

@@ -25,7 +25,7 @@ class IgnoredConfigsTest {
 
     @Test
     void aThrottleListThatIsTooLongToStoreDeletesThePreviousOne() {
-        var configs = Map.of(THROTTLED, "0:1,".repeat(100), "message.format.version", "2.8");
+        var configs = Map.of(THROTTLED, "0:1,".repeat(3_000), "message.format.version", "2.8");
 
         assertThat(IgnoredConfigs.filterTopic("orders", configs, FeatureRange.KAFKA_PARITY, warnings::add))
                 .containsOnlyKeys(THROTTLED)

@@ -57,6 +57,8 @@ public final class AlterTopicConfigs {
             if (topic.followsSourceConfigs()
                     && TopicConfigKey.named(change.getKey())
                             .filter(MirrorRules::isCopied)
+                            .filter(key -> key.featureLevel() < FeatureRange.KAFKA_CONFIGS // as older voters decide
+                                    || draft.image().featureLevel() >= FeatureRange.KAFKA_CONFIGS)
                             .isPresent()
                     && !Objects.equals(
                             change.hasValue() ? change.getValue() : null,

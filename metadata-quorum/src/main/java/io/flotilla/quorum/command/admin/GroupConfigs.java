@@ -38,7 +38,7 @@ final class GroupConfigs {
             Optional<String> invalid =
                     change.getKey().equals(DeadLetterPrincipal.KEY) && image.featureLevel() >= FeatureRange.QUEUES
                             ? Optional.empty()
-                            : GroupConfigKey.validate(change.getKey(), value);
+                            : GroupConfigKey.validate(image.featureLevel(), change.getKey(), value);
             if (invalid.isPresent()) {
                 return refused(ErrorCode.INVALID_CONFIG, invalid.get());
             }

@@ -109,7 +109,7 @@ class AlterConfigsAndPartitionsTest {
         assertThat(rejection(Operations.brokerConfig(1, "cordoned.log.dirs", "/data"))
                         .getReason())
                 .isEqualTo("INVALID_CONFIG");
-        assertThat(rejection(Operations.brokerConfig(1, "follower.replication.throttled.rate", "0"))
+        assertThat(rejection(Operations.brokerConfig(1, "follower.replication.throttled.rate", "-1"))
                         .getReason())
                 .isEqualTo("INVALID_CONFIG");
         assertThat(rejection(Operations.brokerConfig(9, "cordoned.log.dirs", "*"))

@@ -149,6 +149,26 @@ class GroupConfigsTest {
     }
 
     @Test
+    void keysAndValuesThatOlderVotersRejectNeedTheirFeatureLevel() {
+        TestCluster old = TestCluster.atLevel(FeatureRange.KAFKA_CONFIGS - 1, 1);
+        old.topic("orders", Map.of(), 1);
+        cluster.topic("orders", Map.of(), 1);
+
+        for (AdministrativeOperation.Builder change : List.of(
+                groupConfig("workers", "share.assignor.offload.enable", "false"),
+                Operations.topicConfig("orders", "max.decompressed.message.bytes", "1"),
+                Operations.topicConfig("orders", "internal.segment.bytes", "1"),
+                Operations.brokerConfig(1, "leader.replication.throttled.rate", "1"),
+                Operations.brokerConfig(1, "follower.replication.throttled.rate", "0"),
+                Operations.brokerConfig(1, "log.cleaner.backoff.ms", "0"),
+                Operations.brokerConfig(1, "message.max.bytes", "1023"),
+                Operations.brokerConfig(1, "producer.id.expiration.ms", "999"))) {
+            assertThat(error(old, change).getMessage()).contains("feature level 17");
+            alter(change);
+        }
+    }
+
+    @Test
     void belowTheFeatureLevelAGroupDuplicatesAnUnknownResourceOfItsNameAsOnOlderVoters() {
         AdministrativeOperation.Builder both = groupConfig("workers", ORDERING, "key");
         both.getAlterConfigsBuilder()

@@ -144,6 +144,26 @@ public final class BatchValidator {
                         + REQUEST_UNCOMPRESSED_BYTES_MAX + "; send them in several requests");
     }
 
+    /** Decompresses again those valid batches that could hold a record above the limit; null if none does. */
+    public static @Nullable BatchDefect checkRecordSizes(ByteBuffer batches, int recordBytesMax) {
+        for (BatchView batch : BatchRegion.of(batches)) {
+            if (batch.codec() == Codec.NONE || batch.uncompressedSize() <= recordBytesMax) {
+                continue;
+            }
+            RecordReader records = RecordReader.of(batch);
+            while (records.next()) {
+                if (records.sizeBytes() > recordBytesMax) {
+                    return new BatchDefect(
+                            BatchDefect.Kind.BAD_RECORDS,
+                            "a record decompresses to " + records.sizeBytes()
+                                    + " bytes, max.decompressed.message.bytes of the topic allows " + recordBytesMax
+                                    + "; send smaller records, or raise that limit");
+                }
+            }
+        }
+        return null;
+    }
+
     /** The size that max.message.bytes limits. A producer's Kafka batch counts as it does in Kafka's protocol. */
     private static int limitedBytes(BatchView batch) {
         return batch.isKafkaEncoded() && batch.codec() != Codec.NONE

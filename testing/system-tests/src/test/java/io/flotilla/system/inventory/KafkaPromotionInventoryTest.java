@@ -47,8 +47,7 @@ class KafkaPromotionInventoryTest {
             "cluster id|(broker|topic|replicas|transaction) \\S+|record payments payment=aborted";
 
     /** Topic configs that Flotilla lacks, and whose defaults no application can observe. */
-    private static final Set<String> UNOBSERVABLE =
-            Set.of("message.format.version", "remote.copy.lag.bytes", "remote.copy.lag.ms");
+    private static final Set<String> UNOBSERVABLE = Set.of("message.format.version");
 
     private final int mirrorPort = freePort();
     private final int applicationsPort = freePort();
@@ -237,7 +236,6 @@ class KafkaPromotionInventoryTest {
                 output,
                 "broker config log.(message.downconversion.enable)=true",
                 note -> printed.put(note.group(1), absent));
-        each(output, "compressed batches: ", note -> printed.put("max.decompressed.message.bytes", absent));
         before.facts().forEach((fact, was) -> {
             String value = printed.get(fact.substring(fact.lastIndexOf(' ') + 1));
             if (value != null && fact.matches("config topic (?!__).*") && was.endsWith(" from DEFAULT_CONFIG")) {

@@ -41,6 +41,7 @@ import io.flotilla.proto.v1.AlterPartitionReassignmentsRequest;
 import io.flotilla.proto.v1.AlterPartitionReassignmentsResponse;
 import io.flotilla.proto.v1.AlterReplicaLogDirsRequest;
 import io.flotilla.proto.v1.AlterReplicaLogDirsResponse;
+import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigEntry;
 import io.flotilla.proto.v1.ConfigResource;
 import io.flotilla.proto.v1.CreatePartitionsRequest;
@@ -104,6 +105,7 @@ public final class AdminApi {
     private final Supplier<MetadataImage> image;
     private final SecurityApi security;
     private final DeadLetterConfigs deadLetters;
+    private final DeadLetterTopics deadLetterTopics;
     private final RetainingGroupChecks retainingGroups;
     private final TieringChecks tiering;
     private final SecurityKeyChecks securityKeys;
@@ -129,6 +131,7 @@ public final class AdminApi {
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator,
             Optional<GenerationPorts> store) {
         this.deadLetters = new DeadLetterConfigs(authorizer, clock, image, shareTopics);
+        this.deadLetterTopics = new DeadLetterTopics(configs, image);
         this.retainingGroups = new RetainingGroupChecks(authorizer, image);
         this.operations = new AdminOperations(
                 controller, revisions, peers, calls, image, configs, logLevels, loop, shareCoordinator);
@@ -278,7 +281,25 @@ public final class AdminApi {
     }
 
     public CompletableFuture<AlterConfigsResponse> alterConfigs(AlterConfigsRequest request, CallContext caller) {
-        return deadLetters.sources(request, caller).thenCompose(sources -> alterConfigs(request, sources, caller));
+        return deadLetters
+                .sources(request, caller)
+                .thenCompose(sources -> alterConfigs(request, sources, caller))
+                .thenCompose(response -> {
+                    CreateTopicsRequest missing = deadLetterTopics.toCreate(request, response);
+                    // The configs are set either way, and a group reports a dead-letter topic that does not exist.
+                    return missing.getTopicsCount() == 0
+                            ? CompletableFuture.completedFuture(response)
+                            : createTopics(missing, caller).handle((created, failure) -> response);
+                });
+    }
+
+    /** The error with which this alteration would fail its whole request; empty if the caller may not make it. */
+    public Optional<FlotillaError> requestError(ConfigAlteration alteration, MetadataImage image, CallContext caller) {
+        var alone = AlterConfigsRequest.newBuilder().addAlterations(alteration).build();
+        return authorizer.allows(caller, ALTER_CONFIGS, owner(alteration.getResource()))
+                        && StaticOnlyKeys.check(alteration).isEmpty()
+                ? ConfigLengths.check(alone).or(() -> ConfigConflicts.in(ConfigNormalizer.normalize(alone), image))
+                : Optional.empty();
     }
 
     private CompletableFuture<AlterConfigsResponse> alterConfigs(
@@ -291,6 +312,7 @@ public final class AdminApi {
                         .or(() -> securityKeys.check(entry, caller))
                         .or(() -> retainingGroups.check(entry, caller))
                         .or(() -> tiering.check(entry))
+                        .or(() -> deadLetterTopics.checkPrefix(entry))
                         .or(() -> deadLetters.check(entry, sources, caller)));
         CompletableFuture<AlterConfigsResponse> allowed =
                 items.run(AlterConfigsResponse.getDefaultInstance(), entries -> {

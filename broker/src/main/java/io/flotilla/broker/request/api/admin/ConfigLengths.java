@@ -4,6 +4,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.DeadLetterPrincipal;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import java.util.Optional;
@@ -14,7 +15,9 @@ import java.util.Optional;
  */
 public final class ConfigLengths {
     public static final int CHARS_MAX = 256;
-    private static final int HOST_LIST_CHARS_MAX = 8_192;
+
+    /** For lists of hosts and of throttled replicas. */
+    public static final int LIST_CHARS_MAX = 8_192;
 
     private ConfigLengths() {}
 
@@ -34,7 +37,10 @@ public final class ConfigLengths {
     }
 
     private static Optional<FlotillaError> check(String key, String value) {
-        int max = key.equals(BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES.key()) ? HOST_LIST_CHARS_MAX : CHARS_MAX;
+        boolean list = key.equals(BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES.key())
+                || key.equals(TopicConfigKey.LEADER_REPLICATION_THROTTLED_REPLICAS.key())
+                || key.equals(TopicConfigKey.FOLLOWER_REPLICATION_THROTTLED_REPLICAS.key());
+        int max = list ? LIST_CHARS_MAX : CHARS_MAX;
         return tooLong("a config key", key, CHARS_MAX).or(() -> tooLong("the value of '" + key + "'", value, max));
     }
 

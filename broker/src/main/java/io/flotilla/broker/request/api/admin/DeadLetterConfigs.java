@@ -174,7 +174,7 @@ record DeadLetterConfigs(
                         .deadLetterTopic());
     }
 
-    private static Optional<String> newTarget(ConfigAlteration alteration) {
+    static Optional<String> newTarget(ConfigAlteration alteration) {
         return alteration.getChangesList().stream()
                 .filter(change -> change.getKey().equals(TOPIC_NAME))
                 .map(change -> ConfigType.STRING.normalize(change.getValue()))

@@ -179,13 +179,34 @@ final class DescribeConfigsHandler {
                         .setValue(value)
                         .setSource(ConfigSource.CONFIG_SOURCE_DYNAMIC_TOPIC)
                         .build()));
+        entries.computeIfPresent(TopicConfigKey.DURABILITY.key(), (key, entry) -> inheritedDurability(entry));
+        Stream.of(TopicConfigKey.values())
+                .filter(key -> key.isHidden() && !overrides.containsKey(key.key()))
+                .forEach(key -> entries.remove(key.key()));
         return result.addAllEntries(entries.values());
+    }
+
+    /** Every topic stores its durability, which counts as an override only if it differs from the cluster's default. */
+    private ConfigEntry inheritedDurability(ConfigEntry stored) {
+        List<ConfigEntry> defaults = brokerSynonyms(BrokerConfigKey.LOG_DURABILITY.key(), image.brokerConfigs());
+        if (!stored.getValue().equals(own.value(BrokerConfigKey.LOG_DURABILITY, image))) {
+            return stored;
+        }
+        return stored.toBuilder()
+                .clearInheritedValue()
+                .setSource(
+                        defaults.isEmpty()
+                                ? ConfigSource.CONFIG_SOURCE_DEFAULT
+                                : defaults.get(0).getSource())
+                .build();
     }
 
     private DescribeConfigsResult.Builder group(String group) {
         Map<String, ConfigEntry.Builder> entries = new TreeMap<>();
         for (GroupConfigKey key : GroupConfigKey.values()) {
-            entries.put(key.key(), entry(key.key(), key.defaultValue(), ConfigSource.CONFIG_SOURCE_DEFAULT));
+            if (!key.isHidden()) {
+                entries.put(key.key(), entry(key.key(), key.defaultValue(), ConfigSource.CONFIG_SOURCE_DEFAULT));
+            }
         }
         image.brokerConfigs()
                 .groupDefaults()

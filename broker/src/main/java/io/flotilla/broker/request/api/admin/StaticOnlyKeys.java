@@ -5,6 +5,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigChange;
 import io.flotilla.proto.v1.ConfigResourceType;
@@ -35,7 +36,7 @@ final class StaticOnlyKeys {
                     "it tunes Kafka's implementation, and has no counterpart; leave it out"),
             Map.entry("metric\\.reporters|config\\.providers|.*\\.class", "Flotilla loads no plug-ins"),
             Map.entry("transaction\\.partition\\.verification\\.enable", "partitions are always verified"),
-            Map.entry("leader\\.replication\\.throttled\\.rate", "use follower.replication.throttled.rate"),
+            Map.entry("group\\.streams\\..*", GroupConfigKey.NO_STREAMS_PROTOCOL),
             Map.entry(
                     "num\\..*|background\\.threads|listener.*|(ssl|sasl)\\..*",
                     "if 'flotilla config keys' lists it, set it in server.properties and restart the broker"));
