@@ -120,7 +120,7 @@
     <!-- The fuzzer. Only scripts/fuzz.sh runs it, so no module depends on it. -->
     <jazzer.version>0.30.0</jazzer.version>
     <!-- The codecs of Kafka's wire protocol, and the system that the benchmarks compare with. -->
-    <kafka.version>4.3.2</kafka.version>
+    <kafka.version>4.4.0</kafka.version>
     <!-- Starts and ends the containers of the chaos scenarios; 2.x drags in no JUnit 4 of its own. -->
     <testcontainers.version>2.0.5</testcontainers.version>
     <!-- A real database file for the example of offsets kept outside the cluster; pure Java, in examples only. -->

@@ -10,8 +10,8 @@ import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureK
 
 /** The features of an ApiVersions response (KIP-584). */
 final class Features {
-    /** Tools derive the broker's version from metadata.version; 30 is Kafka 4.3. group.version 1 is KIP-848. */
-    private static final Map<String, Integer> FIXED = new TreeMap<>(Map.of("metadata.version", 30, "group.version", 1));
+    /** Tools derive the broker's version from metadata.version; 33 is Kafka 4.4. group.version 1 is KIP-848. */
+    private static final Map<String, Integer> FIXED = new TreeMap<>(Map.of("metadata.version", 33, "group.version", 1));
 
     private static final String FEATURE_LEVEL = "flotilla.version";
     private static final String TRANSACTION_VERSION = "transaction.version";

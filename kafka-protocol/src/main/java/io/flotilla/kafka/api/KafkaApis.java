@@ -1,5 +1,6 @@
 package io.flotilla.kafka.api;
 
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.broker.request.api.data.FetchApi;
 import io.flotilla.broker.request.api.data.ProduceApi;
 import io.flotilla.broker.request.network.CallMemory;
@@ -237,6 +238,10 @@ public final class KafkaApis {
 
     public ApiVersionsResponseData apiVersions(KafkaRequest request) {
         var response = new ApiVersionsResponseData();
+        Errors target = request.body() instanceof ApiVersionsRequestData sent ? checkTarget(sent) : Errors.NONE;
+        if (target != Errors.NONE) {
+            return response.setErrorCode(target.code());
+        }
         for (SupportedApi api : SupportedApi.values()) {
             response.apiKeys().add(api.advertised());
         }
@@ -248,6 +253,19 @@ public final class KafkaApis {
             return response;
         }
         return response.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
+    }
+
+    /** KIP-1242: the client's metadata is stale if another node or cluster has taken over the address. */
+    private Errors checkTarget(ApiVersionsRequestData body) {
+        if ((body.clusterId() == null) != (body.nodeId() == -1)) {
+            return Errors.INVALID_REQUEST;
+        }
+        MetadataImage image = context.image();
+        return body.clusterId() == null
+                        || (body.nodeId() == context.brokerId()
+                                && (image.revision() == 0 || body.clusterId().equals(image.clusterId())))
+                ? Errors.NONE
+                : Errors.REBOOTSTRAP_REQUIRED;
     }
 
     /**

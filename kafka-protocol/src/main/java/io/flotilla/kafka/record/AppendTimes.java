@@ -5,7 +5,7 @@ import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
-import org.apache.kafka.common.utils.ByteUtils;
+import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
  * The append times of the batches in a fetch response, which Kafka's format lacks. A job's delay and TTL count from

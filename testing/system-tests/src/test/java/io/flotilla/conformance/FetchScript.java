@@ -54,7 +54,7 @@ final class FetchScript extends KafkaScript {
         } finally {
             setConsumerByteRate(null);
         }
-        Await.until("the quota is gone", TIMEOUT, () -> fetch(1).throttleTimeMs() == 0);
+        Await.until("the quota is gone", TIMEOUT, () -> bytes(fetch(1)) > 0);
         transcript.add("without the quota, batches: " + batches(fetch(1)));
     }
 

@@ -63,6 +63,7 @@ final class GroupConfigsScript extends KafkaScript {
     void run() throws Exception {
         describe().entries().stream()
                 .filter(entry -> !ONLY_IN_FLOTILLA.matcher(entry.name()).matches())
+                .filter(entry -> !entry.name().matches("streams\\.(assignor\\.name|rack\\.aware\\.assignment\\.tags)"))
                 .sorted(Comparator.comparing(ConfigEntry::name))
                 .forEach(entry -> transcript.add(entry.name() + ": " + entry.type()
                         + (OTHER_DEFAULTS.contains(entry.name()) ? "" : " " + entry.value())));

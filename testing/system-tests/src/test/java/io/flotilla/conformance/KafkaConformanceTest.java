@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Flotilla responds to each script of requests as Kafka 4.3 does. */
+/** Flotilla responds to each script of requests as Kafka 4.4 does. */
 @Tag("smoke")
 class KafkaConformanceTest {
     @RegisterExtension

@@ -21,6 +21,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.AlterConfigOp.OpType;
 import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.FenceProducersResult;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.common.KafkaFuture;
@@ -28,8 +29,12 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.internals.Topic;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.DeleteGroupsRequestData;
+import org.apache.kafka.common.message.DeleteGroupsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -46,11 +51,14 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
+import org.apache.kafka.common.utils.internals.ProducerIdAndEpoch;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -64,7 +72,7 @@ class KafkaRequestDetailsTest {
     @RegisterExtension
     static final InProcessCluster CLUSTER = InProcessCluster.of(
             new ClusterLayout(List.of(1), List.of(1), List.of(1, 2), false),
-            Map.of("offsets.topic.num.partitions", "1"));
+            Map.of("transaction.state.log.num.partitions", "1"));
 
     private static Admin admin;
     private static int coordinator;
@@ -285,6 +293,77 @@ class KafkaRequestDetailsTest {
         assertThat(listOffsets(2, "followed", debugging, 0).timestamp()).isEqualTo(1_000);
     }
 
+    @Test
+    void apiVersionsSendsAClientOfAnotherNodeOrClusterBackToItsBootstrapServers() throws Exception {
+        String cluster = admin.describeCluster().clusterId().get();
+        assertThat(List.of(apiVersions(null, -1), apiVersions(cluster, 1))).containsOnly(Errors.NONE);
+        assertThat(List.of(apiVersions(cluster, 2), apiVersions("other", 1))).containsOnly(Errors.REBOOTSTRAP_REQUIRED);
+        assertThat(List.of(apiVersions(cluster, -1), apiVersions(null, 1))).containsOnly(Errors.INVALID_REQUEST);
+    }
+
+    @Test
+    void aTransactionCommitsOffsetsByTopicId() throws Exception {
+        int epoch = heartbeat(joining("by-id", List.of())).memberEpoch();
+        Uuid id = topicId(TOPIC);
+        ProducerIdAndEpoch producer = fence("by-id");
+
+        assertThat(commitInTransaction(producer, "by-id", epoch, id, 6)).isEqualTo(Errors.NONE);
+        assertThat(commitInTransaction(producer, "by-id", epoch, Uuid.randomUuid(), 6))
+                .isEqualTo(Errors.UNKNOWN_TOPIC_ID);
+        assertThat(commitInTransaction(producer, "by-id", epoch + 1, id, 6)).isEqualTo(Errors.STALE_MEMBER_EPOCH);
+        assertThat(commitInTransaction(producer, "by-id", epoch + 1, id, 5)).isEqualTo(Errors.ILLEGAL_GENERATION);
+        assertThat(commitInTransaction(producer, "missing", epoch, id, 6)).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
+        assertThat(commitInTransaction(producer, "missing", epoch, id, 5)).isEqualTo(Errors.ILLEGAL_GENERATION);
+    }
+
+    @Test
+    void deleteGroupsSaysWhyItFailed() {
+        var request = new DeleteGroupsRequestData().setGroupsNames(List.of("never"));
+        assertThat(call(coordinator, request, 3, DeleteGroupsResponseData.class)
+                        .results()
+                        .find("never")
+                        .errorMessage())
+                .contains("there is no group never");
+    }
+
+    private static Uuid topicId(String name) {
+        return call(1, KafkaRequests.metadata(name), 12, MetadataResponseData.class)
+                .topics()
+                .find(name)
+                .topicId();
+    }
+
+    private static ProducerIdAndEpoch fence(String id) throws Exception {
+        FenceProducersResult fenced = admin.fenceProducers(List.of(id));
+        return new ProducerIdAndEpoch(
+                fenced.producerId(id).get(), fenced.epochId(id).get());
+    }
+
+    private static Errors commitInTransaction(
+            ProducerIdAndEpoch producer, String group, int epoch, Uuid id, int version) {
+        var request = new TxnOffsetCommitRequestData()
+                .setTransactionalId("by-id")
+                .setProducerId(producer.producerId)
+                .setProducerEpoch(producer.epoch)
+                .setGroupId(group)
+                .setMemberId("member")
+                .setGenerationIdOrMemberEpoch(epoch)
+                .setTopics(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic()
+                        .setName(TOPIC)
+                        .setTopicId(id)
+                        .setPartitions(List.of(new TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition()))));
+        var topic = call(coordinator, request, version, TxnOffsetCommitResponseData.class)
+                .topics()
+                .get(0);
+        assertThat(topic.topicId()).isEqualTo(version >= 6 ? id : Uuid.ZERO_UUID);
+        return Errors.forCode(topic.partitions().get(0).errorCode());
+    }
+
+    private static Errors apiVersions(String cluster, int node) {
+        var request = new ApiVersionsRequestData().setClusterId(cluster).setNodeId(node);
+        return Errors.forCode(call(1, request, 5, ApiVersionsResponseData.class).errorCode());
+    }
+
     private static void create(String topic, Integer... replicas) throws Exception {
         startCreating(topic, replicas).get();
         CLUSTER.awaitLeader(topic, 0);
@@ -310,11 +389,7 @@ class KafkaRequestDetailsTest {
                 .all()
                 .get();
         create(name, 1);
-        Uuid id = call(1, KafkaRequests.metadata(name), 12, MetadataResponseData.class)
-                .topics()
-                .find(name)
-                .topicId();
-        var member = new ShareRequests(name, "member", name, id);
+        var member = new ShareRequests(name, "member", name, topicId(name));
         assertThat(call(coordinator, member.heartbeat(0), 1, ShareGroupHeartbeatResponseData.class)
                         .errorCode())
                 .isZero();

@@ -64,7 +64,7 @@ public abstract class KafkaScript {
         return transcript;
     }
 
-    /** The file with the transcript of Kafka 4.3, which KafkaTranscriptTest records and checks. */
+    /** The file with the transcript of Kafka 4.4, which KafkaTranscriptTest records and checks. */
     public final Path recording() {
         return Path.of("src", "test", "resources", "kafka-transcripts", name + ".txt");
     }

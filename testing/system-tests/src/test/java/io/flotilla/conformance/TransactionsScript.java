@@ -170,11 +170,11 @@ final class TransactionsScript extends KafkaScript {
         if (version >= 3) {
             send(
                     "offset of an unknown member",
-                    producer.commitOffset(name, name, 9).setMemberId("m").setGenerationId(1),
+                    producer.commitOffset(name, name, 9).setMemberId("m").setGenerationIdOrMemberEpoch(1),
                     version);
             send(
                     "offset with only a generation",
-                    producer.commitOffset(name, name, 9).setGenerationId(0),
+                    producer.commitOffset(name, name, 9).setGenerationIdOrMemberEpoch(0),
                     version);
             send(
                     "offset of a member that has not joined",
@@ -183,7 +183,7 @@ final class TransactionsScript extends KafkaScript {
             call(producer.addOffsets(MISSING), versions.add());
             send(
                     "offset of a missing group's member",
-                    producer.commitOffset(MISSING, name, 9).setMemberId("m").setGenerationId(1),
+                    producer.commitOffset(MISSING, name, 9).setMemberId("m").setGenerationIdOrMemberEpoch(1),
                     version);
         }
         end("commit", true);

@@ -298,7 +298,9 @@ public record GroupAdminHandler(KafkaContext context, KafkaRequest request, Call
                 response.results()
                         .add(new DeletableGroupResult()
                                 .setGroupId(result.getGroup())
-                                .setErrorCode(error.code()));
+                                .setErrorCode(error.code())
+                                .setErrorMessage(
+                                        KafkaErrors.ofEntry(result.getError()).message()));
             }
             return response;
         });

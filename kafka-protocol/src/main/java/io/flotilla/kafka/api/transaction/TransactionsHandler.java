@@ -9,6 +9,7 @@ import io.flotilla.kafka.api.handler.Chunks;
 import io.flotilla.kafka.api.handler.KafkaContext;
 import io.flotilla.kafka.protocol.KafkaErrors;
 import io.flotilla.kafka.protocol.KafkaRequest;
+import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -53,6 +54,9 @@ public record TransactionsHandler(KafkaContext context, KafkaRequest request, Ca
     private static final short LOAD_IN_PROGRESS_VERSION = 2;
     /** KIP-890: EndTxn bumps the epoch, and TxnOffsetCommit adds its group to the transaction. */
     private static final short EPOCH_BUMP_VERSION = 5;
+
+    /** KIP-1319: TxnOffsetCommit has topic ids, and the errors of OffsetCommit 9. */
+    private static final short TOPIC_ID_VERSION = 6;
 
     public CompletableFuture<? extends ApiMessage> handle() {
         return switch (request.api()) {
@@ -175,7 +179,11 @@ public record TransactionsHandler(KafkaContext context, KafkaRequest request, Ca
         List<OffsetCommit.Entry> offsets = new ArrayList<>();
         List<TxnOffsetCommitResponseData.TxnOffsetCommitResponsePartition> results = new ArrayList<>();
         for (TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic topic : body.topics()) {
-            var topicResults = new TxnOffsetCommitResponseData.TxnOffsetCommitResponseTopic().setName(topic.name());
+            var topicResults = new TxnOffsetCommitResponseData.TxnOffsetCommitResponseTopic()
+                    .setName(topic.name())
+                    .setTopicId(topic.topicId());
+            var named =
+                    new NamedTopic(topic.name(), byId() ? Optional.of(TopicIds.of(topic.topicId())) : Optional.empty());
             response.topics().add(topicResults);
             for (TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition partition : topic.partitions()) {
                 var result = new TxnOffsetCommitResponseData.TxnOffsetCommitResponsePartition()
@@ -183,7 +191,7 @@ public record TransactionsHandler(KafkaContext context, KafkaRequest request, Ca
                 topicResults.partitions().add(result);
                 results.add(result);
                 offsets.add(GroupOffsetsHandler.offset(
-                        new NamedTopic(topic.name(), Optional.empty()),
+                        named,
                         partition.partitionIndex(),
                         partition.committedOffset(),
                         partition.committedLeaderEpoch(),
@@ -205,7 +213,7 @@ public record TransactionsHandler(KafkaContext context, KafkaRequest request, Ca
                 body.groupId(),
                 body.memberId(),
                 Optional.ofNullable(body.groupInstanceId()),
-                body.generationId(),
+                body.generationIdOrMemberEpoch(),
                 offsets);
         var transaction = new Enlistment(
                 body.transactionalId(),
@@ -215,16 +223,25 @@ public record TransactionsHandler(KafkaContext context, KafkaRequest request, Ca
         return context.groups()
                 .commit(commit, transaction, caller)
                 .handle((results, failure) -> failure != null
-                        ? Collections.nCopies(offsets.size(), commitError(KafkaErrors.of(failure)))
+                        ? Collections.nCopies(offsets.size(), commitError(KafkaErrors.of(failure), commit))
                         : results.stream()
-                                .map(result ->
-                                        result.error().map(this::commitError).orElse(Errors.NONE))
+                                .map(result -> result.error()
+                                        .map(error -> commitError(error, commit))
+                                        .orElse(Errors.NONE))
                                 .toList());
     }
 
-    private Errors commitError(FlotillaError error) {
+    private boolean byId() {
+        return request.version() >= TOPIC_ID_VERSION;
+    }
+
+    private Errors commitError(FlotillaError error, OffsetCommit commit) {
         return switch (error.code()) {
-            case STALE_MEMBER_EPOCH, FENCED_MEMBER_EPOCH -> Errors.ILLEGAL_GENERATION;
+            case STALE_MEMBER_EPOCH, FENCED_MEMBER_EPOCH ->
+                byId() ? Errors.STALE_MEMBER_EPOCH : Errors.ILLEGAL_GENERATION;
+            case GROUP_ID_NOT_FOUND ->
+                byId() || commit.memberEpoch() < 0 ? Errors.GROUP_ID_NOT_FOUND : Errors.ILLEGAL_GENERATION;
+            case UNKNOWN_TOPIC_ID -> Errors.UNKNOWN_TOPIC_ID;
             case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
             case TRANSACTION_ABORTABLE ->
                 request.version() >= ABORTABLE_VERSION ? Errors.TRANSACTION_ABORTABLE : Errors.INVALID_TXN_STATE;

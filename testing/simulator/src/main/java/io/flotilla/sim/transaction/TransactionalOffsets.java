@@ -143,7 +143,9 @@ final class TransactionalOffsets {
                     onResult.accept(attempt);
                 }),
                 error -> {
-                    if (error.code() == ErrorCode.UNKNOWN_MEMBER_ID || error.code() == ErrorCode.ILLEGAL_GENERATION) {
+                    if (error.code() == ErrorCode.UNKNOWN_MEMBER_ID
+                            || error.code() == ErrorCode.ILLEGAL_GENERATION
+                            || error.code() == ErrorCode.GROUP_ID_NOT_FOUND) {
                         checker.count("offsets of expired members");
                         member = "";
                         memberEpoch = 0;

@@ -1,7 +1,6 @@
 package io.flotilla.system.kafka;
 
 import io.flotilla.system.support.ApacheKafka;
-import io.flotilla.system.support.ApacheKafka.Version;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.testkit.internal.FreePorts;
 import java.io.IOException;
@@ -11,31 +10,24 @@ import java.nio.file.Path;
 /** An Apache Kafka node. It may still be starting when the constructor returns; closing kills it. */
 public final class KafkaBroker implements AutoCloseable {
     private final String address = freeAddress();
-    private final Version version;
     private final String controller;
     private final ClientProcess process;
 
     /** Node 1, a broker and the only controller. */
     KafkaBroker(Path folder) throws IOException {
-        this(Version.NEWEST, folder, 1, freeAddress(), "", "");
-    }
-
-    static KafkaBroker of(Version version, Path folder) throws IOException {
-        return new KafkaBroker(version, folder, 1, freeAddress(), "", "");
+        this(folder, 1, freeAddress(), "", "");
     }
 
     static KafkaBroker withJvmOptions(Path folder, String options) throws IOException {
-        return new KafkaBroker(Version.NEWEST, folder, 1, freeAddress(), options, "");
+        return new KafkaBroker(folder, 1, freeAddress(), options, "");
     }
 
     /** @param config one KEY=VALUE per line */
     public static KafkaBroker withConfig(Path folder, String config) throws IOException {
-        return new KafkaBroker(Version.NEWEST, folder, 1, freeAddress(), "", config);
+        return new KafkaBroker(folder, 1, freeAddress(), "", config);
     }
 
-    private KafkaBroker(Version version, Path folder, int id, String controller, String jvmOptions, String config)
-            throws IOException {
-        this.version = version;
+    private KafkaBroker(Path folder, int id, String controller, String jvmOptions, String config) throws IOException {
         this.controller = controller;
         Path file = Files.writeString(folder.resolve("kafka.properties"), """
                 process.roles=%s
@@ -63,11 +55,11 @@ public final class KafkaBroker implements AutoCloseable {
                         id == 1 ? address + ",CONTROLLER://" + controller : address,
                         folder.resolve("kafka"),
                         config));
-        try (var format = ApacheKafka.start(
-                version, folder, "kafka.tools.StorageTool format -t JEXY6aqzQY-32P5TStzaFg -c " + file)) {
+        try (var format =
+                ApacheKafka.start(folder, "kafka.tools.StorageTool format -t JEXY6aqzQY-32P5TStzaFg -c " + file)) {
             format.finish();
         }
-        process = ApacheKafka.start(version, folder, jvmOptions + " kafka.Kafka " + file);
+        process = ApacheKafka.start(folder, jvmOptions + " kafka.Kafka " + file);
     }
 
     private static String freeAddress() {
@@ -76,7 +68,7 @@ public final class KafkaBroker implements AutoCloseable {
 
     /** Starts broker 2 of this node's cluster, in a folder of its own. */
     KafkaBroker startSecond(Path folder) throws IOException {
-        return new KafkaBroker(version, folder, 2, controller, "", "");
+        return new KafkaBroker(folder, 2, controller, "", "");
     }
 
     /** A controlled shutdown. */

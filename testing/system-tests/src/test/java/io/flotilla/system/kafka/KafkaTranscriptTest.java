@@ -33,7 +33,7 @@ class KafkaTranscriptTest {
     @BeforeAll
     static void startKafka() throws Exception {
         ApacheKafka.assumeDownloaded();
-        kafka = KafkaBroker.of(ApacheKafka.Version.PREVIOUS, folder);
+        kafka = new KafkaBroker(folder);
         try (Admin admin =
                 Admin.create(Map.of("bootstrap.servers", kafka.address(), "default.api.timeout.ms", 180_000))) {
             admin.describeCluster().nodes().get();

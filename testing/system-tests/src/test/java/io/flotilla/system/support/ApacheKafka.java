@@ -10,7 +10,7 @@ import java.nio.file.Path;
 public final class ApacheKafka {
     public enum Version {
         NEWEST,
-        /** Has the API versions and config keys that Flotilla serves, and runs Connect. */
+        /** Runs Connect and MirrorMaker. */
         PREVIOUS
     }
 

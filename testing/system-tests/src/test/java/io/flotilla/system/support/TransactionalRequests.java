@@ -142,9 +142,11 @@ public record TransactionalRequests(String id, long producerId, int epoch) {
     }
 
     public static DescribeProducersRequestData describeProducers(String topic, int partition) {
-        return new DescribeProducersRequestData()
-                .setTopics(List.of(new DescribeProducersRequestData.TopicRequest()
+        var request = new DescribeProducersRequestData();
+        request.topics()
+                .add(new DescribeProducersRequestData.TopicRequest()
                         .setName(topic)
-                        .setPartitionIndexes(List.of(partition))));
+                        .setPartitionIndexes(List.of(partition)));
+        return request;
     }
 }

@@ -69,9 +69,11 @@ final class MemberValidation {
         boolean hasMembers = group != null && group.memberCount() > 0;
         if (!hasJoined && (commit.memberId().isEmpty() || (commit.kafka() && !hasMembers))) {
             return Optional.empty();
-        } else if (commit.kafka() && (group == null || commit.memberId().isEmpty())) {
+        } else if (commit.kafka() && group == null) {
+            return Optional.of(unknownGroup(commit.group()));
+        } else if (commit.kafka() && commit.memberId().isEmpty()) {
             return Optional.of(GroupRequestValidation.error(
-                    group == null ? ErrorCode.ILLEGAL_GENERATION : UNKNOWN_MEMBER_ID,
+                    UNKNOWN_MEMBER_ID,
                     "group " + commit.group() + " has no such member in generation " + commit.memberEpoch()));
         }
         return validateCommit(commit, group, nowNanos).filter(error -> error.code() != ErrorCode.REBALANCE_IN_PROGRESS);
