@@ -1,6 +1,5 @@
 package io.flotilla.kafka.api;
 
-import io.flotilla.model.image.MetadataImage;
 import io.flotilla.broker.request.api.data.FetchApi;
 import io.flotilla.broker.request.api.data.ProduceApi;
 import io.flotilla.broker.request.network.CallMemory;
@@ -40,6 +39,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.InitProducerResponse;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -159,7 +159,9 @@ public final class KafkaApis {
                 admin(request, new ReplicasHandler(context, request, caller)::handle);
             case DESCRIBE_LOG_DIRS, ALTER_REPLICA_LOG_DIRS ->
                 admin(request, new LogDirsHandler(context, request, caller, encoder(request))::handle);
-            case DESCRIBE_QUORUM -> admin(request, () -> new QuorumHandler(context).describe(request, caller));
+            case DESCRIBE_QUORUM, ADD_RAFT_VOTER, REMOVE_RAFT_VOTER, UNREGISTER_CONTROLLER ->
+                admin(request, new QuorumHandler(context, request, caller)::handle);
+            case UPDATE_FEATURES -> admin(request, () -> Features.update(context, request, caller));
             case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS ->
                 admin(request, new AclsHandler(context, request, caller)::handle);
             case DESCRIBE_USER_SCRAM_CREDENTIALS, ALTER_USER_SCRAM_CREDENTIALS ->
@@ -167,10 +169,11 @@ public final class KafkaApis {
             case DESCRIBE_CLIENT_QUOTAS, ALTER_CLIENT_QUOTAS ->
                 admin(request, new QuotasHandler(context, request, caller)::handle);
             case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN, TXN_OFFSET_COMMIT -> transaction(request, caller);
-            case DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS ->
+            case DESCRIBE_PRODUCERS, DESCRIBE_TRANSACTIONS, LIST_TRANSACTIONS, WRITE_TXN_MARKERS ->
                 coordinator(request, new TransactionAdminHandler(context, request, caller)::handle);
             case CREATE_DELEGATION_TOKEN, RENEW_DELEGATION_TOKEN, EXPIRE_DELEGATION_TOKEN, DESCRIBE_DELEGATION_TOKEN ->
                 noDelegationTokens(request);
+            case STREAMS_GROUP_HEARTBEAT, STREAMS_GROUP_DESCRIBE -> noStreamsGroups(request);
             case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> throw request.noHandler(); // see KafkaConnection
         };
     }
@@ -221,6 +224,16 @@ public final class KafkaApis {
     private static PendingResponse noDelegationTokens(KafkaRequest request) {
         return PendingResponse.of(CompletableFuture.completedFuture(
                 request.errorResponse(Errors.DELEGATION_TOKEN_AUTH_DISABLED, "Flotilla has no delegation tokens")));
+    }
+
+    /** Kafka's clients show the message of these errors, and do not retry. */
+    private static PendingResponse noStreamsGroups(KafkaRequest request) {
+        return PendingResponse.of(CompletableFuture.completedFuture(request.errorResponse(
+                request.api() == SupportedApi.STREAMS_GROUP_DESCRIBE
+                        ? Errors.GROUP_ID_NOT_FOUND
+                        : Errors.INVALID_REQUEST,
+                "Flotilla does not support the streams group protocol (KIP-1071); run Kafka Streams with"
+                        + " group.protocol=classic, and describe it as a consumer group")));
     }
 
     /** Turns the failure of a whole request into its error response. */

@@ -3,12 +3,16 @@ package io.flotilla.kafka.protocol;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
+import org.apache.kafka.common.message.AddRaftVoterResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
 import org.apache.kafka.common.message.JoinGroupResponseData;
+import org.apache.kafka.common.message.RemoveRaftVoterResponseData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -45,6 +49,9 @@ public record KafkaRequest(
         short id = frame.getShort(frame.position());
         short version = frame.getShort(frame.position() + Short.BYTES);
         String name = (ApiKeys.hasId(id) ? ApiKeys.forId(id).name : "API " + id) + " version " + version;
+        if (id == ApiKeys.GET_TELEMETRY_SUBSCRIPTIONS.id || id == ApiKeys.PUSH_TELEMETRY.id) {
+            throw new InvalidFrameException(name + " is not supported; Flotilla does not collect client metrics");
+        }
         SupportedApi api = SupportedApi.withId(id)
                 .orElseThrow(
                         () -> new InvalidFrameException(name + " is not supported; see docs/develop/kafka-clients.md"));
@@ -94,14 +101,27 @@ public record KafkaRequest(
         }
         ApiMessage response =
                 parsed.getErrorResponse(0, error.exception(message)).data();
-        if (response instanceof ShareGroupHeartbeatResponseData share) {
-            return share.setErrorMessage(message);
-        } else if (response instanceof JoinGroupResponseData join) {
-            return join.setMemberId(body(JoinGroupRequestData.class).memberId());
+        complete(response, message);
+        return response;
+    }
+
+    /** Sets what Kafka's getErrorResponse leaves out. */
+    private void complete(ApiMessage response, String message) {
+        if (response instanceof JoinGroupResponseData join) {
+            join.setMemberId(body(JoinGroupRequestData.class).memberId());
+        } else if (response instanceof ConsumerGroupHeartbeatResponseData heartbeat) {
+            heartbeat.setErrorMessage(message);
+        } else if (response instanceof ShareGroupHeartbeatResponseData heartbeat) {
+            heartbeat.setErrorMessage(message);
+        } else if (response instanceof StreamsGroupHeartbeatResponseData heartbeat) {
+            heartbeat.setErrorMessage(message);
+        } else if (response instanceof StreamsGroupDescribeResponseData described) {
+            described.groups().forEach(group -> group.setErrorMessage(message));
+        } else if (response instanceof AddRaftVoterResponseData added) {
+            added.setErrorMessage(message);
+        } else if (response instanceof RemoveRaftVoterResponseData removed) {
+            removed.setErrorMessage(message);
         }
-        return response instanceof ConsumerGroupHeartbeatResponseData heartbeat
-                ? heartbeat.setErrorMessage(message)
-                : response;
     }
 
     public <T extends ApiMessage> T body(Class<T> type) {

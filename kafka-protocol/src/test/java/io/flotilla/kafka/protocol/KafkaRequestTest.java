@@ -61,6 +61,8 @@ class KafkaRequestTest {
     void theErrorNamesAnUnsupportedApiOrVersion() {
         assertThatThrownBy(() -> KafkaRequest.decode(metadata(0).putShort(0, ApiKeys.WRITE_SHARE_GROUP_STATE.id)))
                 .hasMessageStartingWith("WriteShareGroupState version 12 is not supported");
+        assertThatThrownBy(() -> KafkaRequest.decode(metadata(0).putShort(0, ApiKeys.PUSH_TELEMETRY.id)))
+                .hasMessageContaining("does not collect client metrics");
         assertThatThrownBy(() -> KafkaRequest.decode(metadata(0).putShort(2, (short) 99)))
                 .hasMessage("Metadata version 99 is not supported; use version 0 to 13");
     }

@@ -141,6 +141,16 @@ public final class TransactionCoordinatorService implements Coordinator, Checkpo
         }
     }
 
+    /** See {@link TransactionCore#abort}. Waits for the markers. */
+    public void abort(ProducerIdAndEpoch producer, ResultCallback<ProducerIdAndEpoch> callback) {
+        ResultCallback<String> abort = ResultCallback.of(
+                id -> submit(id, (core, now) -> core.abort(id, producer, now), callback), callback::onFailure);
+        runtime.withPartition(
+                TransactionalProducerIds.partitionOf(producer.id()),
+                shard -> shard.submit(state -> state.run((core, now) -> core.idOf(producer.id())), abort),
+                callback::onFailure);
+    }
+
     /** A client's AddPartitionsToTxn or AddOffsetsToTxn; see {@link TransactionCore#enlist}. */
     public void add(Enlistment request, long revision, ResultCallback<Long> callback) {
         submitAfterMarkers(request.transactionalId(), (core, now) -> core.enlist(request, revision, now), callback);

@@ -20,6 +20,7 @@ import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.transaction.Participants;
+import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -44,12 +45,19 @@ import org.apache.kafka.common.message.DescribeTransactionsResponseData.TopicDat
 import org.apache.kafka.common.message.DescribeTransactionsResponseData.TransactionState;
 import org.apache.kafka.common.message.ListTransactionsRequestData;
 import org.apache.kafka.common.message.ListTransactionsResponseData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMarkerPartitionResult;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMarkerResult;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData.WritableTxnMarkerTopicResult;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles ListTransactions, DescribeTransactions and DescribeProducers. An id or partition that a request repeats is
- * described once, so that a response is no larger than the broker's state.
+ * Handles ListTransactions, DescribeTransactions, DescribeProducers and WriteTxnMarkers. An id or partition that a
+ * request repeats is described once, so that a response is no larger than the broker's state.
  */
 public record TransactionAdminHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     /** Includes two transient states of Kafka that no id has here. */
@@ -64,8 +72,64 @@ public record TransactionAdminHandler(KafkaContext context, KafkaRequest request
             case LIST_TRANSACTIONS -> context.transactions().list().thenApplyAsync(this::list, context.converters());
             case DESCRIBE_TRANSACTIONS -> describeTransactions();
             case DESCRIBE_PRODUCERS -> describeProducers();
+            case WRITE_TXN_MARKERS -> abort(request.body(WriteTxnMarkersRequestData.class));
             default -> throw request.noHandler();
         };
+    }
+
+    /** KIP-664. A marker in only some partitions would break atomicity, so the coordinator aborts in all. */
+    private CompletableFuture<WriteTxnMarkersResponseData> abort(WriteTxnMarkersRequestData body) {
+        context.authorizer().require(caller, AclOperation.ALTER, Resource.CLUSTER);
+        var response = new WriteTxnMarkersResponseData();
+        CompletableFuture<?> previous = CompletableFuture.completedFuture(null);
+        for (WritableTxnMarker marker : body.markers()) {
+            previous = previous.thenCompose(done -> abort(marker))
+                    .thenAccept(error -> response.markers().add(result(marker, error)));
+        }
+        return previous.thenApply(done -> response);
+    }
+
+    private CompletableFuture<Errors> abort(WritableTxnMarker marker) {
+        TopicsImage topics = context.image().topics();
+        if (marker.transactionResult()) {
+            context.warn(
+                    "Rejected a commit marker of producer " + marker.producerId() + ": only its producer can commit");
+            return CompletableFuture.completedFuture(Errors.INVALID_REQUEST);
+        } else if (marker.topics().stream()
+                .noneMatch(topic -> topic.partitionIndexes().stream()
+                        .anyMatch(index -> topics.named(topic.name())
+                                .flatMap(found -> found.partition(index))
+                                .isPresent()))) {
+            return CompletableFuture.completedFuture(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        }
+        var producer = new ProducerIdAndEpoch(marker.producerId(), marker.producerEpoch());
+        return context.transactions().abort(producer, caller).handle((done, failure) -> {
+            if (failure == null) {
+                return Errors.NONE;
+            }
+            FlotillaError error = KafkaErrors.of(failure);
+            context.warn("Failed to abort the transaction of " + producer + ": " + error.message()
+                    + "; see flotilla transactions list, and flotilla transactions abort --transactional-id ID");
+            if (error.code() == ErrorCode.PRODUCER_FENCED) {
+                return Errors.INVALID_PRODUCER_EPOCH;
+            }
+            // The admin client retries only the errors of a partition.
+            return error.code().retriable() ? Errors.NOT_LEADER_OR_FOLLOWER : KafkaErrors.ofAdmin(error);
+        });
+    }
+
+    private static WritableTxnMarkerResult result(WritableTxnMarker marker, Errors error) {
+        return new WritableTxnMarkerResult()
+                .setProducerId(marker.producerId())
+                .setTopics(marker.topics().stream()
+                        .map(topic -> new WritableTxnMarkerTopicResult()
+                                .setName(topic.name())
+                                .setPartitions(topic.partitionIndexes().stream()
+                                        .map(index -> new WritableTxnMarkerPartitionResult()
+                                                .setPartitionIndex(index)
+                                                .setErrorCode(error.code()))
+                                        .toList()))
+                        .toList());
     }
 
     /** May take seconds, so it must not run on an event loop. */

@@ -76,7 +76,7 @@ class KafkaTransactionProgramsTest {
     }
 
     @Test
-    void kafkasToolShowsAnOpenTransactionAndTerminatesItButCannotAbortOnePartition() throws Exception {
+    void kafkasToolShowsAnOpenTransactionAndAbortsIt() throws Exception {
         createTopic("tool");
         Map<String, Object> config = Map.of(
                 "bootstrap.servers",
@@ -102,12 +102,10 @@ class KafkaTransactionProgramsTest {
                     .singleElement()
                     .asString()
                     .startsWith("Topic");
-            try (ClientProcess abort = ApacheKafka.start(
-                    folder, "org.apache.kafka.tools." + command("abort --topic tool --partition 0 --start-offset 0"))) {
-                assertThat(abort.awaitExit()).isOne();
-                assertThat(abort.errors()).contains("does not support WRITE_TXN_MARKERS");
-            }
 
+            tool("abort --topic tool --partition 0 --start-offset 0");
+
+            assertThat(tool("describe --transactional-id stuck")).contains("CompleteAbort");
             tool("forceTerminateTransaction --transactionalId stuck");
 
             assertThatThrownBy(producer::commitTransaction).isInstanceOf(ProducerFencedException.class);

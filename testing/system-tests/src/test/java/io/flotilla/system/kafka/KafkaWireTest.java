@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -474,7 +475,9 @@ class KafkaWireTest {
     void everyVersionOfEveryApiSurvivesEmptyAndMutatedRequests() throws IOException {
         CLUSTER.createOffsetsTopic();
         Random random = new Random(Long.getLong("flotilla.fuzz.seed", 1));
-        for (SupportedApi api : SupportedApi.values()) {
+        // A well-formed request of these would change the quorum.
+        for (SupportedApi api :
+                EnumSet.complementOf(EnumSet.of(SupportedApi.ADD_RAFT_VOTER, SupportedApi.REMOVE_RAFT_VOTER))) {
             for (int version : versions(api)) {
                 byte[] empty = KafkaSocket.frame(api.key().messageType.newRequest(), version, 1);
                 for (int i = 0; i < 20; i++) {

@@ -77,7 +77,8 @@ final class KafkaSamples {
         set(topicId, "FETCH.topic_id PRODUCE.topic_id SHARE_FETCH.topic_id");
         set("member", "SHARE_GROUP_HEARTBEAT.member_id SHARE_FETCH.member_id SHARE_ACKNOWLEDGE.member_id");
         set(1, "SHARE_FETCH.max_records");
-        set(NONE, "SHARE_FETCH.acknowledgement_batches");
+        set(NONE, "SHARE_FETCH.acknowledgement_batches API_VERSIONS.cluster_id");
+        set(-1, "API_VERSIONS.node_id");
         set("__cluster_metadata", "DESCRIBE_QUORUM.topic_name");
         set(Uuid.randomUuid().toString(), "CONSUMER_GROUP_HEARTBEAT.member_id");
         set(new Object[0], "CONSUMER_GROUP_HEARTBEAT.topic_partitions");
@@ -143,7 +144,7 @@ final class KafkaSamples {
         return switch (type.toString()) {
             case "INT8" -> Byte.valueOf(number.byteValue());
             case "INT16" -> Short.valueOf(number.shortValue());
-            case "INT32" -> Integer.valueOf(number.intValue());
+            case "INT32", "UINT16" -> Integer.valueOf(number.intValue());
             case "INT64" -> Long.valueOf(number.longValue());
             case "FLOAT64" -> Double.valueOf(number.doubleValue());
             case "BOOLEAN" -> Objects.requireNonNullElse(given, false);

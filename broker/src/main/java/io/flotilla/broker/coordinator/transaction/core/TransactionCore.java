@@ -364,6 +364,37 @@ public final class TransactionCore {
         return ids.accept(next);
     }
 
+    /** The transactional id that has the producer id. */
+    public TransactionDecision<String> idOf(long producerId) {
+        TransactionalIdState state = ids.withProducerId(producerId);
+        return state != null
+                ? ids.accept(state.id())
+                : ids.reject(FlotillaError.notApplied(
+                        ErrorCode.INVALID_PRODUCER_ID_MAPPING, "no transactional id has producer id " + producerId));
+    }
+
+    /**
+     * An operator's abort of the transaction that is ongoing in exactly this epoch, which it fences. Fails with
+     * CONCURRENT_TRANSACTIONS until the markers are written. Safe to repeat.
+     */
+    public TransactionDecision<ProducerIdAndEpoch> abort(String id, ProducerIdAndEpoch producer, EventTime now) {
+        TransactionalIdState state = ids.get(id);
+        if (state == null) {
+            return ids.reject(TransactionErrors.unknownProducer(id, producer));
+        } else if (state.ongoing() != null && state.ongoing().producer().equals(producer)) {
+            abortIfPossible(state, now);
+            return ids.reject(TransactionErrors.concurrent(id));
+        }
+        EndedTransaction last = state.ended();
+        if (last != null && last.transaction().producer().equals(producer) && !last.committed()) {
+            return last.needsMarkers() ? ids.reject(TransactionErrors.concurrent(id)) : ids.accept(state.producer());
+        }
+        return ids.reject(
+                state.producer().equals(producer)
+                        ? TransactionErrors.invalidState(state, false)
+                        : TransactionErrors.fenced(state, producer));
+    }
+
     /** Handles an EndTxn request from the epoch that the last transaction has ended. */
     private TransactionDecision<ProducerIdAndEpoch> endAgain(
             TransactionalIdState state, EndedTransaction last, End request) {

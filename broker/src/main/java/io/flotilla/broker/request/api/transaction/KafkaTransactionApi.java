@@ -6,6 +6,7 @@ import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.transaction.TransactionCoordinatorService;
 import io.flotilla.broker.coordinator.transaction.core.TransactionCore;
 import io.flotilla.broker.coordinator.transaction.core.TransactionErrors;
+import io.flotilla.broker.coordinator.transaction.core.TransactionSerde;
 import io.flotilla.broker.coordinator.transaction.core.TransactionalIdState;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.request.api.CallbackFuture;
@@ -15,11 +16,15 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TransactionalProducerIds;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.transaction.Enlistment;
 import io.flotilla.model.transaction.Participants;
 import io.flotilla.model.transaction.ProducerIdAndEpoch;
+import io.flotilla.proto.internal.v1.ForwardTransactionRequest;
+import io.flotilla.proto.internal.v1.ForwardTransactionResponse;
+import io.flotilla.proto.v1.EndTransactionRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -32,13 +37,13 @@ import java.util.function.Predicate;
  */
 public final class KafkaTransactionApi {
     private final TransactionCoordinatorService coordinator;
-    private final Router<?, ?> router;
+    private final Router<ForwardTransactionRequest, ForwardTransactionResponse> router;
     private final InternalTopicCreator offsetsTopic;
     private final Authorizer authorizer;
 
     public KafkaTransactionApi(
             TransactionCoordinatorService coordinator,
-            Router<?, ?> router,
+            Router<ForwardTransactionRequest, ForwardTransactionResponse> router,
             InternalTopicCreator offsetsTopic,
             Authorizer authorizer) {
         this.coordinator = coordinator;
@@ -95,6 +100,31 @@ public final class KafkaTransactionApi {
 
     public CompletableFuture<ProducerIdAndEpoch> end(TransactionCore.End request, CallContext caller) {
         return write(request.id(), caller, reply -> coordinator.end(request, reply));
+    }
+
+    /**
+     * Aborts a producer's whole transaction, and fences it. Served by any broker; needs ALTER on the cluster. The
+     * forwarded request has no transactional id, which is not allowed in the request of a client.
+     */
+    public CompletableFuture<?> abort(ProducerIdAndEpoch producer, CallContext caller) {
+        int partition = TransactionalProducerIds.partitionOf(producer.id());
+        var end = EndTransactionRequest.newBuilder()
+                .setProducer(TransactionSerde.message("", producer))
+                .build();
+        return authorizer.ifAllowed(caller, AclOperation.ALTER, Resource.CLUSTER, () -> {
+            if (!TransactionalProducerIds.contains(producer.id())
+                    || router.locator()
+                            .topic()
+                            .flatMap(topic -> topic.partition(partition))
+                            .isEmpty()) {
+                return CompletableFuture.<ForwardTransactionResponse>failedFuture(FlotillaError.notApplied(
+                                ErrorCode.INVALID_PRODUCER_ID_MAPPING,
+                                "no transactional id has producer id " + producer.id())
+                        .exception());
+            }
+            var request = ForwardTransactionRequest.newBuilder().setEnd(end).build();
+            return authorizer.audit().change(caller, end, router.toShard(partition, request, Router.TIMEOUT_MS));
+        });
     }
 
     /** Needs DESCRIBE on the id. */

@@ -163,6 +163,9 @@ public final class PeerTransactionHandler {
 
     private CompletableFuture<ForwardTransactionResponse> end(ForwardTransactionRequest request) {
         TransactionalProducer producer = request.getEnd().getProducer();
+        if (producer.getTransactionalId().isEmpty() && !request.getEnd().getCommit()) { // see KafkaTransactionApi.abort
+            return withProducer("", reply -> coordinator.abort(TransactionSerde.producer(producer), reply));
+        }
         var end = new TransactionCore.End(
                 producer.getTransactionalId(),
                 TransactionSerde.producer(producer),
