@@ -341,6 +341,11 @@
       <properties><skipChaosTests>false</skipChaosTests></properties>
     </profile>
     <profile>
+      <!-- The harness for Kafka's own tests, whose jars take 160 MB; scripts/kafka-suites.sh turns it on. -->
+      <id>kafka-suites</id>
+      <modules><module>testing/kafka-suites</module></modules>
+    </profile>
+    <profile>
       <!-- The packages, and a Maven repository in dist/maven; scripts/package.sh turns it on. -->
       <id>dist</id>
       <modules><module>distribution</module></modules>

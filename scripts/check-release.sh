@@ -64,6 +64,7 @@ only_versions_differ() {
 stand_in build.sh </dev/null
 stand_in shards.sh <<<'printenv STALE || true'
 stand_in check-patches.sh <<<'! printenv PATCH'
+stand_in kafka-suites.sh <<<'! printenv SUITES'
 stand_in check-compatibility.sh <<<"grep -qx recorded $baseline || echo recorded >>$baseline"
 stand_in package.sh <<'END'
 [ -z "${FAIL:-}" ] || { echo "$FAIL" && exit 1; }
@@ -88,6 +89,7 @@ FAIL=interrupted refused interrupted "$version"
 STALE='class kv.KvLogTest' refused 'class kv.KvLogTest' "$version"
 has "$log" 'scripts/test.sh --stale'
 PATCH='netty: NOT TAKEN' refused 'netty: NOT TAKEN' "$version"
+SUITES='FAILED FetchRequestTest' refused 'FAILED FetchRequestTest' "$version"
 
 mkdir -p cli/target/flotilla/lib
 release "$version"

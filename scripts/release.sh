@@ -8,7 +8,7 @@
 #   --version-only   only set the version and commit it, which needs no build
 #
 # A release needs every long test to have passed since the last change to its features (shards.sh stale), and every newer patch
-# release of a library to be taken or excused (check-patches.sh).
+# release of a library to be taken or excused (check-patches.sh). It then runs all of Kafka's suites (kafka-suites.sh).
 #
 # The checkout must have no uncommitted changes. It changes only once every step has passed, so repeat the command after a failure or
 # an interruption; until then, the work and Maven's logs stay in run/release. A release needs all tools of sdk/package.sh.
@@ -62,6 +62,11 @@ check_ready() {
     say "as root, run: scripts/test.sh --stale --keep-going; then run scripts/shards.sh record, and commit the result"
   fi
   $ready || die "$new is not ready to be released"
+  # Last, because it takes hours. A repeated release of this commit continues from its results.
+  mkdir -p run
+  scripts/build.sh
+  scripts/kafka-suites.sh --results "run/kafka-suites-$(git rev-parse --short HEAD).tsv" ||
+    die "Kafka's suites have unexpected results; to repeat a case, delete its line in run/kafka-suites-*.tsv"
 }
 
 # replace PERL PATHSPEC...: edits the tracked files, each as one string.

@@ -180,6 +180,7 @@ fetch_peers() { fetch_kafka && fetch_other_peers; }
 fetch_other_peers() {
   if $kafka && runs_class OldestKafkaMirrorTest; then fetch_zookeeper_kafka 2.1.1 || return; fi
   if $kafka && runs_class KafkaPromotionInventoryTest; then fetch_zookeeper_kafka 2.8.2 || return; fi
+  if $kafka && runs_class KafkaSuitesTest; then logged scripts/kafka-suites.sh --build || return; fi
   if $kafka && runs_class FlinkExactlyOnceTest; then fetch_flink; fi
 }
 

@@ -30,12 +30,13 @@ final class Reactor {
         return directory;
     }
 
-    /** The modules' directories, in the order of the parent pom. */
+    /** The modules' directories, in the order of the parent pom. Few builds have the harness of Kafka's tests. */
     static List<Path> modules() {
         Path root = root();
         return MODULE.matcher(read(root.resolve("pom.xml")))
                 .results()
                 .map(match -> root.resolve(match.group(1)))
+                .filter(module -> !module.endsWith("kafka-suites"))
                 .toList();
     }
 
