@@ -13,7 +13,6 @@
   <description>Runs Kafka's own tests against Flotilla, which it loads from a distribution.</description>
 
   <properties>
-    <kafka.version>4.4.0</kafka.version>
     <!-- Kafka's tests are compiled against these. -->
     <junit.version>5.14.4</junit.version>
     <mockito.version>5.20.0</mockito.version>

@@ -1,5 +1,6 @@
 package io.flotilla.conformance;
 
+import java.util.Map;
 import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.internal.Await;
@@ -60,7 +61,8 @@ final class FetchScript extends KafkaScript {
 
     /** Fills each partition with more than one fetch can return. */
     private void fill() throws Exception {
-        admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 1)))
+        // Its records are dated 1970.
+        admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 1).configs(Map.of("retention.ms", "-1"))))
                 .all()
                 .get();
         Await.until(
