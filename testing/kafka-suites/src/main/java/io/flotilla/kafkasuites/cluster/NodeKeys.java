@@ -42,8 +42,9 @@ final class NodeKeys {
             if (WIRING.matcher(key).matches()) {
                 continue;
             }
-            if (key.matches(".*(\\.class(\\.name)?|\\.classes|\\.reporters)")
-                    && !value.matches("|.*\\.(StandardAuthorizer|JmxReporter)")) {
+            if (key.endsWith(".reporters")) {
+                continue; // Most cases that have a reporter do not read it.
+            } else if (key.matches(".*\\.class(\\.name|es)?") && !value.matches("|.*\\.StandardAuthorizer")) {
                 throw new Findings.NotApplicable("a plug-in: " + key);
             } else if (Flotilla.hasKey(key)) {
                 keys.put(key, value);

@@ -156,11 +156,8 @@ record BrokerParts(Broker broker, @Nullable TopicPartition partition) {
 
     private Properties overrides(ConfigResource resource) throws Exception {
         var overrides = new Properties();
-        for (ConfigEntry entry : admin().describeConfigs(List.of(resource))
-                .values()
-                .get(resource)
-                .get()
-                .entries()) {
+        var described = admin().describeConfigs(List.of(resource)).all().get();
+        for (ConfigEntry entry : Objects.requireNonNull(described.get(resource)).entries()) {
             boolean inherited = resource.type() != ConfigResource.Type.BROKER
                     && entry.source().name().contains("BROKER");
             if (entry.source().name().startsWith("DYNAMIC") && !inherited && entry.value() != null) {

@@ -31,6 +31,7 @@ final class ControllerParts {
         };
     }
 
+    @SuppressWarnings("FutureReturnValueIgnored") // the mock returns it
     private static Object call(InvocationOnMock call) throws IOException {
         String method = call.getMethod().getName();
         if (method.equals("isActive")) {
