@@ -272,13 +272,12 @@ public final class KafkaApis {
     private Errors checkTarget(ApiVersionsRequestData body) {
         if ((body.clusterId() == null) != (body.nodeId() == -1)) {
             return Errors.INVALID_REQUEST;
+        } else if (body.clusterId() == null) {
+            return Errors.NONE;
         }
         MetadataImage image = context.image();
-        return body.clusterId() == null
-                        || (body.nodeId() == context.brokerId()
-                                && (image.revision() == 0 || body.clusterId().equals(image.clusterId())))
-                ? Errors.NONE
-                : Errors.REBOOTSTRAP_REQUIRED;
+        boolean sameCluster = image.revision() == 0 || body.clusterId().equals(image.clusterId());
+        return sameCluster && body.nodeId() == context.brokerId() ? Errors.NONE : Errors.REBOOTSTRAP_REQUIRED;
     }
 
     /**
