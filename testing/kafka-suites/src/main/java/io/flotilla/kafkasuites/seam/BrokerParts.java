@@ -49,6 +49,7 @@ record BrokerParts(Broker broker, @Nullable TopicPartition partition) {
     Object call(String method, Object[] arguments, Class<?> returned) throws Exception {
         return switch (method) {
             case "toString" -> "a part of broker " + id();
+            case "brokerId" -> id();
             case "isShutdown" -> !broker.isRunning();
             case "brokerState" -> broker.isRunning() ? BrokerState.RUNNING : BrokerState.NOT_RUNNING;
             case "boundPort" -> broker.port(((ListenerName) arguments[0]).value());
