@@ -580,7 +580,7 @@ public enum ServerKey {
             "maximum size of the metadata in an offset commit, in characters as in Kafka"),
     GROUP_INITIAL_REBALANCE_DELAY_MS(
             BrokerConfigKey.GROUP_INITIAL_REBALANCE_DELAY_MS,
-            "how long an empty group waits for more members before its first assignment"),
+            "how long an empty group waits for more members before its first assignment; not for a KIP-848 member"),
     GROUP_CONSUMER_SESSION_TIMEOUT_MS(
             BrokerConfigKey.GROUP_CONSUMER_SESSION_TIMEOUT_MS,
             "a member that sends no heartbeat for this long is removed, unless it requests its own timeout; "

@@ -38,7 +38,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -59,7 +58,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class GroupCore {
     private static final long UNSTABLE_RETRY_MS = 20;
-    private static final long ASSIGNMENT_RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private static final int ENDED_TRANSACTIONS_MAX = 1_000;
 
@@ -295,7 +293,7 @@ public final class GroupCore {
             if (session != null) {
                 membership.expire(session);
             } else if (timer.memberId() == null) {
-                assign(timer.group(), builder, now);
+                TargetAssignments.assignIfDue(timer.group(), builder, context, now);
             }
         }
         classic.tick(builder, now);
@@ -573,20 +571,6 @@ public final class GroupCore {
 
     private GroupUsage usage() {
         return context.groups().usage();
-    }
-
-    private void assign(String name, DecisionBuilder builder, EventTime now) {
-        Group group = context.groups().named(name);
-        if (context.sessions().takeTargetsDue(name, now.nanos()) && group != null && group.hasMembers()) {
-            if (!usage().admitAssignment(
-                            name, TargetAssignments.subscribedPartitions(group.subscriptions(), context))) {
-                // The subscribed topics outgrew the quota. Members keep their partitions until there is room.
-                context.sessions().targetsDueAt(name, now.nanos() + ASSIGNMENT_RETRY_NANOS);
-                return;
-            }
-            TargetAssignments.compute(builder, group, context);
-            Reconciliation.run(builder, group, context, now.nanos());
-        }
     }
 
     private static <R> Decision<R> rejectUnknownMember(MemberStreamId stream) {

@@ -116,7 +116,16 @@ record PollingMembers(GroupContext context, EventTime now) {
             return DecisionBuilder.reject(error.get());
         }
         var builder = new DecisionBuilder(context.groups());
+        Group before = context.groups().named(join.group());
+        boolean first = before == null || (!before.hasMembers() && !before.hasClassicGeneration());
+        if (first) {
+            // As in Kafka, the initial rebalance delay does not apply. The join keeps a deadline that is set.
+            context.sessions().targetsDueAt(join.group(), now.nanos());
+        }
         new Membership(context, builder, now).handleJoin(join);
+        if (first) {
+            TargetAssignments.assignIfDue(join.group(), builder, context, now);
+        }
         return builder.build(
                 endPoll(Objects.requireNonNull(context.sessions().of(join.group(), join.memberId())), null));
     }

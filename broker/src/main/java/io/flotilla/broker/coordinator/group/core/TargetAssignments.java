@@ -17,13 +17,30 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 
 /** Computes the target assignment of a group. Stateless. */
 final class TargetAssignments {
+    private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
+
     private TargetAssignments() {}
 
+    /** Recomputes the group's target assignment if that is due, and reconciles its connected members. */
+    static void assignIfDue(String name, DecisionBuilder builder, GroupContext context, EventTime now) {
+        Group group = context.groups().named(name);
+        if (context.sessions().takeTargetsDue(name, now.nanos()) && group != null && group.hasMembers()) {
+            if (!context.groups().usage().admitAssignment(name, subscribedPartitions(group.subscriptions(), context))) {
+                // The subscribed topics outgrew the quota. Members keep their partitions until there is room.
+                context.sessions().targetsDueAt(name, now.nanos() + RETRY_NANOS);
+                return;
+            }
+            compute(builder, group, context);
+            Reconciliation.run(builder, group, context, now.nanos());
+        }
+    }
+
     /** Recomputes the target assignment of a non-empty group. The header record comes last and marks it as complete. */
-    static void compute(DecisionBuilder builder, Group group, GroupContext context) {
+    private static void compute(DecisionBuilder builder, Group group, GroupContext context) {
         AssignmentRequest request = request(group, context);
         Assignor assignor = selectAssignor(group, context);
         Map<String, Map<TopicId, SortedSet<Integer>>> assigned = assignor.assign(request);
