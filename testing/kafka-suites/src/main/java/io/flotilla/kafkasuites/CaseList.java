@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 
 /** A file in which each line "VERDICT: REASON" is followed by indented regular expressions for the names of cases. */
 record CaseList(List<Entry> entries) {
-    private static final Pattern HEADING = Pattern.compile("(differs|missing|not applicable): (.+)");
+    private static final Pattern HEADING = Pattern.compile("(passed|differs|missing|left out|not applicable): (.+)");
 
     record Entry(Pattern names, Verdict verdict, String reason) {}
 

@@ -58,7 +58,7 @@ final class Report {
             surprises.add("PASSED " + test.name() + ", which expected-failures.txt lists: "
                     + expected.get().reason());
         }
-        wording += outcome.kind() == Outcome.Kind.WORDING ? 1 : 0;
+        wording += verdict == Verdict.PASSED && outcome.kind() != Outcome.Kind.PASSED ? 1 : 0;
         count(test, new Counted(verdict, true));
     }
 
@@ -78,13 +78,13 @@ final class Report {
     /** The table of the manual, and a summary. */
     List<String> lines() {
         List<String> lines = new ArrayList<>(List.of(
-                "| Area | Cases | Run | Passed | Differs on purpose | Missing | Not applicable | Failed |",
-                "|---|---|---|---|---|---|---|---|"));
+                "| Area | Cases | Run | Passed | Differs on purpose | Missing | Left out | Not applicable | Failed |",
+                "|---|---|---|---|---|---|---|---|---|"));
         counted.forEach((area, results) -> lines.add(row(area.title, results)));
         List<Counted> all = counted.values().stream().flatMap(List::stream).toList();
         lines.add(row("**Total**", all));
         long passed = count(all, Verdict.PASSED);
-        long applicable = all.size() - count(all, Verdict.NOT_APPLICABLE);
+        long applicable = all.size() - count(all, Verdict.NOT_APPLICABLE) - count(all, Verdict.LEFT_OUT);
         lines.add(String.format(
                 Locale.ROOT,
                 "%n%d of %d applicable cases pass (%.1f %%), %d of them with other error texts.",

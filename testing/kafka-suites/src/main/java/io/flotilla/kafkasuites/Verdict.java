@@ -5,6 +5,8 @@ enum Verdict {
     PASSED,
     DIFFERS,
     MISSING,
+    /** It needs Streams' own group protocol or client metrics, which Flotilla refuses. */
+    LEFT_OUT,
     NOT_APPLICABLE,
     /** It has failed without a listed reason. */
     FAILED

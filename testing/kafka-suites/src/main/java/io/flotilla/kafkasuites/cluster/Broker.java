@@ -67,7 +67,11 @@ public final class Broker {
         return node != null;
     }
 
+    /** A broker also serves the requests that a test sends to a controller. */
     public int port(String listener) {
+        if (config.controllerListenerNames().contains(listener)) {
+            return harnessPort;
+        }
         return ports.computeIfAbsent(listener, name -> Sockets.freePort());
     }
 

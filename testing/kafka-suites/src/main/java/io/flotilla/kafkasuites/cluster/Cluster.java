@@ -16,15 +16,22 @@ import java.util.stream.Collectors;
 import kafka.server.KafkaConfig;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
+import org.apache.kafka.common.message.ListGroupsRequestData;
+import org.apache.kafka.common.message.ListTransactionsRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.FindCoordinatorRequest;
 import org.apache.kafka.common.requests.FindCoordinatorResponse;
+import org.apache.kafka.common.requests.ListGroupsRequest;
+import org.apache.kafka.common.requests.ListTransactionsRequest;
 import org.apache.kafka.common.utils.Utils;
 import org.jspecify.annotations.Nullable;
 
 /** A broker for each of a test's, and always one separate controller. Thread-safe. */
 public final class Cluster {
+    public static final int CONTROLLER_ID = 3_000;
+
     private static final Map<String, Cluster> OPEN = new ConcurrentHashMap<>();
-    private static final int CONTROLLER_ID = 3_000;
     private static final long WAIT_SECONDS = 60;
 
     final String id;
@@ -146,6 +153,15 @@ public final class Cluster {
         FindCoordinatorRequest request = new FindCoordinatorRequest.Builder(data).build((short) 3);
         await("a coordinator", () -> !((FindCoordinatorResponse) anyBroker().send(request)).hasError());
         awaitSameMetadata();
+        // Kafka loads an empty partition so fast that its tests do not retry.
+        AbstractRequest list = type == FindCoordinatorRequest.CoordinatorType.GROUP
+                ? new ListGroupsRequest.Builder(new ListGroupsRequestData()).build()
+                : new ListTransactionsRequest.Builder(new ListTransactionsRequestData()).build();
+        for (Broker broker : liveBrokers()) {
+            await(
+                    "loaded coordinators",
+                    () -> !broker.send(list).errorCounts().containsKey(Errors.COORDINATOR_LOAD_IN_PROGRESS));
+        }
     }
 
     /** Waits until every partition's leader and ISR are the same on all live brokers. */
@@ -159,6 +175,12 @@ public final class Cluster {
             }
             return true;
         });
+    }
+
+    public void awaitDeletion(String topic) throws Exception {
+        for (Broker broker : liveBrokers()) {
+            await("a deletion", () -> broker.metadata().topics().find(topic) == null);
+        }
     }
 
     public static void await(String what, Callable<Boolean> condition) throws Exception {

@@ -31,6 +31,11 @@ public final class OlderTests {
             .map(OlderTests::signature)
             .collect(Collectors.toSet());
 
+    /** Classes that are private now, or whose simple name is ambiguous. */
+    private static final Map<String, String> REPLACED = Map.of(
+            "org/apache/kafka/common/test/TestUtils", "org/apache/kafka/test/TestUtils",
+            "kafka/log/LogManager", "org/apache/kafka/storage/internals/log/LogManager");
+
     private final Set<String> present = new HashSet<>();
     private final Map<String, List<String>> bySimpleName = new HashMap<>();
 
@@ -89,7 +94,7 @@ public final class OlderTests {
         public String map(String name) {
             List<String> candidates = bySimpleName.getOrDefault(Jars.simpleName(name), List.of());
             boolean moved = name.contains("kafka/") && !present.contains(name) && candidates.size() == 1;
-            return moved ? candidates.get(0) : name;
+            return moved ? candidates.get(0) : REPLACED.getOrDefault(name, name);
         }
     }
 

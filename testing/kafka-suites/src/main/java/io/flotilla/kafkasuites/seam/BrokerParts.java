@@ -55,7 +55,9 @@ record BrokerParts(Broker broker, @Nullable TopicPartition partition) {
             case "boundPort" -> broker.port(((ListenerName) arguments[0]).value());
             case "isConsumerGroupProtocolEnabled" -> true;
             case "getLog$default$2" -> false;
-            case "socketServer", "dataPlaneRequestProcessor", "replicaManager", "logManager" -> standIn(returned);
+            case "socketServer", "dataPlaneRequestProcessor", "replicaManager", "logManager", "lifecycleManager" ->
+                standIn(returned);
+            case "initialUnfenceFuture" -> CompletableFuture.completedFuture(null);
             case "metadataCache" -> standIn(KRaftMetadataCache.class);
             case "authorizerPlugin" -> authorizer();
             case "acls", "createAcls", "deleteAcls" -> onAuthorizer(method, arguments);
@@ -67,6 +69,7 @@ record BrokerParts(Broker broker, @Nullable TopicPartition partition) {
             }
             case "isLeader" -> state().leader == id();
             case "getLeaderEpoch" -> state().leaderEpoch;
+            case "leaderIdIfLocal" -> Option.apply(state().leader == id() ? id() : null);
             case "leaderReplicaIdOpt" -> Option.apply(state().leader < 0 ? null : state().leader);
             case "logStartOffset" -> offset(OffsetSpec.earliest());
             case "logEndOffset", "highWatermark" -> offset(OffsetSpec.latest());

@@ -2,6 +2,7 @@ package io.flotilla.kafkasuites.seam;
 
 import static org.mockito.Mockito.RETURNS_DEEP_STUBS;
 import static org.mockito.Mockito.mock;
+import static org.mockito.Mockito.when;
 import static org.mockito.Mockito.withSettings;
 
 import io.flotilla.kafkasuites.cluster.Cluster;
@@ -9,10 +10,13 @@ import io.flotilla.kafkasuites.cluster.Findings.NotApplicable;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
-import kafka.server.ControllerServer;
+import kafka.network.SocketServer;
+import kafka.raft.KafkaRaftManager;
 import org.apache.kafka.controller.Controller;
 import org.apache.kafka.controller.ResultOrError;
+import org.apache.kafka.raft.LeaderAndEpoch;
 import org.jspecify.annotations.Nullable;
 import org.mockito.invocation.InvocationOnMock;
 
@@ -22,13 +26,21 @@ final class ControllerParts {
 
     static @Nullable Object get(String part) throws Exception {
         return switch (part) {
-            case "authorizerPlugin" ->
-                new BrokerParts(Cluster.running().anyBroker(), null).call(part, new Object[0], Object.class);
+            case "authorizerPlugin", "socketServer" ->
+                new BrokerParts(Cluster.running().anyBroker(), null).call(part, new Object[0], SocketServer.class);
             case "controller" ->
                 mock(Controller.class, withSettings().stubOnly().defaultAnswer(ControllerParts::call));
-            case "raftManager" -> mock(ControllerServer.class.getMethod(part).getReturnType(), RETURNS_DEEP_STUBS);
+            case "raftManager" -> raftManager();
             default -> throw new NotApplicable("controller." + part);
         };
+    }
+
+    /** Tests wait for a leader, which exists once the controller has started. */
+    static KafkaRaftManager<?> raftManager() {
+        KafkaRaftManager<?> manager = mock(KafkaRaftManager.class, RETURNS_DEEP_STUBS);
+        when(manager.client().leaderAndEpoch())
+                .thenReturn(new LeaderAndEpoch(OptionalInt.of(Cluster.CONTROLLER_ID), 1));
+        return manager;
     }
 
     @SuppressWarnings("FutureReturnValueIgnored") // the mock returns it

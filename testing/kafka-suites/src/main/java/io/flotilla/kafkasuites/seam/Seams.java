@@ -10,6 +10,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.channels.ServerSocketChannel;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import kafka.server.BrokerServer;
@@ -23,6 +24,7 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.requests.FindCoordinatorRequest.CoordinatorType;
 import org.jspecify.annotations.Nullable;
+import scala.jdk.javaapi.CollectionConverters;
 
 /** Replaces the methods in seams.txt. */
 public final class Seams {
@@ -122,17 +124,35 @@ public final class Seams {
             case "createOffsetsTopicWithAdmin" -> Cluster.running().createInternalTopic(CoordinatorType.GROUP);
             case "createTransactionStateTopicWithAdmin" ->
                 Cluster.running().createInternalTopic(CoordinatorType.TRANSACTION);
-            case "waitTopicDeletion", "verifyTopicDeletion" -> {
-                for (Broker broker : Cluster.running().liveBrokers()) {
-                    Cluster.await("a deletion", () -> broker.metadata().topics().find((String) arguments[0]) == null);
-                }
-            }
+            case "waitTopicDeletion", "verifyTopicDeletion" -> Cluster.running().awaitDeletion((String) arguments[0]);
             case "ensureConsistentMetadata", "ensureConsistentKRaftMetadata" ->
                 Cluster.running().awaitSameMetadata();
+            case "waitTopicCreation" -> {
+                return Topic.isInternal((String) arguments[0]) ? NOTHING : null; // It has another partition count.
+            }
+            case "raftManagers" -> {
+                return new Result(Map.of(0, ControllerParts.raftManager()));
+            }
+            case "sendRequests" -> {
+                removeRequestsBetweenNodes((scala.collection.mutable.Map<?, ?>) arguments[0]);
+                return null;
+            }
             case "bootstrapControllers" -> throw new NotApplicable("bootstrap.controllers");
             default -> {} // It checks or prepares Kafka's own threads and files.
         }
         return NOTHING;
+    }
+
+    /** Lets the cases that check the ACLs of every API check those that Flotilla serves. */
+    private static void removeRequestsBetweenNodes(scala.collection.mutable.Map<?, ?> requests)
+            throws ReflectiveOperationException {
+        Iterator<?> apis = CollectionConverters.asJava(requests).keySet().iterator();
+        while (apis.hasNext()) {
+            String api = ((ApiKeys) apis.next()).name();
+            if (Flotilla.maxVersion(api).isEmpty() || api.startsWith("STREAMS")) {
+                apis.remove();
+            }
+        }
     }
 
     private static @Nullable Result createInternalTopic(Collection<?> topics) throws Exception {

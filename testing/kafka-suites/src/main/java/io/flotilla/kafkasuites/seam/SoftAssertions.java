@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class SoftAssertions {
     private static final int DIFFERENCES_MAX = 10;
     private static final Pattern ERROR_MESSAGE = Pattern.compile("(?s)(rrorMessage)=(null|'.*?'(?=[,)]))");
-    private static final Pattern SENTENCE = Pattern.compile("(?s)\\S+ \\S+ \\S+ .*");
+    private static final Pattern SENTENCE = Pattern.compile("(?s)\\S+ \\S+ .*");
     private static final Pattern ABOUT_A_MESSAGE = Pattern.compile("(?is)(un)?expected (error |exception )?message.*");
     private static final Pattern CATCHES_FAILURES =
             Pattern.compile("retry.*|waitUntilTrue|waitForCondition|tryUntil.*|assertThrows");
