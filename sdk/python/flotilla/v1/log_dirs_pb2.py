@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 from flotilla.v1 import error_pb2 as flotilla_dot_v1_dot_error__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x66lotilla/v1/log_dirs.proto\x12\x0b\x66lotilla.v1\x1a\x17\x66lotilla/v1/error.proto\"<\n\x16\x44\x65scribeLogDirsRequest\x12\x12\n\nbroker_ids\x18\x01 \x03(\x05\x12\x0e\n\x06topics\x18\x02 \x03(\t\"F\n\x17\x44\x65scribeLogDirsResponse\x12+\n\x07\x62rokers\x18\x01 \x03(\x0b\x32\x1a.flotilla.v1.BrokerLogDirs\"h\n\rBrokerLogDirs\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12!\n\x04\x64irs\x18\x02 \x03(\x0b\x32\x13.flotilla.v1.LogDir\x12!\n\x05\x65rror\x18\x03 \x01(\x0b\x32\x12.flotilla.v1.Error\"\xb1\x01\n\x06LogDir\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\x0c\x12\x0f\n\x07\x66\x61ilure\x18\x03 \x01(\t\x12\x11\n\tlog_bytes\x18\x04 \x01(\x03\x12\x12\n\nfree_bytes\x18\x05 \x01(\x03\x12,\n\x08replicas\x18\x06 \x03(\x0b\x32\x1a.flotilla.v1.LogDirReplica\x12\'\n\x05scrub\x18\x07 \x01(\x0b\x32\x18.flotilla.v1.LogDirScrub\"\xab\x01\n\x0bLogDirScrub\x12\x13\n\x0blast_end_ms\x18\x01 \x01(\x03\x12*\n\x04last\x18\x02 \x01(\x0b\x32\x1c.flotilla.v1.LogDirScrubPass\x12-\n\x07present\x18\x03 \x01(\x0b\x32\x1c.flotilla.v1.LogDirScrubPass\x12\x14\n\x0c\x64\x61maged_logs\x18\x04 \x01(\x03\x12\x16\n\x0e\x64ifferent_logs\x18\x05 \x01(\x03\"t\n\x0fLogDirScrubPass\x12\x0c\n\x04logs\x18\x01 \x01(\x03\x12\r\n\x05\x62ytes\x18\x02 \x01(\x03\x12\x16\n\x0e\x63ompared_bytes\x18\x03 \x01(\x03\x12\x14\n\x0c\x64\x61maged_logs\x18\x04 \x01(\x03\x12\x16\n\x0e\x64ifferent_logs\x18\x05 \x01(\x03\"\x84\x02\n\rLogDirReplica\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x10\n\x08topic_id\x18\x02 \x01(\x0c\x12\x11\n\tpartition\x18\x03 \x01(\x05\x12\x12\n\nsize_bytes\x18\x04 \x01(\x03\x12\x18\n\x10log_start_offset\x18\x05 \x01(\x03\x12\x16\n\x0elog_end_offset\x18\x06 \x01(\x03\x12\x1a\n\x12\x64urable_end_offset\x18\x07 \x01(\x03\x12\x0e\n\x06\x64\x61mage\x18\x08 \x01(\t\x12\x11\n\tis_future\x18\t \x01(\x08\x12\x12\n\noffset_lag\x18\n \x01(\x03\x12&\n\x06remote\x18\x0b \x01(\x0b\x32\x16.flotilla.v1.RemoteLog\"I\n\tRemoteLog\x12\x14\n\x0cstart_offset\x18\x01 \x01(\x03\x12\x12\n\nend_offset\x18\x02 \x01(\x03\x12\x12\n\nsize_bytes\x18\x03 \x01(\x03\"J\n\x1a\x41lterReplicaLogDirsRequest\x12,\n\x08replicas\x18\x01 \x03(\x0b\x32\x1a.flotilla.v1.ReplicaLogDir\"R\n\rReplicaLogDir\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\x05\x12\x11\n\tbroker_id\x18\x03 \x01(\x05\x12\x0c\n\x04path\x18\x04 \x01(\t\"P\n\x1b\x41lterReplicaLogDirsResponse\x12\x31\n\x07results\x18\x01 \x03(\x0b\x32 .flotilla.v1.ReplicaLogDirResult\"m\n\x13ReplicaLogDirResult\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\x05\x12\x11\n\tbroker_id\x18\x03 \x01(\x05\x12!\n\x05\x65rror\x18\x04 \x01(\x0b\x32\x12.flotilla.v1.ErrorB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1a\x66lotilla/v1/log_dirs.proto\x12\x0b\x66lotilla.v1\x1a\x17\x66lotilla/v1/error.proto\"<\n\x16\x44\x65scribeLogDirsRequest\x12\x12\n\nbroker_ids\x18\x01 \x03(\x05\x12\x0e\n\x06topics\x18\x02 \x03(\t\"F\n\x17\x44\x65scribeLogDirsResponse\x12+\n\x07\x62rokers\x18\x01 \x03(\x0b\x32\x1a.flotilla.v1.BrokerLogDirs\"h\n\rBrokerLogDirs\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12!\n\x04\x64irs\x18\x02 \x03(\x0b\x32\x13.flotilla.v1.LogDir\x12!\n\x05\x65rror\x18\x03 \x01(\x0b\x32\x12.flotilla.v1.Error\"\xc6\x01\n\x06LogDir\x12\x0c\n\x04path\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\x0c\x12\x0f\n\x07\x66\x61ilure\x18\x03 \x01(\t\x12\x11\n\tlog_bytes\x18\x04 \x01(\x03\x12\x12\n\nfree_bytes\x18\x05 \x01(\x03\x12,\n\x08replicas\x18\x06 \x03(\x0b\x32\x1a.flotilla.v1.LogDirReplica\x12\'\n\x05scrub\x18\x07 \x01(\x0b\x32\x18.flotilla.v1.LogDirScrub\x12\x13\n\x0btotal_bytes\x18\x08 \x01(\x03\"\xab\x01\n\x0bLogDirScrub\x12\x13\n\x0blast_end_ms\x18\x01 \x01(\x03\x12*\n\x04last\x18\x02 \x01(\x0b\x32\x1c.flotilla.v1.LogDirScrubPass\x12-\n\x07present\x18\x03 \x01(\x0b\x32\x1c.flotilla.v1.LogDirScrubPass\x12\x14\n\x0c\x64\x61maged_logs\x18\x04 \x01(\x03\x12\x16\n\x0e\x64ifferent_logs\x18\x05 \x01(\x03\"t\n\x0fLogDirScrubPass\x12\x0c\n\x04logs\x18\x01 \x01(\x03\x12\r\n\x05\x62ytes\x18\x02 \x01(\x03\x12\x16\n\x0e\x63ompared_bytes\x18\x03 \x01(\x03\x12\x14\n\x0c\x64\x61maged_logs\x18\x04 \x01(\x03\x12\x16\n\x0e\x64ifferent_logs\x18\x05 \x01(\x03\"\x84\x02\n\rLogDirReplica\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x10\n\x08topic_id\x18\x02 \x01(\x0c\x12\x11\n\tpartition\x18\x03 \x01(\x05\x12\x12\n\nsize_bytes\x18\x04 \x01(\x03\x12\x18\n\x10log_start_offset\x18\x05 \x01(\x03\x12\x16\n\x0elog_end_offset\x18\x06 \x01(\x03\x12\x1a\n\x12\x64urable_end_offset\x18\x07 \x01(\x03\x12\x0e\n\x06\x64\x61mage\x18\x08 \x01(\t\x12\x11\n\tis_future\x18\t \x01(\x08\x12\x12\n\noffset_lag\x18\n \x01(\x03\x12&\n\x06remote\x18\x0b \x01(\x0b\x32\x16.flotilla.v1.RemoteLog\"I\n\tRemoteLog\x12\x14\n\x0cstart_offset\x18\x01 \x01(\x03\x12\x12\n\nend_offset\x18\x02 \x01(\x03\x12\x12\n\nsize_bytes\x18\x03 \x01(\x03\"J\n\x1a\x41lterReplicaLogDirsRequest\x12,\n\x08replicas\x18\x01 \x03(\x0b\x32\x1a.flotilla.v1.ReplicaLogDir\"R\n\rReplicaLogDir\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\x05\x12\x11\n\tbroker_id\x18\x03 \x01(\x05\x12\x0c\n\x04path\x18\x04 \x01(\t\"P\n\x1b\x41lterReplicaLogDirsResponse\x12\x31\n\x07results\x18\x01 \x03(\x0b\x32 .flotilla.v1.ReplicaLogDirResult\"m\n\x13ReplicaLogDirResult\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\x05\x12\x11\n\tbroker_id\x18\x03 \x01(\x05\x12!\n\x05\x65rror\x18\x04 \x01(\x0b\x32\x12.flotilla.v1.ErrorB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'flotilla.v1.log_dirs_pb2', globals())
@@ -29,21 +29,21 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _BROKERLOGDIRS._serialized_start=202
   _BROKERLOGDIRS._serialized_end=306
   _LOGDIR._serialized_start=309
-  _LOGDIR._serialized_end=486
-  _LOGDIRSCRUB._serialized_start=489
-  _LOGDIRSCRUB._serialized_end=660
-  _LOGDIRSCRUBPASS._serialized_start=662
-  _LOGDIRSCRUBPASS._serialized_end=778
-  _LOGDIRREPLICA._serialized_start=781
-  _LOGDIRREPLICA._serialized_end=1041
-  _REMOTELOG._serialized_start=1043
-  _REMOTELOG._serialized_end=1116
-  _ALTERREPLICALOGDIRSREQUEST._serialized_start=1118
-  _ALTERREPLICALOGDIRSREQUEST._serialized_end=1192
-  _REPLICALOGDIR._serialized_start=1194
-  _REPLICALOGDIR._serialized_end=1276
-  _ALTERREPLICALOGDIRSRESPONSE._serialized_start=1278
-  _ALTERREPLICALOGDIRSRESPONSE._serialized_end=1358
-  _REPLICALOGDIRRESULT._serialized_start=1360
-  _REPLICALOGDIRRESULT._serialized_end=1469
+  _LOGDIR._serialized_end=507
+  _LOGDIRSCRUB._serialized_start=510
+  _LOGDIRSCRUB._serialized_end=681
+  _LOGDIRSCRUBPASS._serialized_start=683
+  _LOGDIRSCRUBPASS._serialized_end=799
+  _LOGDIRREPLICA._serialized_start=802
+  _LOGDIRREPLICA._serialized_end=1062
+  _REMOTELOG._serialized_start=1064
+  _REMOTELOG._serialized_end=1137
+  _ALTERREPLICALOGDIRSREQUEST._serialized_start=1139
+  _ALTERREPLICALOGDIRSREQUEST._serialized_end=1213
+  _REPLICALOGDIR._serialized_start=1215
+  _REPLICALOGDIR._serialized_end=1297
+  _ALTERREPLICALOGDIRSRESPONSE._serialized_start=1299
+  _ALTERREPLICALOGDIRSRESPONSE._serialized_end=1379
+  _REPLICALOGDIRRESULT._serialized_start=1381
+  _REPLICALOGDIRRESULT._serialized_end=1490
 # @@protoc_insertion_point(module_scope)

@@ -43,7 +43,7 @@ class DescribeLogDirsResponse(_message.Message):
     def __init__(self, brokers: _Optional[_Iterable[_Union[BrokerLogDirs, _Mapping]]] = ...) -> None: ...
 
 class LogDir(_message.Message):
-    __slots__ = ["failure", "free_bytes", "id", "log_bytes", "path", "replicas", "scrub"]
+    __slots__ = ["failure", "free_bytes", "id", "log_bytes", "path", "replicas", "scrub", "total_bytes"]
     FAILURE_FIELD_NUMBER: _ClassVar[int]
     FREE_BYTES_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
@@ -51,6 +51,7 @@ class LogDir(_message.Message):
     PATH_FIELD_NUMBER: _ClassVar[int]
     REPLICAS_FIELD_NUMBER: _ClassVar[int]
     SCRUB_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_BYTES_FIELD_NUMBER: _ClassVar[int]
     failure: str
     free_bytes: int
     id: bytes
@@ -58,7 +59,8 @@ class LogDir(_message.Message):
     path: str
     replicas: _containers.RepeatedCompositeFieldContainer[LogDirReplica]
     scrub: LogDirScrub
-    def __init__(self, path: _Optional[str] = ..., id: _Optional[bytes] = ..., failure: _Optional[str] = ..., log_bytes: _Optional[int] = ..., free_bytes: _Optional[int] = ..., replicas: _Optional[_Iterable[_Union[LogDirReplica, _Mapping]]] = ..., scrub: _Optional[_Union[LogDirScrub, _Mapping]] = ...) -> None: ...
+    total_bytes: int
+    def __init__(self, path: _Optional[str] = ..., id: _Optional[bytes] = ..., failure: _Optional[str] = ..., log_bytes: _Optional[int] = ..., free_bytes: _Optional[int] = ..., replicas: _Optional[_Iterable[_Union[LogDirReplica, _Mapping]]] = ..., scrub: _Optional[_Union[LogDirScrub, _Mapping]] = ..., total_bytes: _Optional[int] = ...) -> None: ...
 
 class LogDirReplica(_message.Message):
     __slots__ = ["damage", "durable_end_offset", "is_future", "log_end_offset", "log_start_offset", "offset_lag", "partition", "remote", "size_bytes", "topic", "topic_id"]

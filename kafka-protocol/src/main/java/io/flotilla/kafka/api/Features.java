@@ -11,6 +11,7 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -31,6 +32,9 @@ import org.apache.kafka.common.requests.UpdateFeaturesResponse;
 final class Features {
     /** Tools derive the broker's version from metadata.version; 33 is Kafka 4.4. group.version 1 is KIP-848. */
     private static final Map<String, Integer> FIXED = new TreeMap<>(Map.of("metadata.version", 33, "group.version", 1));
+
+    /** Always on: eligible leader replicas (KIP-966), and voters that can be added and removed (KIP-853). */
+    private static final List<String> SWITCHES = List.of("eligible.leader.replicas.version", "kraft.version");
 
     private static final String FEATURE_LEVEL = "flotilla.version";
     private static final String TRANSACTION_VERSION = "transaction.version";
@@ -53,16 +57,19 @@ final class Features {
     static void addTo(ApiVersionsResponseData response, MetadataImage image, short version) {
         FIXED.forEach((name, level) -> addSupported(response, name, level, level));
         addSupported(response, FEATURE_LEVEL, FeatureRange.CURRENT.min(), FeatureRange.CURRENT.max());
-        addSupported(response, TRANSACTION_VERSION, version >= ZERO_LEVEL_VERSION ? 0 : 1, EPOCH_BUMPS);
+        int lowest = version >= ZERO_LEVEL_VERSION ? 0 : 1;
+        SWITCHES.forEach(name -> addSupported(response, name, lowest, 1));
+        addSupported(response, TRANSACTION_VERSION, lowest, EPOCH_BUMPS);
         if (image.featureLevel() >= FeatureRange.TRANSACTIONS) {
             addFinalized(response, TRANSACTION_VERSION, EPOCH_BUMPS);
         }
-        addSupported(response, SHARE_VERSION, version >= ZERO_LEVEL_VERSION ? 0 : 1, DEAD_LETTERS);
+        addSupported(response, SHARE_VERSION, lowest, DEAD_LETTERS);
         if (image.featureLevel() >= FeatureRange.SHARE_GROUPS) {
             addFinalized(response, SHARE_VERSION, DEAD_LETTERS);
         }
         if (image.revision() > 0) {
             FIXED.forEach((name, level) -> addFinalized(response, name, level));
+            SWITCHES.forEach(name -> addFinalized(response, name, 1));
             addFinalized(response, FEATURE_LEVEL, image.featureLevel());
             response.setFinalizedFeaturesEpoch(image.featureLevel());
         }

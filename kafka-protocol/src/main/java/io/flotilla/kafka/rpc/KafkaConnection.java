@@ -51,6 +51,7 @@ import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.ShareFetchResponse;
 import org.jspecify.annotations.Nullable;
@@ -400,7 +401,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
             case SASL_AUTHENTICATE ->
                 session.authenticate(
                         request.body(SaslAuthenticateRequestData.class).authBytes());
-            case API_VERSIONS -> CompletableFuture.completedFuture(apis.apiVersions(request));
+            case API_VERSIONS ->
+                CompletableFuture.completedFuture(
+                        session.isExchanging()
+                                ? request.errorResponse(Errors.ILLEGAL_SASL_STATE, "the SASL exchange is not complete")
+                                : apis.apiVersions(request));
             default -> throw request.noHandler();
         };
     }

@@ -68,6 +68,11 @@ final class SaslSession {
         return rawTokens && identity == null;
     }
 
+    /** Whether a handshake has begun an exchange that is not complete. */
+    boolean isExchanging() {
+        return !mechanism.isEmpty() && identity == null;
+    }
+
     /** Whether authentication has failed. The connection then closes once the error is sent. */
     boolean hasFailed() {
         return failed;

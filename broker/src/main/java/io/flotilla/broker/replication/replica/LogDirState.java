@@ -11,6 +11,7 @@ import java.util.List;
  *
  * @param failure why it is offline until the broker restarts; empty if it is online
  * @param freeBytes free space of its file system, or -1 if unknown
+ * @param totalBytes its used and free space, or 0 if unknown
  * @param logs every log it is expected to hold, by topic id and partition
  * @param scrub the results of scrubbing them
  * @param corruptLogs the number of logs found corrupt while in use since startup
@@ -20,6 +21,7 @@ public record LogDirState(
         String path,
         String failure,
         long freeBytes,
+        long totalBytes,
         List<Log> logs,
         ScrubReport scrub,
         long corruptLogs) {

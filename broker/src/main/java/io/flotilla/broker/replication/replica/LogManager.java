@@ -192,6 +192,7 @@ public final class LogManager {
                 directory.name(),
                 failure == null ? "" : String.valueOf(failure.getMessage()),
                 freeBytes(directory),
+                totalBytes(directory),
                 logs,
                 directory.health().scrub(),
                 directory.health().corruptLogs());
@@ -220,6 +221,14 @@ public final class LogManager {
             return directory.space().freeBytes();
         } catch (DiskException e) {
             return -1;
+        }
+    }
+
+    private static long totalBytes(LogDirectory directory) {
+        try {
+            return directory.space().totalBytes();
+        } catch (DiskException e) {
+            return 0;
         }
     }
 

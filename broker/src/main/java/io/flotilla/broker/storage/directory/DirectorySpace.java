@@ -1,5 +1,6 @@
 package io.flotilla.broker.storage.directory;
 
+import com.google.common.math.LongMath;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -112,6 +113,11 @@ public final class DirectorySpace {
     /** Queries the file system. */
     public long freeBytes() {
         return disk.freeBytes();
+    }
+
+    /** Queries the file system. Leaves out the blocks that it reserves for root. */
+    public long totalBytes() {
+        return LongMath.saturatedAdd(disk.usedBytes(), disk.freeBytes());
     }
 
     /** Accounts for bytes written to a log or a cleaned segment. Like that write, it may wait for the disk. */

@@ -78,7 +78,10 @@ public record LogDirsHandler(KafkaContext context, KafkaRequest request, CallCon
     }
 
     private static DescribeLogDirsResult described(LogDir dir, Predicate<LogDirReplica> shown) {
-        var result = new DescribeLogDirsResult().setLogDir(dir.getPath()).setUsableBytes(dir.getFreeBytes());
+        var result = new DescribeLogDirsResult()
+                .setLogDir(dir.getPath())
+                .setUsableBytes(dir.getFreeBytes())
+                .setTotalBytes(dir.getTotalBytes() > 0 ? dir.getTotalBytes() : -1);
         if (!dir.getFailure().isEmpty()) {
             return result.setErrorCode(Errors.KAFKA_STORAGE_ERROR.code());
         }

@@ -240,10 +240,13 @@ public record ReplicasHandler(KafkaContext context, KafkaRequest request, CallCo
                 });
     }
 
+    /** Kafka's tools take the order of the target from that of the replicas. */
     private static OngoingPartitionReassignment ongoing(OngoingReassignment reassignment) {
         return new OngoingPartitionReassignment()
                 .setPartitionIndex(reassignment.getPartition())
-                .setReplicas(reassignment.getReplicasList())
+                .setReplicas(
+                        Stream.concat(reassignment.getTargetList().stream(), reassignment.getRemovingList().stream())
+                                .toList())
                 .setAddingReplicas(reassignment.getAddingList())
                 .setRemovingReplicas(reassignment.getRemovingList());
     }

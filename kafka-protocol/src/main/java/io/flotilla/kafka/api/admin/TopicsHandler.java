@@ -13,6 +13,8 @@ import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.ThrottleTimes;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.CompactionSettings;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
@@ -63,6 +65,7 @@ import org.apache.kafka.common.requests.ApiError;
 /** Creates and deletes topics, adds partitions and deletes records. Each entry succeeds or fails independently. */
 public record TopicsHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
     private static final int DEFAULT = -1;
+    private static final short DELETION_DISABLED_VERSION = 3;
     private static final short TOPIC_ID_VERSION = 6;
 
     // The versions from which clients know THROTTLING_QUOTA_EXCEEDED.
@@ -218,11 +221,12 @@ public record TopicsHandler(KafkaContext context, KafkaRequest request, CallCont
         MutationQuota quota = quota(STRICT_DELETE_TOPICS);
         return context.admin()
                 .deleteTopics(delete.build(), context.within(caller, body.timeoutMs()), quota)
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(forOlderVersions(failure)))
                 .thenApply(results -> {
                     var response = new DeleteTopicsResponseData()
                             .setThrottleTimeMs(ThrottleTimes.millis(quota.throttleNanos()));
                     for (DeleteTopicResult result : results.getResultsList()) {
-                        ApiError error = KafkaErrors.ofEntry(result.getError());
+                        ApiError error = deletionError(result);
                         boolean unnamed = result.getName().isEmpty() && request.version() >= TOPIC_ID_VERSION;
                         response.responses()
                                 .add(new DeletableTopicResult()
@@ -233,6 +237,26 @@ public record TopicsHandler(KafkaContext context, KafkaRequest request, CallCont
                     }
                     return response;
                 });
+    }
+
+    private Throwable forOlderVersions(Throwable failure) {
+        FlotillaError error = KafkaErrors.of(failure);
+        return error.code() == ErrorCode.TOPIC_DELETION_DISABLED && request.version() < DELETION_DISABLED_VERSION
+                ? FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, error.message())
+                        .exception()
+                : failure;
+    }
+
+    /** As in Kafka, a caller that may only describe a missing topic learns that it is missing. */
+    private ApiError deletionError(DeleteTopicResult result) {
+        ApiError error = KafkaErrors.ofEntry(result.getError());
+        String name = result.getName();
+        return error.is(Errors.TOPIC_AUTHORIZATION_FAILED)
+                        && !name.isEmpty()
+                        && context.image().topics().named(name).isEmpty()
+                        && context.authorizer().mayDescribeTopic(caller, name)
+                ? new ApiError(Errors.UNKNOWN_TOPIC_OR_PARTITION, "there is no topic '" + name + "'")
+                : error;
     }
 
     private CompletionStage<CreatePartitionsResponseData> extend(CreatePartitionsRequestData body) {

@@ -6,6 +6,8 @@ import io.flotilla.kafka.api.handler.Chunks;
 import io.flotilla.kafka.api.handler.KafkaContext;
 import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.SecurityMessages;
@@ -14,10 +16,12 @@ import io.flotilla.proto.v1.DescribeUsersRequest;
 import io.flotilla.proto.v1.UserAlteration;
 import io.flotilla.proto.v1.UserCredential;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.ScramMechanism;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
@@ -27,6 +31,7 @@ import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData.DescribeUserScramCredentialsResult;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ApiError;
 
 /** Describes and alters SCRAM credentials (KIP-554). Each user succeeds or fails independently. */
 public record UsersHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
@@ -34,7 +39,7 @@ public record UsersHandler(KafkaContext context, KafkaRequest request, CallConte
         return context.currentImage(caller).thenCompose(image -> switch (request.api()) {
             case DESCRIBE_USER_SCRAM_CREDENTIALS ->
                 describe(request.body(DescribeUserScramCredentialsRequestData.class));
-            case ALTER_USER_SCRAM_CREDENTIALS -> alter(request.body(AlterUserScramCredentialsRequestData.class));
+            case ALTER_USER_SCRAM_CREDENTIALS -> alter(request.body(AlterUserScramCredentialsRequestData.class), image);
             default -> throw request.noHandler();
         });
     }
@@ -46,15 +51,26 @@ public record UsersHandler(KafkaContext context, KafkaRequest request, CallConte
                 .thenApply(found -> {
                     Map<String, List<UserCredential>> byUser =
                             ByTopic.of(found.getCredentialsList(), UserCredential::getUser);
-                    Stream<String> users = body.users() == null || body.users().isEmpty()
-                            ? byUser.keySet().stream()
-                            : body.users().stream()
-                                    .map(DescribeUserScramCredentialsRequestData.UserName::name)
-                                    .distinct();
+                    var named = ByTopic.of(
+                            Objects.requireNonNullElse(body.users(), List.of()),
+                            DescribeUserScramCredentialsRequestData.UserName::name);
                     return new DescribeUserScramCredentialsResponseData()
-                            .setResults(users.map(user -> described(user, byUser.getOrDefault(user, List.of())))
-                                    .toList());
+                            .setResults((named.isEmpty() ? byUser.keySet() : named.keySet())
+                                    .stream()
+                                            .map(user -> named.getOrDefault(user, List.of())
+                                                                    .size()
+                                                            > 1
+                                                    ? repeated(user)
+                                                    : described(user, byUser.getOrDefault(user, List.of())))
+                                            .toList());
                 });
+    }
+
+    private static DescribeUserScramCredentialsResult repeated(String user) {
+        return new DescribeUserScramCredentialsResult()
+                .setUser(user)
+                .setErrorCode(Errors.DUPLICATE_RESOURCE.code())
+                .setErrorMessage("the request names the user more than once");
     }
 
     private static DescribeUserScramCredentialsResult described(String user, List<UserCredential> credentials) {
@@ -70,7 +86,7 @@ public record UsersHandler(KafkaContext context, KafkaRequest request, CallConte
                         .toList());
     }
 
-    private CompletionStage<ApiMessage> alter(AlterUserScramCredentialsRequestData body) {
+    private CompletionStage<ApiMessage> alter(AlterUserScramCredentialsRequestData body, MetadataImage image) {
         var alter = AlterUsersRequest.newBuilder();
         body.deletions()
                 .forEach(each -> alter.addAlterationsBuilder()
@@ -90,17 +106,14 @@ public record UsersHandler(KafkaContext context, KafkaRequest request, CallConte
         var response = new AlterUserScramCredentialsResponseData();
         List<UserAlteration> valid = new ArrayList<>();
         ByTopic.of(alter.getAlterationsList(), UserAlteration::getUser).forEach((user, changes) -> {
-            var result = new AlterUserScramCredentialsResult().setUser(user).setErrorMessage(null);
-            response.results().add(result);
-            try {
-                changes.forEach(SecurityMessages::credential);
+            ApiError error = validate(changes, image);
+            response.results()
+                    .add(new AlterUserScramCredentialsResult()
+                            .setUser(user)
+                            .setErrorCode(error.error().code())
+                            .setErrorMessage(error.message()));
+            if (error.isSuccess()) {
                 valid.addAll(changes);
-            } catch (IllegalArgumentException e) {
-                boolean known = changes.stream()
-                        .allMatch(change ->
-                                ScramMechanism.fromMechanismName(change.getMechanism()) != ScramMechanism.UNKNOWN);
-                result.setErrorCode((known ? Errors.UNACCEPTABLE_CREDENTIAL : Errors.UNSUPPORTED_SASL_MECHANISM).code())
-                        .setErrorMessage(e.getMessage());
             }
         });
         return Chunks.runChanges(
@@ -114,5 +127,30 @@ public record UsersHandler(KafkaContext context, KafkaRequest request, CallConte
                                         caller)
                                 .thenApply(List::of))
                 .thenApply(altered -> response);
+    }
+
+    /** Checks the changes of one user. */
+    private static ApiError validate(List<UserAlteration> changes, MetadataImage image) {
+        Set<String> mechanisms = new HashSet<>();
+        for (UserAlteration change : changes) {
+            ScramCredentialSet wanted;
+            try {
+                wanted = SecurityMessages.credential(change);
+            } catch (IllegalArgumentException e) {
+                boolean known = ScramMechanism.fromMechanismName(change.getMechanism()) != ScramMechanism.UNKNOWN;
+                return new ApiError(
+                        known ? Errors.UNACCEPTABLE_CREDENTIAL : Errors.UNSUPPORTED_SASL_MECHANISM, e.getMessage());
+            }
+            if (!mechanisms.add(change.getMechanism())) {
+                return new ApiError(
+                        Errors.DUPLICATE_RESOURCE,
+                        "the request changes the user's " + change.getMechanism() + " credential more than once");
+            } else if (wanted.credential().isEmpty()
+                    && !image.security().credentials().containsKey(wanted.user())) {
+                return new ApiError(
+                        Errors.RESOURCE_NOT_FOUND, "the user has no " + change.getMechanism() + " credential");
+            }
+        }
+        return ApiError.NONE;
     }
 }

@@ -108,10 +108,10 @@ public record LogOffsetsHandler(KafkaContext context) {
                         queries.add(query.toBuilder()
                                 .setSpec(OffsetSpec.OFFSET_SPEC_EARLIEST)
                                 .build());
-                        pending.add(found -> fill(result, found, EARLIEST, version));
+                        pending.add(found -> fill(result, found, EARLIEST, partition, version));
                     }
                     queries.add(query);
-                    pending.add(found -> fill(result, found, timestamp, version));
+                    pending.add(found -> fill(result, found, timestamp, partition, version));
                 }
             }
         }
@@ -167,10 +167,15 @@ public record LogOffsetsHandler(KafkaContext context) {
                 .isPresent();
     }
 
-    private static void fill(
-            ListOffsetsPartitionResponse result, ListOffsetsResult found, long timestamp, short version) {
+    private void fill(
+            ListOffsetsPartitionResponse result,
+            ListOffsetsResult found,
+            long timestamp,
+            ListOffsetsPartition wanted,
+            short version) {
         if (found.hasError()) {
-            result.setErrorCode(code(found.getError(), version >= OFFSET_NOT_AVAILABLE_VERSION));
+            result.setErrorCode(
+                    code(found.getError(), wanted.currentLeaderEpoch(), version >= OFFSET_NOT_AVAILABLE_VERSION));
         } else if (found.getOffset() >= 0 && timestamp == EARLIEST_PENDING_UPLOAD) {
             result.setOffset(found.getOffset() + 1).setLeaderEpoch(-1);
         } else if (found.getOffset() >= 0) {
@@ -220,7 +225,7 @@ public record LogOffsetsHandler(KafkaContext context) {
                                 .thenApply(OffsetsForLeaderEpochResponse::getResultsList))
                 .thenApply(found -> () -> {
                     for (int i = 0; i < found.size(); i++) {
-                        fill(pending.get(i), found.get(i), queries.get(i).getAskedEpoch());
+                        fill(pending.get(i), found.get(i), queries.get(i));
                     }
                     return response;
                 });
@@ -230,9 +235,10 @@ public record LogOffsetsHandler(KafkaContext context) {
      * For an epoch that retention has deleted, returns the log start offset under the requested epoch. Returning -1
      * would make the Java consumer reset its position.
      */
-    private static void fill(EpochEndOffset result, EpochResult end, int requestedEpoch) {
+    private void fill(EpochEndOffset result, EpochResult end, EpochQuery query) {
+        int requestedEpoch = query.getAskedEpoch();
         if (end.hasError()) {
-            result.setErrorCode(code(end.getError(), false));
+            result.setErrorCode(code(end.getError(), query.hasLeaderEpoch() ? query.getLeaderEpoch() : -1, false));
         } else if (requestedEpoch >= 0) {
             result.setLeaderEpoch(end.getEpoch() < 0 ? requestedEpoch : end.getEpoch())
                     .setEndOffset(end.getEndOffset());
@@ -244,8 +250,9 @@ public record LogOffsetsHandler(KafkaContext context) {
                 .code();
     }
 
-    private static short code(io.flotilla.proto.v1.Error error, boolean knowsOffsetNotAvailable) {
-        return KafkaErrors.ofOffsetLookup(KafkaErrors.of(error), knowsOffsetNotAvailable)
+    private short code(io.flotilla.proto.v1.Error error, int leaderEpoch, boolean knowsOffsetNotAvailable) {
+        return KafkaErrors.ofOffsetLookup(
+                        context.withEpochMismatch(KafkaErrors.of(error), leaderEpoch), knowsOffsetNotAvailable)
                 .code();
     }
 }

@@ -521,7 +521,7 @@ public final class PendingFetch {
         }
     }
 
-    private static final class Poll implements FetchApi.PollCallback {
+    private final class Poll implements FetchApi.PollCallback {
         private final Round round;
         private final FetchedPartition partition;
         private @Nullable CommittedLog log;
@@ -556,7 +556,7 @@ public final class PendingFetch {
 
         @Override
         public void onFailure(FlotillaError error) {
-            partition.onFailure(error);
+            partition.onFailure(context.withEpochMismatch(error, partition.wanted.leaderEpoch));
             round.onPollFinished();
         }
     }

@@ -224,9 +224,10 @@ public record GroupAdminHandler(KafkaContext context, KafkaRequest request, Call
     }
 
     private static ConsumerGroupDescribeResponseData.DescribedGroup consumerFailure(String group, FlotillaError error) {
+        boolean unnamed = group.isEmpty() && error.code() == ErrorCode.GROUP_ID_NOT_FOUND;
         return new ConsumerGroupDescribeResponseData.DescribedGroup()
                 .setGroupId(group)
-                .setErrorCode(KafkaErrors.ofCoordinator(error).code())
+                .setErrorCode((unnamed ? Errors.INVALID_GROUP_ID : KafkaErrors.ofCoordinator(error)).code())
                 .setErrorMessage(KafkaErrors.message(error));
     }
 
@@ -253,7 +254,7 @@ public record GroupAdminHandler(KafkaContext context, KafkaRequest request, Call
                                 .setSubscribedTopicNames(
                                         List.copyOf(member.subscription().topics()))
                                 .setSubscribedTopicRegex(
-                                        member.subscription().regex().orElse(null))
+                                        member.subscription().regex().orElse(""))
                                 .setAssignment(assignment(member.assigned()))
                                 .setTargetAssignment(assignment(member.target())))
                         .toList());

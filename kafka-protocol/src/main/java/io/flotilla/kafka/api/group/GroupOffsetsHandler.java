@@ -20,6 +20,7 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -272,6 +273,10 @@ public record GroupOffsetsHandler(KafkaContext context) {
                     .setName(topic.name())
                     .setTopicId(topic.id().map(TopicIds::toUuid).orElse(Uuid.ZERO_UUID))
                     .setPartitions(List.copyOf(partitions.values()))));
+            // As in Kafka, the topics that were rejected come last.
+            response.sort(Comparator.comparing(topic -> topic.partitions().stream()
+                    .anyMatch(partition -> partition.errorCode() == Errors.UNKNOWN_TOPIC_ID.code()
+                            || partition.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code())));
             return response;
         }
     }

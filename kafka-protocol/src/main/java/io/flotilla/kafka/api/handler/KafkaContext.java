@@ -21,6 +21,7 @@ import io.flotilla.broker.request.security.ClientQuotas;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.LeaderHint;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.ConfigType;
 import io.flotilla.model.image.MetadataImage;
@@ -93,6 +94,26 @@ public record KafkaContext(
             MetadataApi metadata,
             IsolationDetector isolation,
             Function<List<String>, CompletableFuture<List<String>>> unreservedTopics) {}
+
+    /**
+     * As in Kafka, a broker that is not the leader reports a wrong leader epoch first. One that has lost the controller
+     * does not: after UNKNOWN_LEADER_EPOCH, a client would keep waiting for it.
+     *
+     * @param leaderEpoch that of the request; negative if it has none
+     */
+    public FlotillaError withEpochMismatch(FlotillaError error, int leaderEpoch) {
+        int known = error.leader().map(LeaderHint::leaderEpoch).orElse(leaderEpoch);
+        if (error.code() != ErrorCode.NOT_LEADER_OR_FOLLOWER
+                || leaderEpoch < 0
+                || leaderEpoch == known
+                || apis.isolation().isControllerSilent()) {
+            return error;
+        }
+        return leaderEpoch < known
+                ? FlotillaError.notApplied(ErrorCode.FENCED_LEADER_EPOCH, error.message())
+                        .withLeader(error.leader().orElseThrow())
+                : FlotillaError.notApplied(ErrorCode.UNKNOWN_LEADER_EPOCH, error.message());
+    }
 
     /** Logs a warning that quotes client input. */
     public void warn(String message) {

@@ -309,6 +309,14 @@ public record MetadataHandler(KafkaContext context) {
                 partition.offlineReplicas().add(replica);
             }
         }
+        if (version == 0 && !partition.offlineReplicas().isEmpty()) {
+            // Its clients fail on a replica that is not in the broker list.
+            partition
+                    .setErrorCode(led ? Errors.REPLICA_NOT_AVAILABLE.code() : partition.errorCode())
+                    .setReplicaNodes(
+                            state.replicaIds().stream().filter(live::contains).toList())
+                    .setIsrNodes(state.isr().stream().filter(live::contains).toList());
+        }
         return partition;
     }
 

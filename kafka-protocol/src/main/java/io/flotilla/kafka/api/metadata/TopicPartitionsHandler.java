@@ -121,7 +121,10 @@ public record TopicPartitionsHandler(
                 .setReplicaNodes(state.replicaIds())
                 .setIsrNodes(state.isr())
                 .setEligibleLeaderReplicas(state.elr())
-                .setLastKnownElr(List.of())
+                .setLastKnownElr(
+                        state.lastKnownLeader() == PartitionState.NO_LEADER
+                                ? List.of()
+                                : List.of(state.lastKnownLeader()))
                 .setOfflineReplicas(state.replicaIds().stream()
                         .filter(id ->
                                 LiveBroker.find(image, id, context.listener()).isEmpty())

@@ -32,6 +32,7 @@ final class LogDirMessages {
                 .setFailure(state.failure())
                 .setLogBytes(state.logBytes())
                 .setFreeBytes(state.freeBytes())
+                .setTotalBytes(state.totalBytes())
                 .setScrub(scrub(state.scrub(), state.corruptLogs()));
         for (LogDirState.Log log : state.logs()) {
             Optional<TopicImage> known = image.topics().withId(log.id().topic());
