@@ -226,7 +226,7 @@ public final class KafkaVariables {
     private Path defaultLogDir() {
         Path confluent = root.resolve("var/lib/kafka/data");
         Path apache = root.resolve("tmp/kafka-logs");
-        return !holdsNode(confluent) && (holdsNode(apache) || Files.isWritable(apache)) ? apache : confluent;
+        return !holdsNode(confluent) && Files.exists(apache) ? apache : confluent;
     }
 
     private void prepareDirectories(NodeConfig config) {
