@@ -83,7 +83,8 @@ public final class ConfigMapping {
                                             "it is not copied; change it in the source"),
                                     () -> configs.put(key.key(), value));
                 }
-            } else if (entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG
+            } else if ((entry.source() == ConfigEntry.ConfigSource.DYNAMIC_TOPIC_CONFIG
+                            || key == TopicConfigKey.DURABILITY)
                     && !entry.value().equals(localValue(name, key, image))) {
                 findings.note(
                         resource,

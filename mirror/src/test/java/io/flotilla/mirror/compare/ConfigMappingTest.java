@@ -29,6 +29,8 @@ class ConfigMappingTest {
         "cleanup.policy, archive, DYNAMIC_TOPIC_CONFIG, '', 1",
         "min.insync.replicas, 3, DYNAMIC_TOPIC_CONFIG, , 1",
         "min.insync.replicas, 2, DYNAMIC_TOPIC_CONFIG, , 0",
+        "durability, replicated, DEFAULT_CONFIG, , 1",
+        "durability, synced, DEFAULT_CONFIG, , 0",
         "vendor.key, 1, DYNAMIC_TOPIC_CONFIG, , 1",
         "vendor.key, 1, DEFAULT_CONFIG, , 0"
     })
