@@ -29,6 +29,8 @@ public record TopicImage(
         TopicTiering tiering,
         Optional<TopicRestore> restore,
         boolean autoCreated) {
+    public static final int PARTITIONS_MAX = 10_000;
+
     public static TopicImage empty(String name, TopicId id) {
         return empty(name, id, false);
     }

@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.flotilla.client.NewTopic;
 import io.flotilla.proto.v1.AdminServiceGrpc;
+import io.flotilla.proto.v1.AlterClientQuotasRequest;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.DescribeClientQuotasRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
@@ -300,6 +301,22 @@ class KafkaQuotasTest {
             connectOften();
             return http(HttpClient.newHttpClient(), "GET", "/v1/topics").body().contains("connection_creation_rate=1");
         });
+    }
+
+    @Test
+    void aConnectionRateCanBeRemovedFromTheBrokersOwnHost() throws Exception {
+        set(entity(IP, null), CONNECTIONS, 1.0);
+        var removal = AlterClientQuotasRequest.newBuilder();
+        removal.addQuotasBuilder().setIp("<default>").setKey(CONNECTIONS);
+        Await.until("connections are refused", Await.LONG, () -> {
+            connectOften();
+            return catchThrowable(() -> call(new ApiVersionsRequestData(), 0, ApiMessage.class)) != null;
+        });
+        connectOften();
+
+        var unused = SecurityServiceGrpc.newBlockingStub(channel()).alterClientQuotas(removal.build());
+
+        assertThat(describe()).isEmpty();
     }
 
     private static void connectOften() {

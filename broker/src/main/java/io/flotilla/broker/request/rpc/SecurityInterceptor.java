@@ -11,6 +11,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.AdminServiceGrpc;
+import io.flotilla.proto.v1.SecurityServiceGrpc;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCallListener;
 import io.grpc.Metadata;
@@ -42,6 +43,10 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
     private static final Set<String> PUBLIC_SERVICES = Set.of(
             "grpc.health.v1.Health", "grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection");
 
+    private static final Set<String> LIMIT_CHANGES = Set.of(
+            AdminServiceGrpc.getAlterConfigsMethod().getFullMethodName(),
+            SecurityServiceGrpc.getAlterClientQuotasMethod().getFullMethodName());
+
     @Override
     @SuppressWarnings("unchecked") // ClientTransport makes Q and R InputStream
     public <Q, R> ServerCall.Listener<Q> interceptCall(
@@ -69,11 +74,9 @@ public record SecurityInterceptor(ClientSecurity security) implements ServerInte
         return (ServerCall.Listener<Q>) pending;
     }
 
-    /** A stored connection limit outlasts a restart, so it never stops AlterConfigs from the broker's own host. */
+    /** A stored connection limit outlasts a restart, so it never stops its own change from the broker's host. */
     private static boolean mayRaiseLimit(ServerCall<?, ?> call, Channel channel) {
-        return call.getMethodDescriptor()
-                        .getFullMethodName()
-                        .equals(AdminServiceGrpc.getAlterConfigsMethod().getFullMethodName())
+        return LIMIT_CHANGES.contains(call.getMethodDescriptor().getFullMethodName())
                 && channel.remoteAddress() instanceof InetSocketAddress remote
                 && channel.localAddress() instanceof InetSocketAddress local
                 && (remote.getAddress().isLoopbackAddress()

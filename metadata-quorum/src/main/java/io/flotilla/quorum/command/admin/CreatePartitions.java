@@ -113,12 +113,12 @@ final class CreatePartitions {
                             + "' are being moved; wait for the reassignment or cancel it");
         }
         int present = topic.partitions().size();
-        if (requested.getCount() <= present || requested.getCount() > NewTopic.PARTITIONS_MAX) {
+        if (requested.getCount() <= present || requested.getCount() > TopicImage.PARTITIONS_MAX) {
             return refused(
                     ErrorCode.INVALID_PARTITIONS,
                     "topic '" + topic.name() + "' has " + present + " partitions and cannot have "
                             + requested.getCount() + "; ask for more than " + present + " and at most "
-                            + NewTopic.PARTITIONS_MAX);
+                            + TopicImage.PARTITIONS_MAX);
         }
         if (createdSoFar + requested.getCount() - present > NewTopic.PARTITIONS_PER_REQUEST_MAX) {
             return Optional.of(NewTopic.tooManyPartitions());

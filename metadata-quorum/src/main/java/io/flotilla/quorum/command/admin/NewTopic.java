@@ -1,5 +1,7 @@
 package io.flotilla.quorum.command.admin;
 
+import static io.flotilla.model.image.TopicImage.PARTITIONS_MAX;
+
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
@@ -23,9 +25,6 @@ import java.util.TreeSet;
 
 /** Validates one topic of a create request and resolves its defaults. */
 final class NewTopic {
-    /** Per topic. */
-    static final int PARTITIONS_MAX = 10_000;
-
     /** The maximum per request; keeps the metadata delta and the response to a few megabytes. */
     static final int PARTITIONS_PER_REQUEST_MAX = 20_000;
 

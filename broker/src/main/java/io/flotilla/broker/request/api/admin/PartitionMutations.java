@@ -94,6 +94,9 @@ final class PartitionMutations<Q> {
             return 0;
         }
         int requested = Math.max(topic.getPartitions(), topic.getAssignmentsCount());
+        if (requested > TopicImage.PARTITIONS_MAX) {
+            return 0; // Until its refund, such a count would stop the quota's other clients for days.
+        }
         return requested > 0
                 ? requested
                 : Integer.parseInt(ClusterSettings.value(image, BrokerConfigKey.NUM_PARTITIONS));
@@ -101,7 +104,9 @@ final class PartitionMutations<Q> {
 
     static int added(NewPartitions request, MetadataImage image) {
         int existing = size(image.topics().named(request.getTopic()));
-        return existing == 0 || request.getCount() < existing ? 0 : request.getCount() - existing;
+        return existing == 0 || request.getCount() < existing || request.getCount() > TopicImage.PARTITIONS_MAX
+                ? 0
+                : request.getCount() - existing;
     }
 
     static int deleted(TopicToDelete topic, MetadataImage image) {
