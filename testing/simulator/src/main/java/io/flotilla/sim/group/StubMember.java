@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A group member that uses StreamService.Consume. It acknowledges whole deliveries or single records after a delay, and
- * subscribes again on a random broker when its call fails.
+ * subscribes again on a random broker when its call fails. Every other call is serial, and answers recalls.
  */
 final class StubMember implements Member {
     private static final int ACK_TIMEOUT_MS = 5_000;
@@ -62,6 +62,7 @@ final class StubMember implements Member {
     private void process() {
         if (subscription != null && !leaving && context.world().nowNanos() >= stalledUntilNanos) {
             subscription.acknowledgeSome();
+            subscription.answerRecall();
         }
         client.within(1_200, this::process);
     }
@@ -76,6 +77,7 @@ final class StubMember implements Member {
         private final Map<PartitionName, Long> lastOffsets = new HashMap<>();
         private final int maxUnacked = 200 + random.nextInt(200);
         private final StubClient.Call<ConsumeRequest> call;
+        private long recallId;
 
         Subscription() {
             checker.opened(history);
@@ -89,12 +91,14 @@ final class StubMember implements Member {
                                     .toList())
                             .setMaxBatchRecords(1 + random.nextInt(50))
                             .setMaxUnackedRecords(maxUnacked)
-                            .setAckTimeoutMs(ACK_TIMEOUT_MS))
+                            .setAckTimeoutMs(ACK_TIMEOUT_MS)
+                            .setSerial((id.host() + calls) % 2 == 0))
                     .build());
         }
 
         private void onResponse(ConsumeResponse response) {
             confirmThrough(response.getCommittedDeliveryId());
+            recallId = Math.max(recallId, response.getRecallId());
             if (response.hasAssignment()) {
                 assigned.clear();
                 for (AssignedPartitions topic : response.getAssignment().getTopicsList()) {
@@ -152,6 +156,23 @@ final class StubMember implements Member {
                             .setPartition(partition.partition())
                             .setOffset(offset))
                     .build()));
+        }
+
+        /** The records that it gives back count as never delivered. */
+        void answerRecall() {
+            if (recallId == 0) {
+                return;
+            }
+            while (!unacknowledged.isEmpty() && unacknowledged.element().deliveryId() <= recallId) {
+                Delivered record = unacknowledged.remove();
+                lastOffsets.merge(record.partition(), record.offset() - 1, Math::min);
+                checker.checked(record.partition())
+                        .ifPresent(partition ->
+                                history.delivered.put(partition, history.acknowledged.getOrDefault(partition, 0L)));
+            }
+            context.world().trace().say(history.clientId, "answers recall %d", recallId);
+            call.send(ConsumeRequest.newBuilder().setAckRecall(recallId).build());
+            recallId = 0;
         }
 
         private void confirmThrough(long deliveryId) {
