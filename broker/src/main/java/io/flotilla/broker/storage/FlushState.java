@@ -6,6 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A log's durable end offset and in-flight flushes. Owned by the loop; any thread may read the offset. */
 final class FlushState {
+    /** A log is busy if it gets this many bytes during one flush. */
+    private static final int BUSY_BYTES_MIN = 32 << 10;
+
     private final PartitionLog log;
     private final LogStorage storage;
     private final LogSegments segments;
@@ -22,6 +25,9 @@ final class FlushState {
 
     /** The last flush went to the commit journal. */
     private boolean journaled;
+
+    /** The log was busy during its last flush. */
+    private boolean busy;
 
     /** Bytes appended since the last flush began. */
     private long bytesUnsynced;
@@ -62,7 +68,7 @@ final class FlushState {
         long changes = segments.folderChanges();
         var flushTask = new FlushTask(log, storage, logEnd, dirty, indexFiles, changes, changes > folderChangesSynced);
         if (commit) {
-            flushTask.markAsCommit(tail);
+            flushTask.markAsCommit(tail, busy);
         }
         inFlight.add(flushTask);
         bytesUnsynced = 0;
@@ -82,6 +88,7 @@ final class FlushState {
         end = Math.max(end, flushTask.end());
         tail = flushTask.tail();
         journaled = flushTask.isJournaled();
+        busy = bytesUnsynced >= BUSY_BYTES_MIN;
         return true;
     }
 

@@ -34,6 +34,7 @@ public final class FlushTask {
     private volatile @Nullable SegmentRange journalRange;
 
     private volatile boolean commit;
+    private volatile boolean busy;
     private volatile boolean journaled;
     private volatile @Nullable DiskException failure;
     private volatile boolean checkpointed;
@@ -61,8 +62,9 @@ public final class FlushTask {
     }
 
     /** A commit uses the journal if all that is not yet durable is a short run of bytes after {@code durable}. */
-    void markAsCommit(@Nullable SegmentRange durable) {
+    void markAsCommit(@Nullable SegmentRange durable, boolean logIsBusy) {
         commit = true;
+        busy = logIsBusy;
         if (durable == null) {
             return;
         }
@@ -83,8 +85,12 @@ public final class FlushTask {
         return commit;
     }
 
-    boolean prefersJournal() {
-        return journalRange != null;
+    /**
+     * The journal writes the bytes a second time, and saves an fsync for each log. That pays for a log whose writers
+     * wait for the fsync, and for many logs. A few busy ones just write more in each flush.
+     */
+    boolean prefersJournal(boolean fewLogs) {
+        return journalRange != null && !(busy && fewLogs);
     }
 
     /** Like {@link #run}, but copies the bytes to the commit journal. If it returns false, the task has yet to run. */

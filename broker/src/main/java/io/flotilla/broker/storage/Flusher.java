@@ -28,6 +28,9 @@ public final class Flusher {
     /** Background flushes run one at a time, and up to this many share a journal fsync. */
     private static final int GROUP_LOGS_MAX = 8;
 
+    /** While at most this many logs flush, a busy one fsyncs its segment instead of using the journal. */
+    private static final int FEW_LOGS_MAX = 2;
+
     /** Unsynced bytes per directory that trigger a background flush. */
     public static final long UNSYNCED_BYTES_MAX = 64L << 20;
 
@@ -47,6 +50,9 @@ public final class Flusher {
 
     /** Guarded by this: the flushes for the next journal fsync. */
     private List<LogFlush> waiting = new ArrayList<>();
+
+    /** Guarded by this: the flushes that shared the last journal fsync. Their logs may be about to submit again. */
+    private int lastGroupSize;
 
     /** Guarded by this: a drain is scheduled or running. */
     private boolean running;
@@ -97,13 +103,17 @@ public final class Flusher {
 
     private void startFlush(FlushTask first) {
         var flush = new LogFlush(first.log());
-        if (first.prefersJournal()) {
+        if (first.prefersJournal(hasFewLogs())) {
             commit(List.of(flush));
         } else if (first.isCommit()) {
             commitSyncs.add(flush, flush.isBulk());
         } else {
             backgroundSyncs.add(flush, false);
         }
+    }
+
+    private synchronized boolean hasFewLogs() {
+        return Math.max(submitted.size(), lastGroupSize) <= FEW_LOGS_MAX;
     }
 
     private void syncSegments(List<LogFlush> group) {
@@ -207,6 +217,7 @@ public final class Flusher {
         var group = waiting;
         waiting = new ArrayList<>();
         running = !group.isEmpty();
+        lastGroupSize = running ? group.size() : lastGroupSize;
         return group;
     }
 

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The flushes of several logs in one directory, whose segment fsyncs overlap. */
@@ -214,6 +215,24 @@ class ConcurrentFlushTest {
         assertThat(operations).isGreaterThan(20);
     }
 
+    @ParameterizedTest
+    @CsvSource({"1, 100, true", "1, 40000, false", "2, 40000, false", "3, 40000, true"})
+    void aFewBusyLogsBypassTheJournal(int count, int bytesDuringFlush, boolean journaled) throws InterruptedException {
+        var random = new Random(1);
+        open(new SimulatedDisk("/data"), scheduled::add, scheduled::add, count);
+        logs.forEach(log -> commit(log, SMALL));
+        runScheduled(random);
+        logs.forEach(log -> commit(log, SMALL));
+        logs.forEach(log -> log.appendAsLeader(Batches.ofBytes(bytesDuringFlush), 0, 10));
+        runScheduled(random);
+
+        List<FlushTask> commits = logs.stream().map(log -> commit(log, 40_000)).toList();
+        runScheduled(random);
+
+        assertThat(commits).allMatch(task -> task.isJournaled() == journaled);
+        assertThat(logs).allMatch(log -> log.durableEnd() == log.logEnd());
+    }
+
     private boolean losesPowerAfter(int operations, Random random) throws InterruptedException {
         var disk = new SimulatedDisk("/data");
         open(disk, scheduled::add, scheduled::add, 3);
@@ -221,6 +240,7 @@ class ConcurrentFlushTest {
         try {
             for (int round = 0; round < 4; round++) {
                 logs.forEach(log -> commit(log, random.nextBoolean() ? SMALL : LARGE));
+                logs.get(0).appendAsLeader(Batches.ofBytes(random.nextInt(80_000)), 0, 10); // may make it busy
                 runScheduled(random);
             }
             return false;
@@ -282,9 +302,11 @@ class ConcurrentFlushTest {
         return inFlight;
     }
 
-    private void commit(PartitionLog log, int bytes) {
+    private FlushTask commit(PartitionLog log, int bytes) {
         log.appendAsLeader(Batches.ofBytes(bytes), 0, 10);
-        directory.flusher().submit(log.beginCommit(), done::add);
+        FlushTask task = log.beginCommit();
+        directory.flusher().submit(task, done::add);
+        return task;
     }
 
     private void flushInBackground(PartitionLog log) {
