@@ -27,11 +27,11 @@ def publish(send: Callable[..., object], flush: Callable[[], object]) -> None:
     report("publish", run)
 
 
-def consume(values: Iterable[bytes | None]) -> None:
+def consume(values: Iterable[bytes | None], operation: str = "consume") -> None:
     def run(records: int) -> None:
         assert sum(each == value for each in islice(values, records)) == records
 
-    report("consume", run)
+    report(operation, run)
 
 
 if name == "flotilla-python":
@@ -40,6 +40,8 @@ if name == "flotilla-python":
     with flotilla.connect(broker) as client:
         publish(client.send, client.flush)
         consume(record.value for record in client.consume(topic, group=topic))
+        batches = client.consume_batches(topic, group=f"{topic}-batches", max_batch=5_000, max_wait=0)
+        consume((message.value for batch in batches for message in batch.messages), "batches")
 elif name == "kafka-python":
     import kafka
 

@@ -43,6 +43,8 @@ export interface TransformOptions extends ConsumeOptions {
   maxBatch?: number;
 }
 
+/** A slow loop never gets this many, and a fast one commits at least every second. */
+const GROWN_BATCH_RECORDS = 5_000;
 const MEMBER_OPTIONS = ["group", "start", "ackTimeoutMs", "idleTimeoutMs", "maxBatch", "signal"];
 const ACK_MS_MAX = 3_600_000;
 const BATCH_BYTES_MAX = 32 << 20;
@@ -235,6 +237,11 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
 export class Consumer extends Member<ConsumedRecord> {
   protected advice(limit: string): string {
     return `an iteration took ${limit}; raise that`;
+  }
+
+  protected override open(metadata: Metadata): MemberStream {
+    this.subscribe.maxGrownBatchRecords = GROWN_BATCH_RECORDS;
+    return super.open(metadata);
   }
 
   protected decode(delivery: Delivery): ConsumedRecord[] {

@@ -8,7 +8,7 @@ from ._errors import Error
 from ._keys import Change, Entry, Keys, Watch
 from ._locks import Lease, Lock
 from ._publisher import Delivery
-from ._records import Published, Record
+from ._records import Published, Record, Records
 from ._transactions import Batch, Transaction
 from ._worker import Job
 
@@ -29,6 +29,7 @@ __all__ = [
     "Published",
     "Reader",
     "Record",
+    "Records",
     "Transaction",
     "Transformer",
     "Watch",

@@ -89,7 +89,8 @@ class Client:
 
     def send(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Delivery:
         """Like `publish`, but waits only while the buffer is full. Records with the same key stay in order."""
-        return self._publisher.put(topic, serialize(value, fields), False)
+        record = serialize(value, fields)
+        return self._publisher.offer(topic, record, False) or self._publisher.put(topic, record, False)
 
     def flush(self, timeout: float | None = None) -> None:
         """Waits for the records that were sent so far. Raises if one has failed, unless its `result` has raised."""
@@ -132,7 +133,7 @@ class Client:
         max_batch: int = 500,
         max_wait: float = 1,
     ) -> BatchConsumer:
-        """Like `consume`, but yields lists of up to `max_batch` records, which it collects for up to `max_wait`."""
+        """Like `consume`, but yields batches of up to `max_batch` records, which it collects for up to `max_wait`."""
         return BatchConsumer(self._connection, topics, group, start, ack_timeout, idle_timeout, max_batch, max_wait)
 
     def transform(

@@ -7,7 +7,7 @@ from typing import Any, Literal, TypeVar
 
 from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
 from ._errors import Error, check_range
-from ._records import Record, to_list, to_ms
+from ._records import Record, Records, to_list, to_ms
 from ._streams import Source, Stream
 from ._transactions import Batch
 from .v1 import stream_pb2
@@ -18,6 +18,8 @@ Position = Literal["earliest", "latest"]
 
 _BATCH_RECORDS_MAX = 10_000
 _BATCH_BYTES_MAX = 32 << 20
+# A slow loop never gets this many, and a fast one commits at least every second.
+_GROWN_BATCH_RECORDS = 5_000
 _ACK_SECONDS_MAX = 3_600
 _IDLE_SECONDS_MAX = 24 * 3_600
 _POLL_SECONDS = 0.05
@@ -220,6 +222,10 @@ class Consumer(_Member[Record]):
 
     _advice = "an iteration took {}; raise that"
 
+    def _open(self) -> Stream:
+        self._subscribe.max_grown_batch_records = _GROWN_BATCH_RECORDS
+        return super()._open()
+
     def _decode(self, response: ConsumeResponse) -> Sequence[Record]:
         self._delivery = response
         return list(map(Record, response.records))
@@ -231,7 +237,7 @@ class Consumer(_Member[Record]):
             stream.acknowledge(delivery.records[: self._processed])
 
 
-class BatchConsumer(_Member[list[Record]]):
+class BatchConsumer(_Member[Records]):
     """A member of a consumer group. A batch is committed once the loop asks for the next one."""
 
     _advice = "a batch took {}; raise that, or lower max_batch"
@@ -280,9 +286,9 @@ class BatchConsumer(_Member[list[Record]]):
                 self._last = response
         return records or None
 
-    def _decode(self, response: list[ConsumedRecord]) -> Sequence[list[Record]]:
+    def _decode(self, response: list[ConsumedRecord]) -> Sequence[Records]:
         self._delivery, self._batch, self._rest = self._last, response[: self._max_batch], response[self._max_batch :]
-        return [list(map(Record, self._batch))]
+        return [Records(self._batch.copy())]
 
     def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse) -> None:
         if self._processed and self._rest:

@@ -42,17 +42,21 @@ Result = PublishResult | Error
 
 
 class Outgoing:
-    """A buffered record. `_data` is a serialized PublishRecord, and `_size` its share of the buffer."""
+    """A buffered record. `_data` is a serialized PublishRecord, and `_size` its share of the buffer.
 
-    __slots__ = ("_awaited", "_data", "_deadline", "_result", "_size")
+    Its outcome is `_results[_index]`. Most are never read, and an object for each would cost a quarter of the CPU.
+    """
+
+    __slots__ = ("_awaited", "_data", "_deadline", "_index", "_results", "_size")
     _awaited: bool
     _data: bytes
     _deadline: float
-    _result: Result | None
+    _index: int
+    _results: Sequence[Result] | None
     _size: int
 
     def _has_result(self) -> bool:
-        return self._result is not None
+        return self._results is not None
 
     def _fixed_to(self, partition: int) -> Self:
         """Another sequence, or a token with more partitions, would send it elsewhere."""
@@ -72,7 +76,8 @@ class Topic(ABC):
         self._described_at = -math.inf
 
     @abstractmethod
-    def finish(self, records: list[Outgoing], results: Sequence[Result]) -> None: ...
+    def finish(self, records: list[Outgoing], results: Sequence[Result]) -> None:
+        """Only a list can hold errors."""
 
     def create_token(self, deadline: float) -> Token:
         retry = Retry(self.connection, deadline - time.monotonic())
@@ -262,7 +267,7 @@ class Lane:
                 error = _errors.from_message(response.error)
                 self._finish(records, [request.outcome(index, error) for index in range(len(records))])
             else:
-                self._finish(records, list(response.results))
+                self._finish(records, response.results)
 
     def _finish(self, records: list[Outgoing], results: Sequence[Result]) -> None:
         self._topic.finish(records, results)

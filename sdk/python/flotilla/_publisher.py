@@ -102,14 +102,9 @@ class Delivery(Outgoing):
 
     __slots__ = ("_seen", "_topic")
 
-    def __init__(self, topic: _Topic, data: bytes, deadline: float, awaited: bool) -> None:
-        self._topic = topic
-        self._data = data
-        self._size = len(data) + RECORD_OVERHEAD_BYTES
-        self._deadline = deadline
-        self._awaited = awaited
-        self._result = None
-        self._seen = False
+    # Publisher.offer sets the fields, which is faster than a constructor.
+    _seen: bool
+    _topic: _Topic
 
     def done(self) -> bool:
         return self._has_result()
@@ -117,9 +112,9 @@ class Delivery(Outgoing):
     def result(self, timeout: float | None = None) -> Published:
         """Waits until the record is stored. After a timeout, the client keeps sending it."""
         self._topic.finished.wait(self.done, timeout)
-        result = self._result
-        if result is None:
+        if self._results is None:
             raise Error("REQUEST_TIMED_OUT", "the record is still being sent", True, True)
+        result = self._results[self._index]
         if not isinstance(result, Error):
             return Published(self._topic.name, result.partition, result.offset)
         if not self._seen:
@@ -163,16 +158,23 @@ class Publisher:
     def offer(self, name: str, record: bytes, awaited: bool) -> Delivery | None:
         """Returns None if the buffer is full. The failure of an `awaited` record is not passed to `on_error`."""
         connection = self._connection
-        connection.check_process()
-        if self._closed:
+        if os.getpid() != connection.pid or self._closed:
+            connection.check_process()
             raise _errors.closed()
         if self._free_bytes <= 0 and not _reporting.get():
             return None
         topic = self._topics.get(name) or self._topics.setdefault(name, _Topic(connection, name, self))
-        delivery = Delivery(topic, record, time.monotonic() + connection.retry_timeout, awaited)
+        delivery = Delivery()
+        delivery._topic = topic
+        delivery._data = record
+        delivery._size = size = len(record) + RECORD_OVERHEAD_BYTES
+        delivery._deadline = time.monotonic() + connection.retry_timeout
+        delivery._awaited = awaited
+        delivery._results = None
+        delivery._seen = False
         lane = topic.lane
         lane.queue.append(delivery)
-        self._free_bytes -= delivery._size
+        self._free_bytes -= size
         if not lane.runner.busy:
             lane.runner.wake()
         if self._closed:  # The last flush may have missed it.
@@ -181,7 +183,7 @@ class Publisher:
 
     def finish(self, topic: _Topic, records: list[Outgoing], results: Sequence[Result]) -> None:
         size = sum([record._size for record in records])
-        errors = [result for result in results if isinstance(result, Error)]
+        errors = [result for result in results if isinstance(result, Error)] if isinstance(results, list) else []
         if errors and os.getpid() == self._connection.pid:  # Unlike a thread, a greenlet also runs in a forked child.
             self.failures.add(errors)
             if not self._connection.closed.is_set():  # Closing has reported them.
@@ -191,8 +193,9 @@ class Publisher:
                     size -= record._size
                     self._reports_added += 1
                     self._reports.append((topic.name, record._data, record._size, result))
-        for record, result in zip(records, results, strict=True):
-            record._result = result
+        for index, record in enumerate(records):
+            record._index = index
+            record._results = results
             record._data = b""  # The application may keep its deliveries.
         self._free_bytes += size
         topic.finished.notify()
@@ -222,12 +225,12 @@ class Publisher:
             if records:
                 self._connection.check_process()
             for record in reversed(records):
-                if record._result is None and not topic.finished.wait(record._has_result, deadline - time.monotonic()):
+                if record._results is None and not topic.finished.wait(record._has_result, deadline - time.monotonic()):
                     break
         if not _reporting.get():
             added = self._reports_added
             self.room.wait(lambda: self._reports_done >= added, deadline - time.monotonic())
-        return len({record for _, records in pending for record in records if record._result is None})
+        return len({record for _, records in pending for record in records if record._results is None})
 
     def on_closed(self) -> None:
         """The records that closing has given up fail now. Waits for as long as `on_error` makes progress."""

@@ -1,7 +1,7 @@
 """Records, as applications write and read them."""
 
-from collections.abc import Callable, Iterable, Mapping
-from typing import Any, NamedTuple, TypedDict, TypeVar
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from typing import Any, NamedTuple, TypedDict, TypeVar, overload
 
 from ._errors import Error
 from .v1.stream_pb2 import ConsumedRecord, PublishRecord
@@ -74,6 +74,33 @@ class Record:
 
     def __repr__(self) -> str:
         return f"<{type(self).__name__} {self.topic}-{self.partition}@{self.offset} {self.key!r}: {self.value!r:.200}>"
+
+
+class Records(Sequence[Record]):
+    """A batch of records. `messages` has them as protobuf messages, whose fields take no Python call to read."""
+
+    __slots__ = ("messages",)
+
+    def __init__(self, messages: list[ConsumedRecord]) -> None:
+        self.messages = messages
+
+    def __len__(self) -> int:
+        return len(self.messages)
+
+    def __iter__(self) -> Iterator[Record]:
+        return map(Record, self.messages)
+
+    @overload
+    def __getitem__(self, index: int) -> Record: ...
+
+    @overload
+    def __getitem__(self, index: slice) -> "Records": ...
+
+    def __getitem__(self, index: int | slice) -> "Record | Records":
+        return Records(self.messages[index]) if isinstance(index, slice) else Record(self.messages[index])
+
+    def __repr__(self) -> str:
+        return f"<Records, {len(self)} from {self[0]!r}>" if self else "<Records, 0>"
 
 
 OnError = Callable[[Error, Record], object]

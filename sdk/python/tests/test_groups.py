@@ -35,8 +35,14 @@ class GroupsTest(unittest.TestCase):
             for batch in self.batches(max_wait=600):
                 self.assertEqual(len(batch), 500)
                 _ = 1 / (batch[0].offset - 500)
-                batch.clear()
+                batch.messages.clear()
         self.assertEqual([record.offset for record in next(iter(self.batches(max_wait=600)))], list(range(500, 1_000)))
+
+    def test_batch_is_a_sequence_and_has_its_messages(self) -> None:
+        self.fill(10, size=3)
+        batch = next(iter(self.batches(max_batch=10, max_wait=600)))
+        self.assertEqual([(each.offset, each.value) for each in batch.messages], [(r.offset, r.value) for r in batch])
+        self.assertEqual(([record.offset for record in batch[7:]], batch[-1].value), ([7, 8, 9], bytes(3)))
 
     def test_batch_of_large_records_is_limited_in_bytes(self) -> None:
         self.fill(50, size=900_000)

@@ -320,11 +320,12 @@ class RecordAck(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
 
 class Subscribe(_message.Message):
-    __slots__ = ["ack_timeout_ms", "group", "isolation_level", "max_batch_records", "max_message_bytes", "max_unacked_records", "position", "regex", "serial", "topics", "transactional"]
+    __slots__ = ["ack_timeout_ms", "group", "isolation_level", "max_batch_records", "max_grown_batch_records", "max_message_bytes", "max_unacked_records", "position", "regex", "serial", "topics", "transactional"]
     ACK_TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
     ISOLATION_LEVEL_FIELD_NUMBER: _ClassVar[int]
     MAX_BATCH_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    MAX_GROWN_BATCH_RECORDS_FIELD_NUMBER: _ClassVar[int]
     MAX_MESSAGE_BYTES_FIELD_NUMBER: _ClassVar[int]
     MAX_UNACKED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
@@ -336,6 +337,7 @@ class Subscribe(_message.Message):
     group: str
     isolation_level: _log_pb2.IsolationLevel
     max_batch_records: int
+    max_grown_batch_records: int
     max_message_bytes: int
     max_unacked_records: int
     position: Position
@@ -343,7 +345,7 @@ class Subscribe(_message.Message):
     serial: bool
     topics: _containers.RepeatedScalarFieldContainer[str]
     transactional: bool
-    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., regex: _Optional[str] = ..., position: _Optional[_Union[Position, str]] = ..., max_batch_records: _Optional[int] = ..., max_unacked_records: _Optional[int] = ..., ack_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., transactional: bool = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., serial: bool = ...) -> None: ...
+    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., regex: _Optional[str] = ..., position: _Optional[_Union[Position, str]] = ..., max_batch_records: _Optional[int] = ..., max_unacked_records: _Optional[int] = ..., ack_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., transactional: bool = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., serial: bool = ..., max_grown_batch_records: _Optional[int] = ...) -> None: ...
 
 class TransactRequest(_message.Message):
     __slots__ = ["ack_tokens", "lock", "sequence", "timeout_ms", "topics", "transactional_id"]

@@ -26,6 +26,8 @@ record SubscribeSettings(
         int messageBytesMax,
         boolean transactional,
         boolean readCommitted) {
+    private static final int BATCH_RECORDS = 500;
+
     /** The default of max.poll.interval.ms, which the Java consumer sends as its rebalance timeout. */
     private static final int REBALANCE_TIMEOUT_MS_MIN = 300_000;
 
@@ -39,13 +41,31 @@ record SubscribeSettings(
             throw error.get().exception();
         }
         Limits.requireKnownPosition(request.getPositionValue());
+        boolean paced = request.getMaxBatchRecords() == 0 && request.getMaxUnackedRecords() == 0;
+        int grown = Limits.inRange(
+                "max_grown_batch_records",
+                request.getMaxGrownBatchRecords(),
+                1,
+                Limits.RESPONSE_RECORDS_MAX,
+                BATCH_RECORDS);
+        int batchRecords = paced ? grown : BATCH_RECORDS;
         return new SubscribeSettings(
                 request.getGroup(),
                 new GroupSubscription(subscription.topics(), regex),
                 request.getPosition() == Position.POSITION_LATEST ? ResetPolicy.LATEST : ResetPolicy.EARLIEST,
-                Limits.inRange("max_batch_records", request.getMaxBatchRecords(), 1, Limits.RESPONSE_RECORDS_MAX, 500),
-                Limits.inRange("max_unacked_records", request.getMaxUnackedRecords(), 1, 1_000_000, 5_000),
-                request.getMaxBatchRecords() == 0 && request.getMaxUnackedRecords() == 0,
+                Limits.inRange(
+                        "max_batch_records",
+                        request.getMaxBatchRecords(),
+                        1,
+                        Limits.RESPONSE_RECORDS_MAX,
+                        batchRecords),
+                Limits.inRange(
+                        "max_unacked_records",
+                        request.getMaxUnackedRecords(),
+                        1,
+                        1_000_000,
+                        Math.max(5_000, 4 * batchRecords)),
+                paced,
                 request.getSerial(),
                 Limits.inRange("ack_timeout_ms", request.getAckTimeoutMs(), 1_000, 3_600_000, 60_000),
                 Limits.messageBytes(request.getMaxMessageBytes()),

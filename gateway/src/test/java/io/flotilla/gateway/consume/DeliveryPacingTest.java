@@ -14,6 +14,7 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -213,6 +214,24 @@ class DeliveryPacingTest {
     }
 
     @Test
+    void deliveriesGrowFurtherOnRequest() {
+        IntStream.range(0, 12).forEach(batch -> gateway.leader.append(0, 10_000, 1));
+        subscribe(0, Subscribe.newBuilder().setMaxGrownBatchRecords(5_000));
+
+        LongStream.rangeClosed(1, 30).forEach(this::ack);
+
+        assertThat(sink.responses.stream().map(ConsumeResponse::getRecordsCount).filter(count -> count > 0))
+                .startsWith(1)
+                .allMatch(count -> count <= 5_000)
+                .contains(5_000);
+        assertThat(sink.responses.stream()
+                        .filter(response -> response.getDeliveryId() > 30)
+                        .mapToInt(ConsumeResponse::getRecordsCount)
+                        .sum())
+                .isBetween(10_000, 20_000);
+    }
+
+    @Test
     void clientThatAcknowledgesSeveralDeliveriesAtOnceGetsTheWholeWindow() {
         subscribe(20_000);
         work(3_000);
@@ -293,11 +312,14 @@ class DeliveryPacingTest {
     }
 
     private void subscribe(int backlog) {
+        subscribe(backlog, Subscribe.newBuilder());
+    }
+
+    private void subscribe(int backlog, Subscribe.Builder request) {
         for (int left = backlog; left > 0; left -= 1_000) {
             gateway.leader.append(0, Math.min(left, 1_000), 1);
         }
-        send(ConsumeRequest.newBuilder()
-                .setSubscribe(Subscribe.newBuilder().setGroup("g").addTopics("orders")));
+        send(ConsumeRequest.newBuilder().setSubscribe(request.setGroup("g").addTopics("orders")));
         coordinator.assign(0, 1);
         gateway.pass(0);
     }
