@@ -5,8 +5,10 @@ import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.group.GroupTransport;
 import io.flotilla.client.internal.routing.WatchTransport;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -21,6 +23,9 @@ public interface Transports {
     ProduceTransport produce(CallContext caller, Executor loop);
 
     FetchTransport fetch(CallContext caller, Executor loop, boolean readCommitted);
+
+    /** This broker's id, if {@link #fetch} can read the partition from it as a follower. */
+    OptionalInt ownFollower(PartitionId partition);
 
     /** Sends to the group's coordinator according to this broker's metadata, whatever endpoint is passed. */
     GroupTransport group(String group, CallContext caller, Executor loop);

@@ -131,7 +131,9 @@ final class RecordFeed {
                 Integer.MAX_VALUE,
                 new FetchSettings.Pauses(Limits.RETRY_BACKOFF, Limits.RETRY_BACKOFF),
                 context.rack());
-        this.fetcher = new Fetcher(settings, new Fetcher.Ports(metadata, transport, events, lookup, random));
+        this.fetcher = new Fetcher(
+                settings,
+                new Fetcher.Ports(metadata, transport, events, lookup, random, context.transports()::ownFollower));
     }
 
     OffsetLookup lookup() {

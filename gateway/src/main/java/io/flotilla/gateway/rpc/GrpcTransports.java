@@ -16,6 +16,7 @@ import io.flotilla.client.internal.rpc.GrpcProduceTransport;
 import io.flotilla.gateway.cluster.Transports;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.CallTimeout;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
@@ -24,6 +25,7 @@ import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.stub.StreamObserver;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -72,6 +74,11 @@ public record GrpcTransports(
                 Long.MAX_VALUE,
                 caller.traceId());
         return new LocalFetchTransport(self, path, fetched, forwarded, loop, readCommitted, remote);
+    }
+
+    @Override
+    public OptionalInt ownFollower(PartitionId partition) {
+        return path.replicas().ownFollower(path.partitions().image(), partition);
     }
 
     @Override

@@ -109,7 +109,7 @@ record LocalFetchTransport(
             var request = GrpcFetchTransport.request(command, false, isolation);
             PendingFetch fetch = new PendingFetch(this, command, request.getTopic());
             pending.add(fetch);
-            api.fetch(request, caller, fetch.sentNanos, fetch);
+            api.fetch(request, /* ownFollower= */ true, caller, fetch.sentNanos, fetch);
         }
 
         void deliver(PendingFetch fetch, FetchResult response) {

@@ -26,6 +26,7 @@ import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
@@ -41,6 +42,7 @@ import io.flotilla.proto.v1.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -254,6 +256,11 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     @Override
     public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller) {
         throw new AssertionError("TransactTest covers transactional streams");
+    }
+
+    @Override
+    public OptionalInt ownFollower(PartitionId partition) {
+        return OptionalInt.empty();
     }
 
     @Override

@@ -19,6 +19,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.IncarnationId;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.Durability;
@@ -37,6 +38,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -193,6 +195,11 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
     @Override
     public CompletableFuture<CommitOffsetsResponse> commitOffsets(CommitOffsetsRequest request, CallContext caller) {
         throw new AssertionError("publishers do not commit offsets");
+    }
+
+    @Override
+    public OptionalInt ownFollower(PartitionId partition) {
+        return OptionalInt.empty();
     }
 
     @Override

@@ -156,7 +156,7 @@ class FetcherPipeliningTest {
         advance();
     }
 
-    private static ByteBuffer batch(long offset, long nextOffset) {
+    static ByteBuffer batch(long offset, long nextOffset) {
         RecordBatch.Builder batch = RecordBatch.newBuilder();
         RecordBatch.getDescriptor()
                 .getFields()

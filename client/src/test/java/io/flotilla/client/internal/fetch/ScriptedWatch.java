@@ -12,9 +12,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 
-/** The metadata watch of a one-broker cluster, driven by the test. */
+/** The metadata watch of a cluster with one leader and one follower, driven by the test. */
 final class ScriptedWatch implements WatchTransport {
     static final Endpoint BROKER = new Endpoint("one", 1);
+    static final Endpoint FOLLOWER = new Endpoint("two", 2);
 
     private Listener listener;
     private int probes;
@@ -43,12 +44,14 @@ final class ScriptedWatch implements WatchTransport {
 
     /** Publishes a snapshot in which the broker leads all partitions of the topic. */
     void publish(String topic, TopicId id, int partitions, int leaderEpoch) {
-        PartitionView led = new PartitionView(1, leaderEpoch, leaderEpoch, List.of(1), List.of(1), List.of());
+        PartitionView led = new PartitionView(1, leaderEpoch, leaderEpoch, List.of(1, 2), List.of(1, 2), List.of());
         listener.updated(new MetadataUpdate(
                 new Point("history", 5 + leaderEpoch),
                 true,
                 true,
-                new MetadataUpdate.Brokers(List.of(new BrokerNode(1, BROKER, "", false)), List.of()),
+                new MetadataUpdate.Brokers(
+                        List.of(new BrokerNode(1, BROKER, "", false), new BrokerNode(2, FOLLOWER, "", false)),
+                        List.of()),
                 new MetadataUpdate.Topics(
                         List.of(new TopicView(topic, id, Collections.nCopies(partitions, led), Map.of())), List.of())));
     }

@@ -13,6 +13,7 @@ final class SilentLeaders implements FetchTransport {
     private final List<EpochListener> epochs = new ArrayList<>();
     private final List<FetchCommand> reads = new ArrayList<>();
     private StreamListener stream;
+    private Endpoint lastBroker;
 
     @Override
     public FetchStream open(Endpoint broker, StreamListener listener) {
@@ -21,6 +22,8 @@ final class SilentLeaders implements FetchTransport {
             @Override
             public void send(FetchCommand command) {
                 reads.add(command);
+                stream = listener;
+                lastBroker = broker;
             }
 
             @Override
@@ -58,7 +61,12 @@ final class SilentLeaders implements FetchTransport {
         stream.onResponse(new FetchResult(read.correlationId(), ByteBuffer.allocate(0), 0, error));
     }
 
-    /** The listener of the stream that was opened last. */
+    /** Where the last fetch went. */
+    Endpoint lastBroker() {
+        return lastBroker;
+    }
+
+    /** The listener of the stream that was opened or used last. */
     StreamListener stream() {
         return stream;
     }

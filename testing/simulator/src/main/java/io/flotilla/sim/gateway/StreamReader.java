@@ -38,6 +38,11 @@ final class StreamReader {
     /** Partitions in which the call has a position. In the others it starts at "earliest", after deleted records. */
     private final Set<Integer> positioned = new TreeSet<>();
 
+    /**
+     * For a call that stops at the end: after the records that were acknowledged before it, whichever replica serves.
+     */
+    private final Map<Integer, Long> requiredEnds = new TreeMap<>();
+
     private IntFunction<Optional<PartitionId>> intact;
     private boolean finishing;
     private long records;
@@ -65,6 +70,14 @@ final class StreamReader {
         if (!finishing) {
             request.setMaxRecords(random.nextBoolean() ? 0 : 1 + random.nextInt(100))
                     .setStopAtEnd(random.nextInt(4) == 0);
+        }
+        requiredEnds.clear();
+        if (request.getStopAtEnd() && request.getMaxRecords() == 0) {
+            GatewayClients.partitionsOf(topic, context.names())
+                    .forEach(partition -> intact.apply(partition)
+                            .ifPresent(id -> requiredEnds.put(
+                                    partition,
+                                    context.checks().histories().of(id).stableAckedEnd())));
         }
         var call = client.call(StreamServiceGrpc.getReadMethod(), name, this::onResponse, this::onClose);
         call.send(request.build());
@@ -104,6 +117,19 @@ final class StreamReader {
     }
 
     private void onClose(Optional<FlotillaError> error) {
+        if (error.isEmpty()) {
+            requiredEnds.forEach((partition, end) -> {
+                if (intact.apply(partition).isPresent() && nextOffsets.getOrDefault(partition, 0L) < end) {
+                    throw new Violation(
+                            "ReadToTheEnd",
+                            name + " stopped at " + nextOffsets + ", before offset " + end + " of " + topic + "-"
+                                    + partition);
+                }
+            });
+            if (!finishing && client.random().nextBoolean()) {
+                nextOffsets.clear(); // a backlog, which the broker reads from its own replica
+            }
+        }
         if (error.filter(cause -> cause.code().kind() == ErrorKind.OUT_OF_RANGE).isPresent()) {
             if (!nextOffsets.isEmpty()
                     && nextOffsets.entrySet().stream().allMatch(next -> isRetained(next.getKey(), next.getValue()))) {

@@ -39,6 +39,7 @@
  * <ul>
  *   <li>{@code ResendAccepted}: the gateway accepts a request that is resent with its producer token.
  *   <li>{@code ReadInOrder}, {@code ConsumeDeliveries}: streams neither skip nor repeat records.
+ *   <li>{@code ReadToTheEnd}: a Read that stops at the end returns every record that was acknowledged before it.
  *   <li>{@code MemoryReleased}: the gateway holds no requests or fetch buffers once its clients are gone.
  *   <li>{@code WritesResume}: writes complete within 10 s beside a degraded node.
  *   <li>{@code NoFlapping}: slow disks on all nodes move no leader.

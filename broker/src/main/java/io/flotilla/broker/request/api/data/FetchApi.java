@@ -86,13 +86,23 @@ public final class FetchApi {
      * @param nowNanos when the request arrived; max_wait_ms starts then
      */
     public void fetch(FetchRequest request, CallContext caller, long nowNanos, Callback callback) {
+        fetch(request, false, caller, nowNanos, callback);
+    }
+
+    /** @param ownFollower whether {@link ReplicaSelector#ownFollower} may serve it, whatever the request's rack */
+    public void fetch(FetchRequest request, boolean ownFollower, CallContext caller, long nowNanos, Callback callback) {
         try {
             FetchParams params = params(request, nowNanos);
             TopicReference topic = TopicReference.of(request.getTopic());
             ResultCallback<FetchResult> reply =
                     params.deadlineNanos() == nowNanos ? callback : reauthorizing(caller, topic, callback);
             Consumer<Partition> start = partition -> {
-                FetchParams selected = selectReplica(partition, params, request.getRack(), caller, nowNanos);
+                FetchParams selected = ownFollower
+                                && path.replicas()
+                                        .ownFollower(path.partitions().image(), partition.id())
+                                        .isPresent()
+                        ? onFollower(params, nowNanos)
+                        : selectReplica(partition, params, request.getRack(), caller, nowNanos);
                 Runnable submit = () -> callback.onSubmitted(partition.fetch(selected, reply));
                 CommittedLog log = request.getMaxWaitMs() == 0 ? publishedLog(partition, selected) : null;
                 if (log != null
@@ -179,13 +189,14 @@ public final class FetchApi {
             return params;
         }
         int replica = path.replicas().select(path.partitions().image(), partition.id(), rack, caller.clientListener());
-        long waitNanos = params.deadlineNanos() - nowNanos;
-        return params.withReplica(
-                replica,
-                nowNanos
-                        + (replica == FetchParams.LOCAL_REPLICA
-                                ? Math.min(waitNanos, FOLLOWER_WAIT_NANOS_MAX)
-                                : waitNanos));
+        return replica == FetchParams.LOCAL_REPLICA
+                ? onFollower(params, nowNanos)
+                : params.withReplica(replica, params.deadlineNanos());
+    }
+
+    private static FetchParams onFollower(FetchParams params, long nowNanos) {
+        long waitNanos = Math.min(params.deadlineNanos() - nowNanos, FOLLOWER_WAIT_NANOS_MAX);
+        return params.withReplica(FetchParams.LOCAL_REPLICA, nowNanos + waitNanos);
     }
 
     /** Null if only the partition's loop can respond. */

@@ -5,10 +5,14 @@ import io.flotilla.broker.request.api.metadata.IsolationDetector;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.CleanupPolicy;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.model.image.TopicImage;
 import java.util.List;
+import java.util.OptionalInt;
 
 /**
  * Keeps a consumer on an in-sync replica in its own rack. A broker that does not hear the controller cannot know the
@@ -42,6 +46,28 @@ public record RackAwareReplicaSelector(boolean redirects, IsolationDetector isol
                         .isPresent())
                 .toList();
         return candidates.isEmpty() ? FetchParams.LEADER : candidates.get(partition.partition() % candidates.size());
+    }
+
+    /** Not for a compacted topic: the follower may have removed the tombstone of a record that the leader returned. */
+    @Override
+    public OptionalInt ownFollower(MetadataImage image, PartitionId partition) {
+        int self = isolation.brokerId();
+        PartitionState state = image.topics().partition(partition).orElse(null);
+        boolean serves = redirects
+                && state != null
+                && state.leader() != self
+                && state.isr().contains(self)
+                && !isolation.isControllerSilent()
+                && !isCompacted(
+                        image.topics().withId(partition.topic()).orElseThrow().onBroker(image, self));
+        return serves ? OptionalInt.of(self) : OptionalInt.empty();
+    }
+
+    private static boolean isCompacted(TopicImage topic) {
+        String policy = TopicConfigKey.CLEANUP_POLICY.valueIn(topic.effectiveConfigs());
+        return CleanupPolicy.ofConfigValue(policy)
+                .filter(CleanupPolicy::compacts)
+                .isPresent();
     }
 
     private static boolean isInRack(MetadataImage image, int brokerId, String rack) {

@@ -8,6 +8,7 @@ import io.flotilla.broker.membership.metadata.Cluster;
 import io.flotilla.broker.replication.isr.LastContactTimes;
 import io.flotilla.broker.request.api.metadata.IsolationDetector;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
+import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
@@ -80,13 +81,40 @@ class RackAwareReplicaSelectorTest implements LastContactTimes {
         assertThat(List.of(select(1, "rack-3"), select(3, "rack-3"))).containsExactly(LEADER, LOCAL_REPLICA);
     }
 
+    @Test
+    void gatewayReadsItsOwnFollowerOnlyWhileThatIsInSync() {
+        assertThat(selector(3).ownFollower(image(), Cluster.ORDERS_0)).hasValue(3);
+        assertThat(selector(1).ownFollower(image(), Cluster.ORDERS_0)).isEmpty();
+
+        partition = Cluster.withoutLogOf(3, 5, partition);
+        assertThat(selector(3).ownFollower(image(), Cluster.ORDERS_0)).isEmpty();
+
+        controllerHeardAtNanos -= SESSION_NANOS;
+        assertThat(selector(2).ownFollower(image(), Cluster.ORDERS_0)).isEmpty();
+    }
+
+    @Test
+    void gatewayStaysWithTheLeaderOfACompactedTopicOrWithoutASelector() {
+        var compact = new TopicConfigSet(Cluster.ORDERS, "cleanup.policy", Optional.of("compact,delete"));
+        assertThat(selector(3).ownFollower(Cluster.change(image(), compact).after(), Cluster.ORDERS_0))
+                .isEmpty();
+
+        redirects = false;
+        assertThat(selector(3).ownFollower(image(), Cluster.ORDERS_0)).isEmpty();
+    }
+
     private int select(int broker, String clientRack) {
+        return selector(broker).select(image(), Cluster.ORDERS_0, clientRack, listener);
+    }
+
+    private RackAwareReplicaSelector selector(int broker) {
+        return new RackAwareReplicaSelector(redirects, new IsolationDetector(broker, SESSION_NANOS, this, clock));
+    }
+
+    private MetadataImage image() {
         MetadataImage brokers = Cluster.change(Cluster.threeBrokers(), inRack(1), inRack(2), inRack(3))
                 .after();
-        MetadataImage image =
-                Cluster.change(brokers, Cluster.orders(partition)).after().withFeatureLevel(level);
-        var isolation = new IsolationDetector(broker, SESSION_NANOS, this, clock);
-        return new RackAwareReplicaSelector(redirects, isolation).select(image, Cluster.ORDERS_0, clientRack, listener);
+        return Cluster.change(brokers, Cluster.orders(partition)).after().withFeatureLevel(level);
     }
 
     private static BrokerSet inRack(int id) {
