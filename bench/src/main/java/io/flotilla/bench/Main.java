@@ -2,6 +2,7 @@ package io.flotilla.bench;
 
 import io.flotilla.bench.drive.DriveCommand;
 import io.flotilla.bench.failover.FailoverCommand;
+import io.flotilla.bench.failover.SilentFailoverCommand;
 import io.flotilla.bench.queue.QueueLatencyCommand;
 import io.flotilla.bench.queue.QueuesCommand;
 import io.flotilla.bench.report.ReportCommand;
@@ -13,7 +14,6 @@ import io.flotilla.bench.scenario.KvBenchCommand;
 import io.flotilla.bench.scenario.MachineCommand;
 import io.flotilla.bench.scenario.MirrorCommand;
 import io.flotilla.bench.scenario.RemoteCommand;
-import io.flotilla.bench.silent.SilentFailoverCommand;
 import io.flotilla.bench.suite.ListCommand;
 import io.flotilla.bench.suite.RunCommand;
 import io.flotilla.bench.suite.TableCommand;

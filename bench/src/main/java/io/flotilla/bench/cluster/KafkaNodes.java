@@ -1,6 +1,7 @@
 package io.flotilla.bench.cluster;
 
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -78,12 +79,23 @@ public final class KafkaNodes implements Nodes {
 
     static List<String> command(Home home, String mainClass, Path config) {
         return home.jvm(
+                "-XX:" + (offersHugePages() ? "+" : "-") + "UseTransparentHugePages",
                 "-Djava.awt.headless=true",
                 "-Dlog4j2.configurationFile=" + home.kafka().resolve("log4j2.properties"),
                 "-cp",
                 Home.jars(home.kafka().resolve("lib")),
                 mainClass,
                 config.toString());
+    }
+
+    /** The condition on which scripts/flotilla asks for them. */
+    private static boolean offersHugePages() {
+        try {
+            return Files.readString(Path.of("/sys/kernel/mm/transparent_hugepage/enabled"))
+                    .contains("[madvise]");
+        } catch (IOException e) {
+            return false;
+        }
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.flotilla.bench.drive;
 
 import io.flotilla.bench.load.LoadClients;
 import io.flotilla.bench.load.LoadConsumer;
+import io.flotilla.bench.rpc.StubConsumer;
 import io.flotilla.bench.rpc.StubReader;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
@@ -34,6 +35,9 @@ final class ScanCommand implements Callable<Integer> {
     @Option(names = "--records", required = true, description = "the exact number of records in the topic")
     private long records;
 
+    @Option(names = "--in-group", description = "the stub calls Consume instead of Read")
+    private boolean inGroup;
+
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         Map<String, String> settings = Map.of("fetch.max.wait.ms", Integer.toString(FETCH_WAIT_MS));
@@ -41,7 +45,7 @@ final class ScanCommand implements Callable<Integer> {
                 ? options.system
                         .client()
                         .consumer(options.bootstrap, options.topic, options.partitions, settings, value -> {})
-                : new StubReader(options.firstBroker(), options.topic)) {
+                : stub()) {
             phases.run(seconds -> scan(consumer, seconds));
             if (!consumer.isAtEnd()) {
                 throw new IllegalStateException(options.topic + " has more than " + records + " records");
@@ -49,6 +53,12 @@ final class ScanCommand implements Callable<Integer> {
         }
         System.out.println("verified");
         return 0;
+    }
+
+    private LoadConsumer stub() {
+        return inGroup
+                ? new StubConsumer(options.firstBroker(), options.topic)
+                : new StubReader(options.firstBroker(), options.topic);
     }
 
     private Map<String, Double> scan(LoadConsumer consumer, int seconds) throws InterruptedException {

@@ -4,7 +4,7 @@ import io.flotilla.bench.cluster.Cluster;
 import java.io.IOException;
 
 /** A fault injected into a node, and its recovery. */
-enum Fault {
+public enum Fault {
     KILL {
         @Override
         void inject(Cluster cluster, int node) {

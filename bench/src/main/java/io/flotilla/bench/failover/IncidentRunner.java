@@ -4,13 +4,10 @@ import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.runner.Topics;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.Objects;
 import java.util.OptionalInt;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -19,13 +16,6 @@ import org.jspecify.annotations.Nullable;
 final class IncidentRunner implements AutoCloseable {
     static final int NODES = 3;
     private static final int PARTITIONS = 12;
-    private static final long PAUSE_NANOS = 100_000_000;
-    private static final long TIMEOUT_NANOS = 120_000_000_000L;
-    /** Long enough for a session to end, a leader to be elected and the client to find it. */
-    private static final long WATCH_NANOS = 8_000_000_000L;
-    /** Acknowledgements count as resumed once the last one is at most this old. */
-    private static final double OPEN_MS_MAX = 500;
-
     private static final int WARM_UP_ACKS = 500;
 
     private static final int KV_WARM_UP_SECONDS = 40;
@@ -33,7 +23,6 @@ final class IncidentRunner implements AutoCloseable {
     /** Covers the warm-up of an incident, and the time for which it is watched. */
     private static final int KV_LOAD_SECONDS = 10;
 
-    private final Clock clock = new SystemClock();
     private final Cluster cluster;
     private final Driver admin;
     private final SteadyLoad load;
@@ -86,13 +75,8 @@ final class IncidentRunner implements AutoCloseable {
     private SteadyLoad.Gaps inject(Incident incident) throws IOException {
         int partition = chosen(incident.victim);
         load.warmUp(partition, WARM_UP_ACKS);
-        load.watch();
         int victim = victim(incident.victim, partition);
-        incident.fault.inject(cluster, victim);
-        long injectedNanos = clock.nanos();
-        while (clock.nanos() - injectedNanos < WATCH_NANOS || load.gaps().openMs() > OPEN_MS_MAX) {
-            pause(injectedNanos, "acknowledgements resume");
-        }
+        Outage.cause(cluster, incident.fault, victim, load);
         SteadyLoad.Gaps gaps = load.gaps();
         incident.fault.recover(cluster, victim);
         awaitFullIsr();
@@ -133,17 +117,7 @@ final class IncidentRunner implements AutoCloseable {
     }
 
     private void awaitFullIsr() throws IOException {
-        long beganNanos = clock.nanos();
-        while (!admin.request("in-sync").equals("true")) {
-            pause(beganNanos, "every replica is in sync");
-        }
-    }
-
-    private void pause(long sinceNanos, String awaited) throws IOException {
-        if (clock.nanos() - sinceNanos > TIMEOUT_NANOS) {
-            throw new IOException("timed out after " + TIMEOUT_NANOS / 1_000_000_000 + " s waiting for: " + awaited);
-        }
-        LockSupport.parkNanos(PAUSE_NANOS);
+        Outage.await("every replica is in sync", () -> admin.request("in-sync").equals("true"));
     }
 
     @Override

@@ -4,7 +4,7 @@ import io.flotilla.bench.cluster.Driver;
 import java.io.IOException;
 
 /** Controls a {@code steady-load} driver, which produces at a fixed rate and tracks the gaps between acks. */
-public record SteadyLoad(Driver driver) implements AutoCloseable {
+public record SteadyLoad(Driver driver) implements Outage.Clients, AutoCloseable {
     /**
      * The gaps since {@link #watch}.
      *
@@ -18,8 +18,14 @@ public record SteadyLoad(Driver driver) implements AutoCloseable {
         driver.await("sending");
     }
 
+    @Override
     public void watch() throws IOException {
         driver.request("watch");
+    }
+
+    @Override
+    public double openMs() throws IOException {
+        return gaps().openMs();
     }
 
     public Gaps gaps() throws IOException {

@@ -19,6 +19,11 @@ public final class ResultTable {
             List.of(Variant.KAFKA.toString(), Variant.KAFKA_FSYNC.toString(), Variant.NOOP.toString(), "rabbitmq");
 
     private static final String BATCH_SIZE = "batch_size";
+    private static final String COLLECTIONS = "broker_collections";
+
+    /** These describe a round, and are not compared. */
+    private static final List<String> CONDITIONS = List.of(BATCH_SIZE, COLLECTIONS);
+
     private static final String NOT_MEASURED = "–";
 
     private ResultTable() {}
@@ -50,7 +55,7 @@ public final class ResultTable {
     /** Every comparison that the table shows. */
     static Stream<Comparison> comparisons(Measurement measured) {
         return labelsByMetric(measured).keySet().stream()
-                .filter(metric -> !metric.equals(BATCH_SIZE))
+                .filter(metric -> !CONDITIONS.contains(metric))
                 .flatMap(metric -> PEERS.stream().flatMap(peer -> comparisons(measured, peer, metric)));
     }
 
@@ -97,6 +102,7 @@ public final class ResultTable {
             labels.put(measured.latencyMetric() + "_p99_ms", "p99, ms");
         }
         labels.put("e2e_p999_ms", "p99.9, ms");
+        labels.put(COLLECTIONS, "Young collections");
         labels.put("catch_up_mb_per_s", "Catch-up MB/s");
         // Transactions and workloads that measure ack latency send too few bytes for a meaningful cost per byte.
         if (measured.has("txns")) {
@@ -125,7 +131,7 @@ public final class ResultTable {
             return NOT_MEASURED;
         }
         double median = Series.median(values);
-        if (metric.equals(BATCH_SIZE)) {
+        if (CONDITIONS.contains(metric)) {
             return Long.toString(Math.round(median));
         }
         String cell = "%s (%s–%s)".formatted(round(median), round(values.get(0)), round(values.get(values.size() - 1)));

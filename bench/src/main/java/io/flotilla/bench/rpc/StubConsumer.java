@@ -16,6 +16,9 @@ import java.util.concurrent.TimeoutException;
 
 /** Reads with StreamService.Consume as the only member of a new group, and acks every delivery. Not thread-safe. */
 public final class StubConsumer implements LoadConsumer {
+    /** As in the Python and Node libraries. */
+    private static final int GROWN_BATCH_RECORDS = 5_000;
+
     private final ManagedChannel channel;
     private final String topic;
     private BlockingClientCall<ConsumeRequest, ConsumeResponse> call;
@@ -33,6 +36,7 @@ public final class StubConsumer implements LoadConsumer {
             call.write(ConsumeRequest.newBuilder()
                     .setSubscribe(Subscribe.newBuilder()
                             .setGroup(UUID.randomUUID().toString())
+                            .setMaxGrownBatchRecords(GROWN_BATCH_RECORDS)
                             .addTopics(topic))
                     .build());
             ConsumeResponse response;

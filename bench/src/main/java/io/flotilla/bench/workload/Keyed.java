@@ -3,6 +3,7 @@ package io.flotilla.bench.workload;
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
 import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.cluster.YoungCollections;
 import io.flotilla.bench.runner.Client;
 import io.flotilla.bench.runner.Figure;
 import io.flotilla.bench.runner.Round;
@@ -12,9 +13,8 @@ import java.io.IOException;
 import java.util.List;
 
 /** Keyed records from ten of Kafka's producers to two consumer groups, as in the OpenMessaging benchmark. */
-record Keyed(String name, Kind kind) implements SharedWorkload {
+record Keyed(String name, Kind kind, int rate) implements SharedWorkload {
     private static final int PARTITIONS = 100;
-    private static final int RATE = 1_000;
     private static final int P99_LIMIT_MS = 100;
 
     /** In records per second. Unthrottled, the system that reads faster would disturb its writers more. */
@@ -24,7 +24,7 @@ record Keyed(String name, Kind kind) implements SharedWorkload {
     private static final int BACKLOG_SECONDS_MAX = 120;
 
     enum Kind {
-        ALONE("median end-to-end latency at " + RATE + " records/s", 60),
+        ALONE("median end-to-end latency", 60),
         CATCH_UP(ALONE.description + " beside a catch-up reader", 10),
         MAX_RATE("highest rate with an end-to-end p99 under " + P99_LIMIT_MS + " ms", 3);
 
@@ -39,8 +39,8 @@ record Keyed(String name, Kind kind) implements SharedWorkload {
 
     @Override
     public String description() {
-        return "%s: keyed 1 KiB records, RF 3, %d partitions, 10 producers, 2 groups%s"
-                .formatted(kind.description, PARTITIONS, Client.KAFKA.note);
+        return "%s: %s%d keyed 1 KiB records/s, RF 3, %d partitions, 10 producers, 2 groups%s"
+                .formatted(kind.description, kind == Kind.MAX_RATE ? "from " : "", rate, PARTITIONS, Client.KAFKA.note);
     }
 
     @Override
@@ -93,7 +93,9 @@ record Keyed(String name, Kind kind) implements SharedWorkload {
     @Override
     public Figure run(Cluster cluster, Round round) throws IOException {
         if (kind != Kind.MAX_RATE) {
-            return drive(cluster, round, "e2e_p50_ms", 0);
+            long before = YoungCollections.count(cluster.pids());
+            Figure figure = drive(cluster, round, "e2e_p50_ms", 0);
+            return figure.with("broker_collections", (double) (YoungCollections.count(cluster.pids()) - before));
         }
         // Costs per byte would average over the rates that the search happened to try.
         Figure search = drive(cluster, round, "max_rate", P99_LIMIT_MS);
@@ -107,7 +109,7 @@ record Keyed(String name, Kind kind) implements SharedWorkload {
                 headline,
                 "keyed",
                 "--partitions=" + round.partitions(PARTITIONS),
-                "--rate=" + round.rate(RATE),
+                "--rate=" + round.rate(rate),
                 "--records=" + backlog(round),
                 "--catch-up-rate=" + CATCH_UP_RATE,
                 "--p99-limit-ms=" + p99LimitMs);

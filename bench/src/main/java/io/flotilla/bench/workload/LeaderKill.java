@@ -2,25 +2,20 @@ package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Driver;
+import io.flotilla.bench.failover.Fault;
+import io.flotilla.bench.failover.Outage;
 import io.flotilla.bench.failover.SteadyLoad;
 import io.flotilla.bench.runner.Figure;
 import io.flotilla.bench.runner.Round;
 import io.flotilla.bench.runner.Topics;
 import io.flotilla.bench.runner.Workload;
-import io.flotilla.model.time.Clock;
-import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
-import java.time.Duration;
 
 /** The longest gap between acknowledgements after killing a partition leader that is not the active controller. */
 record LeaderKill(String name, boolean kafkaClient) implements Workload {
     private static final int NODES = 3;
     private static final int TOPICS_MAX = 20;
     private static final int WARM_UP_ACKS = 2_500;
-    /** After the kill, measuring lasts this long plus the longest gap so far, and at most {@link #WATCH_MS_MAX}. */
-    private static final long RESUMED_MS = 4_000;
-
-    private static final long WATCH_MS_MAX = 20_000;
 
     @Override
     public String description() {
@@ -47,20 +42,8 @@ record LeaderKill(String name, boolean kafkaClient) implements Workload {
         try (SteadyLoad load = new SteadyLoad(cluster.drive("steady-load", topic))) {
             load.warmUp(0, WARM_UP_ACKS);
             cluster.useKafkaClient(false);
-            int leader = leaders(cluster, topic)[0];
-            Clock clock = new SystemClock();
-            load.watch();
-            long watchedNanos = clock.nanos();
-            cluster.kill(leader);
-            double gapMs = 0;
-            Duration left = Duration.ofMillis(RESUMED_MS);
-            while (!left.isNegative()) {
-                Cluster.pause(left);
-                gapMs = load.gaps().longestMs();
-                left = Duration.ofMillis(Math.min(WATCH_MS_MAX, (long) gapMs + RESUMED_MS))
-                        .minusNanos(clock.nanos() - watchedNanos);
-            }
-            return new Figure(gapMs, cluster.cpuSeconds() - cpuBefore);
+            Outage.cause(cluster, Fault.KILL, leaders(cluster, topic)[0], load);
+            return new Figure(load.gaps().longestMs(), cluster.cpuSeconds() - cpuBefore);
         }
     }
 

@@ -12,8 +12,16 @@ import io.flotilla.bench.runner.Topics;
 import java.io.IOException;
 import java.util.List;
 
-/** Throughput of a stub's Read or of Kafka's consumer, which rereads JSON events from the page cache. */
-record Scan(String name, int nodes, Client client, Content content) implements SharedWorkload {
+/**
+ * Throughput of a stub or of Kafka's consumer, which rereads JSON events from the page cache.
+ *
+ * @param inGroup whether the stub calls Consume, as the libraries do, instead of Read
+ */
+record Scan(String name, int nodes, Client client, Content content, boolean inGroup) implements SharedWorkload {
+    Scan(String name, int nodes, Client client, Content content) {
+        this(name, nodes, client, content, false);
+    }
+
     /** How the topic is written. */
     enum Content {
         PUBLISHED("that stubs wrote (on Kafka, its producer)", 6, 1_000_000),
@@ -33,8 +41,14 @@ record Scan(String name, int nodes, Client client, Content content) implements S
 
     @Override
     public String description() {
-        return "read %,d JSON events of 400 bytes %s, RF %d, %d partitions%s"
-                .formatted(content.records, content.description, nodes, content.partitions, client.note);
+        return "%s %,d JSON events of 400 bytes %s, RF %d, %d partitions%s"
+                .formatted(
+                        inGroup ? "consume" : "read",
+                        content.records,
+                        content.description,
+                        nodes,
+                        content.partitions,
+                        client.note);
     }
 
     @Override
@@ -103,6 +117,7 @@ record Scan(String name, int nodes, Client client, Content content) implements S
                 cluster,
                 Round.RECORDS_PER_SECOND,
                 "scan",
+                "--in-group=" + inGroup,
                 "--partitions=" + round.partitions(content.partitions),
                 "--records=" + content.records);
     }

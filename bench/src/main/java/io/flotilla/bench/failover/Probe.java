@@ -1,4 +1,4 @@
-package io.flotilla.bench.silent;
+package io.flotilla.bench.failover;
 
 import io.flotilla.bench.load.FlotillaLoad;
 import io.flotilla.bench.load.LoadTransactions;

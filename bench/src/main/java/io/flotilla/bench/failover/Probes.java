@@ -1,7 +1,6 @@
-package io.flotilla.bench.silent;
+package io.flotilla.bench.failover;
 
 import com.google.common.util.concurrent.MoreExecutors;
-import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.drive.AckGaps;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
@@ -9,18 +8,16 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 
 /** Runs every probe on its own thread, one call at a time, until closed. Used and closed by one thread. */
-final class Probes implements AutoCloseable {
+final class Probes implements Outage.Clients, AutoCloseable {
     private static final Duration PAUSE = Duration.ofMillis(25);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-    /** More than can be in flight, so that a response from before a fault does not count as a recovery. */
-    private static final int CALLS_FOR_PROGRESS = 5;
+    private static final int WARM_UP_CALLS = 5;
 
     private final Clock clock = new SystemClock();
     private final Map<Probe, AckGaps> gaps = new EnumMap<>(Probe.class);
@@ -55,18 +52,20 @@ final class Probes implements AutoCloseable {
         return gaps;
     }
 
-    /** Waits until every probe has completed further calls. */
-    void awaitProgress() throws IOException {
-        Map<Probe, Long> before = new EnumMap<>(Probe.class);
-        gaps.forEach((probe, own) -> before.put(probe, own.acks()));
+    void warmUp() throws IOException {
         for (var probe : gaps.entrySet()) {
-            while (probe.getValue().acks() < Objects.requireNonNull(before.get(probe.getKey())) + CALLS_FOR_PROGRESS) {
-                if (probe.getValue().openNanos() > TIMEOUT.toNanos()) {
-                    throw new IOException(probe.getKey() + " has completed no call for " + TIMEOUT.toSeconds() + " s");
-                }
-                Cluster.pause(PAUSE);
-            }
+            Outage.await(probe.getKey() + " writes", () -> probe.getValue().acks() >= WARM_UP_CALLS);
         }
+    }
+
+    @Override
+    public void watch() {
+        gaps.values().forEach(AckGaps::watch);
+    }
+
+    @Override
+    public double openMs() {
+        return gaps.values().stream().mapToLong(AckGaps::openNanos).max().orElseThrow() / 1e6;
     }
 
     @Override

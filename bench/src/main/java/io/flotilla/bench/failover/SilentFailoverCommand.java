@@ -1,8 +1,7 @@
-package io.flotilla.bench.silent;
+package io.flotilla.bench.failover;
 
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.Variant;
-import io.flotilla.bench.drive.AckGaps;
 import io.flotilla.bench.runner.Figure;
 import io.flotilla.bench.runner.Runner;
 import io.flotilla.bench.runner.Series;
@@ -38,12 +37,6 @@ public final class SilentFailoverCommand extends Runner {
 
     private static final List<String> LED_BY_VICTIM =
             List.of(Probe.LED, InternalTopics.CONSUMER_OFFSETS, InternalTopics.TRANSACTION_STATE, InternalTopics.KV);
-
-    /** Longer than a session. Repeated shorter pauses look like garbage collection, and widen the node's timeout. */
-    private static final Duration FREEZE_MIN = Duration.ofSeconds(4);
-
-    private static final Duration POLL = Duration.ofMillis(250);
-    private static final int POLLS_MAX = 240;
 
     /** Whether the frozen node is also the active controller. */
     private enum Victim {
@@ -100,7 +93,7 @@ public final class SilentFailoverCommand extends Runner {
             admin.queues().createQueue(Probe.QUEUE, 1, NODES, Map.of());
         }
         try (var probes = new Probes(cluster.bootstrap(), cluster.endpoint(1))) {
-            probes.awaitProgress(); // creates the internal topics
+            probes.warmUp(); // creates the internal topics
         }
     }
 
@@ -115,16 +108,13 @@ public final class SilentFailoverCommand extends Runner {
             moveLeaders(admin, List.of(Probe.FOLLOWED, Probe.QUEUE), survivor);
             try (var probes = new Probes(
                     cluster.bootstrap(), cluster.endpoint(round % 2 == 0 ? survivor : survivor % NODES + 1))) {
-                probes.awaitProgress();
+                probes.warmUp();
                 Cluster.pause(Duration.ofSeconds(warmUp).minusNanos(clock.nanos() - startNanos));
                 if (admin.describeQuorum().leaderId() != controller
                         || !notLedBy(admin, LED_BY_VICTIM, node).isEmpty()) {
                     throw new IOException("a leader changed without a fault; see the logs in " + clusterOptions.work());
                 }
-                probes.gaps().values().forEach(AckGaps::watch);
-                cluster.freeze(node);
-                Cluster.pause(FREEZE_MIN);
-                probes.awaitProgress();
+                Outage.cause(cluster, Fault.FREEZE, node, probes);
                 StringBuilder line = new StringBuilder("  " + victim + " " + round + ", node " + node + ":");
                 probes.gaps().forEach((probe, gaps) -> {
                     double ms = gaps.longestNanos() / 1e6;
@@ -133,7 +123,7 @@ public final class SilentFailoverCommand extends Runner {
                 });
                 spec.commandLine().getErr().println(line);
             }
-            cluster.thaw(node);
+            Fault.FREEZE.recover(cluster, node);
         }
     }
 
@@ -145,15 +135,13 @@ public final class SilentFailoverCommand extends Runner {
                 .forEach((name, topic) -> topic.partitions()
                         .forEach(each -> targets.put(new TopicPartition(name, each.partition()), replicas)));
         admin.alterPartitionReassignments(targets).forEach(OperationResult::orThrow);
-        for (int poll = 0; poll < POLLS_MAX; poll++) {
-            Cluster.pause(POLL);
+        Outage.await("node " + node + " leads " + topics + " with a full ISR", () -> {
             List<TopicPartition> pending = notLedBy(admin, topics, node);
-            if (pending.isEmpty()) {
-                return;
+            if (!pending.isEmpty()) {
+                admin.electLeaders(ElectionKind.PREFERRED, pending);
             }
-            admin.electLeaders(ElectionKind.PREFERRED, pending);
-        }
-        throw new IOException("node " + node + " does not lead " + notLedBy(admin, topics, node) + " with a full ISR");
+            return pending.isEmpty();
+        });
     }
 
     /** The partitions that have another leader, or a replica outside the ISR. */
