@@ -18,7 +18,7 @@ RUN useradd --system --user-group --uid 9092 --home-dir /var/lib/flotilla --no-c
  && mkdir -p /opt/kafka && ln -s /usr/local/bin /opt/kafka/bin
 
 # The paths of Apache Kafka's and Confluent's images. A new volume inherits the owner and the mode of its directory.
-RUN install -d -o flotilla -g 0 -m 775 /var/lib/kafka /var/lib/kafka/data /etc/kafka/secrets \
+RUN install -d -o flotilla -g 0 -m 775 /var/lib/kafka /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs /etc/kafka/secrets \
  && mkdir -p /etc/kafka/docker /etc/confluent/docker \
  && ln -s /opt/flotilla/scripts/entrypoint.sh /etc/kafka/docker/run \
  && ln -s /opt/flotilla/scripts/entrypoint.sh /etc/confluent/docker/run \

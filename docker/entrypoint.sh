@@ -16,7 +16,7 @@
 #   FLOTILLA_LISTENERS                            CLIENT://0.0.0.0:9092,INTERNAL://0.0.0.0:9093
 #   FLOTILLA_ADVERTISED_LISTENERS                 the ports of the listeners at the container's host name
 #   FLOTILLA_HTTP_LISTENER                        0.0.0.0:9095, for metrics and health checks
-#   FLOTILLA_LOG_DIRS                             /var/lib/flotilla/data
+#   FLOTILLA_LOG_DIRS                             /var/lib/flotilla/data, or a volume at one of Kafka's paths
 #   FLOTILLA_CONTROLLER_QUORUM_VOTERS             this node alone; else set these three on every node alike:
 #   FLOTILLA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS  this node alone
 #   FLOTILLA_CLUSTER_ID                           single-node
@@ -91,6 +91,16 @@ for variable in "${!KAFKA_@}"; do
     KAFKA_OPTS | KAFKA_JMX_OPTS | KAFKA_*SERVICE_HOST | KAFKA_*SERVICE_PORT* | KAFKA_*PORT | KAFKA_*PORT_[0-9]*) ;;
     *) echo "warning: ignoring $variable: Kafka's variables need KAFKA_LISTENERS; see docs/start/kafka-containers.md" >&2 ;;
   esac
+done
+
+# A compose file for Kafka's image may have a volume, and no variables.
+for folder in /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs; do
+  grep -qs " $folder " /proc/self/mountinfo || continue
+  if [ -z "${FLOTILLA_LOG_DIRS:-}" ] && [ -w "$folder" ] && ! [ -e /var/lib/flotilla/data ]; then
+    FLOTILLA_LOG_DIRS=$folder
+  elif [[ ${FLOTILLA_LOG_DIRS:-} != *"$folder"* ]]; then
+    echo "warning: the volume at $folder is not used; to keep the data in it, give it to user $UID and set FLOTILLA_LOG_DIRS" >&2
+  fi
 done
 
 id=${FLOTILLA_NODE_ID:-1}

@@ -23,6 +23,8 @@ class KafkaArgumentsTest {
         cluster @ cluster-id --config=f              | cluster cluster-id @ --command-config f
         storage -c f format --standalone -t id       | storage format -c f --standalone -t id
         configs @ --describe --topic=--user | configs @ --describe --entity-type topics --entity-name=--user
+        configs @ --describe --ip ::1 | configs @ --describe --entity-type ips --entity-name ::1
+        configs @ --describe --ip-defaults | configs @ --describe --entity-type ips --entity-default
         configs @ --describe --broker-defaults | configs @ --describe --entity-type brokers --entity-default
         console-producer --broker-list=a:1 --topic t | console-producer @ --topic t
         """)

@@ -95,7 +95,11 @@ public final class ServerProcess {
             }
             stopped.await();
         } catch (ConfigException | StartupException e) {
-            LOG.error(FatalFaultHandler.FATAL, "cannot start: {}", e.getMessage());
+            // The log would escape the line breaks between the problems.
+            LOG.error(
+                    FatalFaultHandler.FATAL,
+                    "cannot start: {}",
+                    String.valueOf(e.getMessage()).replaceAll("\n *", " "));
             LOG.debug("cause of the startup failure", e);
             StallTolerantAppender.flushAll();
             return 1;

@@ -86,6 +86,17 @@ class KafkaImageChaosTest {
     }
 
     @Test
+    void volumeWithoutVariables() throws Exception {
+        up("no-variables.yaml", "broker");
+        exec("broker", "kafka-topics --bootstrap-server broker:9092 --create --topic " + TOPIC);
+
+        replace("broker");
+
+        assertThat(exec("broker", "kafka-topics --bootstrap-server broker:9092 --list"))
+                .contains(TOPIC);
+    }
+
+    @Test
     void threeNodes() throws Exception {
         String[] nodes = {"kafka-1", "kafka-2", "kafka-3"};
         up("three-nodes.yaml", nodes);

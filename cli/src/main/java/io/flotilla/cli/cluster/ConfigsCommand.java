@@ -285,7 +285,19 @@ public final class ConfigsCommand implements Callable<Integer> {
         added().forEach(pair -> values.put(pair.getKey(), pair.getValue()));
         Map<QuotaKey, Optional<Number>> changes = entity.changes(values, list(delete));
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
+            var absent =
+                    new TreeSet<>(Maps.filterValues(changes, Optional::isEmpty).keySet());
+            if (!absent.isEmpty()) {
+                absent.removeAll(admin.security().describeQuotaValues().keySet());
+            }
             admin.security().alterQuotaValues(changes);
+            for (QuotaKey key : absent) {
+                spec.commandLine()
+                        .getErr()
+                        .println("warning: " + entity + " had no " + key.type().key()
+                                + "; --describe shows the quotas, as they are spelt");
+            }
+            spec.commandLine().getErr().flush();
         }
         spec.commandLine().getOut().println("changed quotas of " + entity);
         spec.commandLine().getOut().flush();

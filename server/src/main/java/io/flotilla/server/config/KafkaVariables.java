@@ -15,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -52,6 +53,9 @@ public final class KafkaVariables {
     /** Keys of the ZooKeeper era, which a KRaft broker ignores. */
     private static final Pattern LEGACY = Pattern.compile("zookeeper\\..*|(advertised\\.)?(port|host\\.name)");
 
+    private static final Pattern JAAS_FILE = Pattern.compile("-Djava\\.security\\.auth\\.login\\.config==?(\\S+)");
+    private static final Pattern JAAS_USER = Pattern.compile("(?m)^(?!\\s*//).*\\buser_[^\\s=]+\\s*=");
+
     private static final List<String> KAFKA_FILES =
             List.of("__cluster_metadata-0", "bootstrap.checkpoint", "replication-offset-checkpoint");
 
@@ -83,6 +87,7 @@ public final class KafkaVariables {
         try {
             variables.read();
             variables.addDefaults(isFree);
+            variables.refuseJaasUsers();
         } catch (InputFileException e) {
             variables.problems.add(ErrorMessages.describe(e));
         }
@@ -207,9 +212,7 @@ public final class KafkaVariables {
         if (text(LISTENERS).isEmpty() && !text(ADVERTISED).isEmpty()) {
             put(LISTENERS, text(ADVERTISED).replaceAll("://[^,]*:", "://:"), origins.getOrDefault(ADVERTISED, ""));
         }
-        if (text(LOG_DIRS).isEmpty()) {
-            entries.put(LOG_DIRS, defaultLogDir().toString());
-        }
+        chooseLogDirs();
         StorageBootstrap.addTo(entries);
         entries.putIfAbsent(ServerKey.CLUSTER_ID.key(), CLUSTER_ID);
         // Compose files give other containers the address of the inter-broker listener.
@@ -222,11 +225,37 @@ public final class KafkaVariables {
         }
     }
 
-    /** Confluent's default, or Apache Kafka's if that exists, which means that it is mounted. */
-    private Path defaultLogDir() {
-        Path confluent = root.resolve("var/lib/kafka/data");
-        Path apache = root.resolve("tmp/kafka-logs");
-        return !holdsNode(confluent) && Files.exists(apache) ? apache : confluent;
+    private void chooseLogDirs() {
+        KafkaVolumes volumes = KafkaVolumes.of(root);
+        if (text(LOG_DIRS).isEmpty()) {
+            Path directory = volumes.paths().stream()
+                    .filter(KafkaVariables::holdsNode)
+                    .findFirst()
+                    .or(volumes::persistent)
+                    .orElse(volumes.paths().get(0));
+            entries.put(LOG_DIRS, directory.toString());
+        }
+        List<Path> used = Stream.of((text(LOG_DIRS) + "," + text(ServerKey.METADATA_LOG_DIR.key())).split(",", -1))
+                .map(directory -> Path.of(directory.trim()))
+                .toList();
+        for (Path volume : volumes.unusedBy(used)) {
+            warnings.add("the volume at " + volume + " is not used, because log.dirs is " + text(LOG_DIRS)
+                    + "; to keep the data in it, set KAFKA_LOG_DIRS to that path");
+        }
+    }
+
+    /** As for the users in sasl.jaas.config: the node would start, and refuse all their logins. */
+    private void refuseJaasUsers() throws InputFileException {
+        Matcher file = JAAS_FILE.matcher(environment.getOrDefault("KAFKA_OPTS", ""));
+        if ((text(LISTENERS) + text("listener.security.protocol.map")).contains("SASL_")
+                && file.find()
+                && Files.exists(Path.of(file.group(1)))
+                && JAAS_USER
+                        .matcher(TextFile.read(Path.of(file.group(1)), 1).text())
+                        .find()) {
+            problems.add("KAFKA_OPTS: " + file.group(1) + " lists users, which Flotilla does not read; remove them, and"
+                    + " create them with 'flotilla users --create'");
+        }
     }
 
     private void prepareDirectories(NodeConfig config) {

@@ -171,11 +171,42 @@ class KafkaVariablesTest {
                 .hasMessageContainingAll("KAFKA_LISTENERS: ", "give both TLS");
     }
 
-    @Test
-    void volumeAtApacheKafkasDefaultIsUsed() throws Exception {
-        Path mounted = Files.createDirectories(root.resolve("tmp/kafka-logs"));
+    @ParameterizedTest
+    @CsvSource({
+        "/tmp/kafka-logs, tmp/kafka-logs",
+        "/tmp/kraft-combined-logs, tmp/kraft-combined-logs",
+        "/tmp, tmp/kafka-logs",
+        "/tmp /tmp/kraft-combined-logs, tmp/kraft-combined-logs",
+        "/tmp /var/lib/kafka, var/lib/kafka/data",
+        "/var/lib/flotilla, var/lib/kafka/data"
+    })
+    void volumeAtOneOfKafkasPathsIsUsed(String volumes, String logDir) throws Exception {
+        mount(volumes);
 
-        assertThat(load(ONE_NODE).storage().logDirs()).containsExactly(mounted);
+        NodeConfig config = load(ONE_NODE);
+
+        assertThat(config.storage().logDirs()).containsExactly(root.resolve(logDir));
+        assertThat(config.remarks()).noneMatch(warning -> warning.contains("volume"));
+    }
+
+    @Test
+    void unusedVolumeIsReported() throws Exception {
+        mount("/var/lib/kafka/data");
+
+        assertThat(load(ONE_NODE + "KAFKA_LOG_DIRS=" + root.resolve("tmp/kraft-combined-logs"))
+                        .remarks())
+                .anyMatch(warning -> warning.contains("var/lib/kafka/data is not used"));
+    }
+
+    @Test
+    void usersOfAJaasFileAreRefusedIfAListenerHasSasl() throws Exception {
+        Path jaas = write("jaas.conf", "KafkaServer { PlainLoginModule required\n user_bob = \"secret\"; };");
+        String variables = ONE_NODE + "KAFKA_OPTS=-ea -Djava.security.auth.login.config=" + jaas + "\n";
+
+        assertThat(load(variables).remarks()).noneMatch(warning -> warning.contains("jaas"));
+        assertThatThrownBy(() -> load(variables.replace("OUT_SIDE:PLAINTEXT", "OUT_SIDE:SASL_PLAINTEXT")))
+                .hasMessageContainingAll("jaas.conf lists users", "flotilla users")
+                .hasMessageNotContaining("secret");
     }
 
     @ParameterizedTest
@@ -207,6 +238,12 @@ class KafkaVariablesTest {
         Map<String, String> variables = new TreeMap<>();
         lines.lines().map(line -> line.split("=", 2)).forEach(parts -> variables.put(parts[0], parts[1]));
         return variables;
+    }
+
+    private void mount(String volumes) throws IOException {
+        write(
+                "proc/self/mountinfo",
+                ("/ " + volumes).replaceAll("(\\S+) ?", "36 35 98:0 /data $1 rw - ext4 /dev/a rw\n"));
     }
 
     private Path write(String file, String text) throws IOException {

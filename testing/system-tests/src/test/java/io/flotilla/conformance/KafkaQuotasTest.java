@@ -182,6 +182,16 @@ class KafkaQuotasTest {
     }
 
     @Test
+    void theCommandSaysWhenThereWasNoQuotaToDelete() {
+        configs("--alter --ip ::ffff:192.0.2.9 --add-config " + CONNECTIONS + "=5");
+
+        assertThat(configs("--alter --ip 192.0.2.9 --delete-config " + CONNECTIONS))
+                .contains("had no " + CONNECTIONS);
+        assertThat(configs("--alter --ip ::ffff:192.0.2.9 --delete-config " + CONNECTIONS))
+                .doesNotContain("had no");
+    }
+
+    @Test
     void topicsBeyondTheMutationRateAreRefusedOneByOne() throws Exception {
         NODE.createTopic(new NewTopic("existing", 1, 1));
         set(CALLER, MUTATIONS, 0.001);

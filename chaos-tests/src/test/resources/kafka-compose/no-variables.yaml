@@ -1,0 +1,8 @@
+# The smallest file for Kafka's image: a volume, and no variables.
+services:
+  broker:
+    image: ${IMAGE}
+    hostname: broker
+    volumes: ["data:/tmp/kraft-combined-logs"]
+volumes:
+  data:
