@@ -11,7 +11,7 @@ RUN useradd --system --user-group --uid 9092 --home-dir /var/lib/flotilla --no-c
  && mkdir -p /opt/kafka && ln -s /usr/local/bin /opt/kafka/bin
 
 # The paths of Apache Kafka's and Confluent's images. A new volume inherits the owner and the mode of its directory.
-RUN install -d -o flotilla -g 0 -m 775 /var/lib/kafka /var/lib/kafka/data /etc/kafka/secrets \
+RUN install -d -o flotilla -g 0 -m 775 /var/lib/kafka /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs /etc/kafka/secrets \
  && mkdir -p /etc/kafka/docker /etc/confluent/docker \
  && ln -s /opt/flotilla/scripts/entrypoint.sh /etc/kafka/docker/run \
  && ln -s /opt/flotilla/scripts/entrypoint.sh /etc/confluent/docker/run \
@@ -25,7 +25,7 @@ COPY scripts /opt/flotilla/scripts
 
 ENV FLOTILLA_LIB=/opt/flotilla/lib
 # The archive only speeds up startup, so a failure to create it does not fail the build.
-ARG CDS=false
+ARG CDS=true
 RUN if [ "$CDS" = true ]; then /opt/flotilla/scripts/archive-classes.sh || true; fi
 USER 9092:9092
 WORKDIR /var/lib/flotilla

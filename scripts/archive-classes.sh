@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Creates the class data sharing (CDS) archive next to the build, so that nodes and tools skip class parsing and verification.
+# On Java 25 or later it is an AOT cache, which also holds the linked classes.
 #
 # Usage: archive-classes.sh
 #
-# Run by build.sh --archive. Rerun it after moving the build or changing the JVM: an archive that does not match is ignored, and
+# Run by build.sh --archive, the Debian package and the image. Rerun it after moving the build or changing the JVM: an archive that does not match is ignored, and
 # startup takes about twice as long. Runs a small cluster on loopback for a few seconds.
 # Creating the archive at the first start would slow that start, and -XX:+AutoCreateSharedArchive needs JDK 19.
 set -euo pipefail
@@ -21,7 +22,9 @@ rehearsal=''
 trap '[ -z "$rehearsal" ] || kill -KILL "$rehearsal"; rm -rf "$work"' EXIT
 rm -f "$archive" "$archive.size"
 cd "$work" # FLOTILLA_OPTS cannot hold a path with spaces
-FLOTILLA_OPTS=-XX:ArchiveClassesAtExit=classes.jsa "$FLOTILLA_SCRIPTS/flotilla" rehearse "$work" >"$work/log" 2>&1 &
+option=ArchiveClassesAtExit
+[ "$(java_major)" -lt 25 ] || option=AOTCacheOutput
+FLOTILLA_OPTS=-XX:$option=classes.jsa "$FLOTILLA_SCRIPTS/flotilla" rehearse "$work" >"$work/log" 2>&1 &
 rehearsal=$!
 while kill -0 "$rehearsal" 2>/dev/null; do
   [ "$SECONDS" -lt 300 ] || kill -KILL "$rehearsal" || true
@@ -31,7 +34,7 @@ status=0
 wait "$rehearsal" || status=$?
 rehearsal=''
 if [ "$status" != 0 ] || ! [ -s "$work/classes.jsa" ]; then
-  grep -v 'warning..cds' "$work/log" | tail -n 20
+  grep -Ev 'warning *..(cds|aot)' "$work/log" | tail -n 20
   die "could not create the class archive; nodes and tools will start without it"
 fi
 mv "$work/classes.jsa" "$archive"

@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
 # Builds the Flotilla container image without using an image registry.
 #
-# Usage: build-image.sh [--tag IMAGE] [--base IMAGE] [--base-only] [--fresh-base] [--cds]
+# Usage: build-image.sh [--tag IMAGE] [--base IMAGE] [--base-only] [--fresh-base] [--cds | --no-cds]
 #        build-image.sh --context DIR
 #
 #   --tag IMAGE    image tag (default flotilla:latest)
 #   --base IMAGE   use this base image instead of building one; it needs bash, useradd and Java 17 or later
 #   --base-only    build only the base image
 #   --fresh-base   rebuild the base image even if it exists
-#   --cds          add a class data sharing archive (100 MB), so that containers start faster
+#   --cds          add a class data sharing archive (100 MB), so that containers start faster; this is the default
+#   --no-cds       leave the archive out, for a smaller image and a faster build
 #   --context DIR  only copy the files of the image into the new directory DIR, for the Dockerfile in the root
 #
 # The base image is a minimal Debian with a Java runtime, built by debootstrap from this machine's apt mirror. Building it
@@ -17,7 +18,7 @@ set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
-tag=flotilla:latest base='' base_only=false fresh_base=false cds=false context=''
+tag=flotilla:latest base='' base_only=false fresh_base=false cds=true context=''
 while [ $# -gt 0 ]; do
   case "$1" in
     --tag) tag=${2:?--tag needs a name}; shift 2 ;;
@@ -25,6 +26,7 @@ while [ $# -gt 0 ]; do
     --base-only) base_only=true; shift ;;
     --fresh-base) fresh_base=true; shift ;;
     --cds) cds=true; shift ;;
+    --no-cds) cds=false; shift ;;
     --context) context=${2:?--context needs a directory}; shift 2 ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     *) die "unknown option '$1'; see --help" ;;

@@ -49,7 +49,7 @@ case "${1:-}" in
     if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
       (ensure_debian_packages curl e2fsprogs iptables kcat libfaketime openssl python3 xfsprogs) || say "network, disk and clock faults may be unavailable"
     fi
-    "$FLOTILLA_SCRIPTS/build-image.sh" --cds
+    "$FLOTILLA_SCRIPTS/build-image.sh"
     arguments=" $* "
     case ${arguments// --acks all / } in
       *' rolling-upgrade '* | *' all '*) "$FLOTILLA_SCRIPTS/build-release.sh" --image >/dev/null ;;

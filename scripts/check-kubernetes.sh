@@ -55,7 +55,7 @@ cluster() { testing/kubernetes/cluster.sh "$@"; }
 
 load_images() {
   local images=(localhost/flotilla:test localhost/flotilla-pause:test)
-  scripts/build-image.sh --cds --tag "${images[0]}"
+  scripts/build-image.sh --tag "${images[0]}"
   # Stands in for Kubernetes' pause image.
   tar -C target/kubernetes/debian/usr/bin -c catatonit |
     docker import --change 'ENTRYPOINT ["/catatonit", "-P"]' - "${images[1]}" >/dev/null

@@ -133,6 +133,8 @@ check_deb() {
   local server='--bootstrap-server 127.0.0.1:9092'
   local read="flotilla cluster ready $server --timeout-ms 120000 &&
     flotilla console-consumer $server --topic t --from-beginning --max-messages 1 --timeout-ms 60000 | grep -x hello"
+  # shellcheck disable=SC2016  # for the container's shell
+  local maps_archive='runuser -u flotilla -- grep -q /usr/lib/flotilla/classes.jsa "/proc/$(systemctl show -p MainPID --value flotilla)/maps"'
   local cluster='runuser -u operator1 -- env HOME=/home/operator1 FLOTILLA_HEAP=256m /usr/lib/flotilla/bin'
   local options="--dir '/home/operator1/a 100% cluster'"
   ensure_engine
@@ -143,13 +145,15 @@ check_deb() {
   inside "/usr/lib/flotilla/bin/kafka-topics.sh $server --create --topic t; echo hello | flotilla console-producer $server --topic t"
   # shellcheck disable=SC2016  # for the container's shell
   inside '[ "$(stat -c %U "/proc/$(systemctl show -p MainPID --value flotilla)")" = flotilla ]'
+  inside "$maps_archive"
+  inside "rm /usr/lib/flotilla/classes.jsa; dpkg-trigger --no-await /usr/lib/jvm; dpkg --triggers-only --pending"
   inside "useradd -m operator1; $cluster/start-cluster.sh $options --systemd 2>&1 | grep 'loginctl enable-linger operator1' || [ \${PIPESTATUS[1]} = 0 ]"
   inside "loginctl enable-linger operator1; systemctl start user@\$(id -u operator1)"
   inside "$cluster/start-cluster.sh $options --nodes 1 --base-port 19092 --systemd --timeout 120"
 
   docker restart --time 60 "$container" >/dev/null
   await_boot
-  inside "$read"
+  inside "$read; $maps_archive"
   inside 'flotilla cluster ready --bootstrap-server 127.0.0.1:19092 --timeout-ms 120000'
   say "ok: the service and a node of start-cluster.sh --systemd came back after a reboot"
   inside "$cluster/stop-cluster.sh $options --disable; ! ls /home/operator1/.config/systemd/user/*.service 2>/dev/null"

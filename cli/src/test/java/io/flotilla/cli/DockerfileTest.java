@@ -14,7 +14,6 @@ class DockerfileTest {
     void bothDockerfilesEndInTheSameImage() throws IOException {
         List<String> fromSources = lastStage("Dockerfile").stream()
                 .map(line -> line.replace("COPY --from=build /context/", "COPY "))
-                .map(line -> line.replace("ARG CDS=true", "ARG CDS=false"))
                 .toList();
 
         assertThat(fromSources).isEqualTo(lastStage("docker/Dockerfile"));

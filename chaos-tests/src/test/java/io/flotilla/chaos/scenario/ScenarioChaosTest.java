@@ -29,7 +29,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 @Tag("chaos")
 class ScenarioChaosTest {
     private static final double MINUTES = Double.parseDouble(System.getProperty("flotilla.chaos.minutes", "0.1"));
-    private static final String IMAGE = ImageUnderTest.NAME + "-cds";
     private static final String SELECTION =
             "kill-leader,kafka-clients,kill-controller,hung-disk-controller,drop-inbound,"
                     + "corrupt-segment,power-loss,power-loss-replicated,rolling-upgrade";
@@ -46,7 +45,7 @@ class ScenarioChaosTest {
 
     @BeforeAll
     static void buildImage() throws IOException, InterruptedException {
-        System.out.print(ImageUnderTest.run(Map.of(), "", List.of("scripts/build-image.sh", "--cds", "--tag", IMAGE)));
+        ImageUnderTest.build();
     }
 
     @ParameterizedTest
@@ -73,13 +72,13 @@ class ScenarioChaosTest {
         Path folder = Path.of("target", "chaos", scenario + "-" + seed).toAbsolutePath();
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         if (scenario == Scenario.SOAK) {
-            var settings = new SoakSettings(IMAGE, seed, MINUTES, folder, Set.of(), false, false, 0);
+            var settings = new SoakSettings(ImageUnderTest.NAME, seed, MINUTES, folder, Set.of(), false, false, 0);
             assertThat(new SoakRun(settings, out).run())
                     .as("seed %d, samples and logs in %s", seed, folder)
                     .isTrue();
             return;
         }
-        RunSettings settings = new RunSettings(IMAGE, seed, MINUTES, "all", folder, false, 0);
+        RunSettings settings = new RunSettings(ImageUnderTest.NAME, seed, MINUTES, "all", folder, false, 0);
         if (scenario == Scenario.LOST_SOURCE || scenario == Scenario.LOST_CLUSTER) {
             assertThat(
                             scenario == Scenario.LOST_SOURCE

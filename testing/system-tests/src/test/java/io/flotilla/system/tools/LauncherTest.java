@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -135,6 +136,20 @@ class LauncherTest {
 
         assertThat(run.code()).as(run.output()).isZero();
         assertThat(run.output().trim()).matches(VERSION);
+    }
+
+    @Test
+    void classArchiveThatIsOlderThanAJarIsIgnored() throws Exception {
+        Path lib = Files.createSymbolicLink(folder.resolve("lib"), LIB);
+        Path archive = Files.write(folder.resolve("classes.jsa"), new byte[1_000]);
+        Files.writeString(folder.resolve("classes.jsa.size"), "1000\n");
+        var environment = Map.of("FLOTILLA_LIB", lib.toString());
+        String command = ". " + SCRIPTS + "/lib.sh; class_archive";
+        assertThat(Shell.run(environment, command).output()).contains("classes.jsa");
+
+        Files.setLastModifiedTime(archive, FileTime.fromMillis(0));
+
+        assertThat(Shell.run(environment, command).output()).isEmpty();
     }
 
     @Test
