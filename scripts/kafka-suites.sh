@@ -4,7 +4,7 @@
 #
 # Usage: kafka-suites.sh [OPTION...]
 #
-#   --only REGEX     the cases whose CLASS.METHOD contains a match; by default all, which take about two hours
+#   --only REGEX     the cases whose CLASS.METHOD contains a match; by default all, which take up to two hours
 #   --sample         the cases of testing/kafka-suites/sample.txt, as in CI
 #   --workers N      how many cases run at once, from 1 to 16 (default: the number of cores)
 #   --results FILE   keep the results there, and do not repeat the cases that it has. The nodes' logs are beside it

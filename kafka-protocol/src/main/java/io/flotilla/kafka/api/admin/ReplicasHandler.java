@@ -58,6 +58,8 @@ import org.jspecify.annotations.Nullable;
  * independently.
  */
 public record ReplicasHandler(KafkaContext context, KafkaRequest request, CallContext caller) {
+    private static final int MOVE_WAIT_MS = 5_000;
+
     public CompletionStage<? extends ApiMessage> handle() {
         return switch (request.api()) {
             case ELECT_LEADERS -> elect(request.body(ElectLeadersRequestData.class));
@@ -96,8 +98,12 @@ public record ReplicasHandler(KafkaContext context, KafkaRequest request, CallCo
                 return CompletableFuture.completedFuture(response);
             }
         }
+        CallContext timed = context.within(caller, body.timeoutMs());
         return context.admin()
-                .electLeaders(elect.build(), context.within(caller, body.timeoutMs()))
+                .electLeaders(elect.build(), timed)
+                .thenCompose(results -> awaitMoves(
+                                results.getResultsList(), context.image(), context.within(timed, MOVE_WAIT_MS))
+                        .handle((moved, timeout) -> results))
                 .thenApply(results -> {
                     ByTopic.of(results.getResultsList(), ElectionResult::getTopic)
                             .forEach((topic, partitions) -> response.replicaElectionResults()
@@ -108,6 +114,23 @@ public record ReplicasHandler(KafkaContext context, KafkaRequest request, CallCo
                                                     .toList())));
                     return response;
                 });
+    }
+
+    /** In Kafka the new leader leads when the response arrives. Here the old one first finishes its writes (R14). */
+    private CompletionStage<?> awaitMoves(List<ElectionResult> results, MetadataImage image, CallContext timed) {
+        List<ElectionResult> pending = results.stream()
+                .filter(result -> result.getMoving()
+                        && image.topics()
+                                .named(result.getTopic())
+                                .flatMap(topic -> topic.partition(result.getPartition()))
+                                .filter(state -> state.leader() != result.getLeader())
+                                .isPresent())
+                .toList();
+        return pending.isEmpty()
+                ? CompletableFuture.completedFuture(true)
+                : context.revisions()
+                        .await(image.revision() + 1, timed)
+                        .thenCompose(next -> awaitMoves(pending, next, timed));
     }
 
     private static PartitionResult elected(ElectionResult result) {

@@ -137,6 +137,7 @@ public final class Seams {
                 removeRequestsBetweenNodes((scala.collection.mutable.Map<?, ?>) arguments[0]);
                 return null;
             }
+            case "disableEligibleLeaderReplicas" -> {} // They cannot be turned off, and the cases run with them.
             case "bootstrapControllers" -> throw new NotApplicable("bootstrap.controllers");
             default -> {} // It checks or prepares Kafka's own threads and files.
         }

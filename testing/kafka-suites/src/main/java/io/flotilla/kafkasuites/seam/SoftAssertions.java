@@ -16,8 +16,10 @@ final class SoftAssertions {
     private static final Pattern ERROR_MESSAGE = Pattern.compile("(?s)(rrorMessage)=(null|'.*?'(?=[,)]))");
     private static final Pattern SENTENCE = Pattern.compile("(?s)\\S+ \\S+ .*");
     private static final Pattern ABOUT_A_MESSAGE = Pattern.compile("(?is)(un)?expected (error |exception )?message.*");
-    private static final Pattern CATCHES_FAILURES =
-            Pattern.compile("retry.*|waitUntilTrue|waitForCondition|tryUntil.*|assertThrows");
+
+    /** Scala inlines its retry loops, which leaves only the closure on the stack. */
+    private static final Pattern CATCHES_FAILURES = Pattern.compile(
+            "\\$anonfun\\$testPatternSubscription.*|retry.*|waitUntilTrue|waitForCondition|tryUntil.*|assertThrows");
 
     private SoftAssertions() {}
 
