@@ -245,6 +245,10 @@ public final class BrokerLifecycle {
                 now.revision());
         ports.logs().recordBrokerEpoch(now.brokerEpoch());
         accepted = now;
+        if (ports.metadata().notifiedRevision() < now.revision()) {
+            // The call from the listener may come before the broker counts as caught up.
+            var unused = ports.metadata().reached(now.revision()).thenRun(this::onMetadataApplied);
+        }
         session.start();
         leadership.start();
         registered.complete(now);

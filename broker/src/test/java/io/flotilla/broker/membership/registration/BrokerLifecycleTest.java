@@ -141,6 +141,20 @@ class BrokerLifecycleTest {
         assertThat(controller.registrations).hasSize(7); // the attempt is still in flight
     }
 
+    /** The lifecycle has its own thread, so it can react to a change before all other listeners have seen it. */
+    @Test
+    void catchingUpIsReportedWithoutWaitingForTheNextHeartbeat() {
+        register();
+        lifecycle.onMetadataApplied();
+        loop.run();
+        assertThat(heartbeat().wantUnfenced()).isFalse();
+
+        metadata.show(registeredImage(led(1, 2, 2)));
+        loop.run();
+
+        assertThat(heartbeat().wantUnfenced()).isTrue();
+    }
+
     @Test
     void clusterIdMismatchIsFatal() {
         lifecycle.start();
