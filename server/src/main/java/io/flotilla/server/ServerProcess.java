@@ -26,6 +26,7 @@ public final class ServerProcess {
     private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
 
     private static final int READY_POLL_MS = 20;
+    private static final long STARTUP_HEAP_BYTES_MAX = 128 << 20;
 
     /** Reads a node's configuration. */
     @FunctionalInterface
@@ -49,6 +50,17 @@ public final class ServerProcess {
         if (System.getProperty(EVENT_LOOPS) == null) {
             int loops = Math.max(EVENT_LOOPS_MIN, 2 * Runtime.getRuntime().availableProcessors());
             System.setProperty(EVENT_LOOPS, Integer.toString(loops));
+        }
+    }
+
+    /**
+     * Otherwise the first two young collections copy them, minutes later and under load, which takes 50 ms each. With
+     * more in the heap, the pause could be long enough for a quorum election.
+     */
+    private static void promoteStartupObjects() {
+        Runtime runtime = Runtime.getRuntime();
+        if (runtime.totalMemory() - runtime.freeMemory() <= STARTUP_HEAP_BYTES_MAX) {
+            System.gc();
         }
     }
 
@@ -87,6 +99,7 @@ public final class ServerProcess {
                             },
                             "shutdown"));
             node.start(faultHandler);
+            promoteStartupObjects();
             while (onReady != null && !stopped.await(READY_POLL_MS, TimeUnit.MILLISECONDS)) {
                 if (node.isReady()) {
                     onReady.accept(config);

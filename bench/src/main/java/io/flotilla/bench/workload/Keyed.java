@@ -23,6 +23,9 @@ record Keyed(String name, Kind kind, int rate) implements SharedWorkload {
     /** Bounds the disk use. In a longer round, the reader starts over. */
     private static final int BACKLOG_SECONDS_MAX = 120;
 
+    /** Three such rounds include ten young collections of Flotilla's nodes. */
+    private static final int ROUND_RECORDS_MIN = 18_000;
+
     enum Kind {
         ALONE("median end-to-end latency", 60),
         CATCH_UP(ALONE.description + " beside a catch-up reader", 10),
@@ -60,7 +63,7 @@ record Keyed(String name, Kind kind, int rate) implements SharedWorkload {
 
     @Override
     public int roundSeconds() {
-        return kind.seconds;
+        return kind == Kind.ALONE ? Math.max(kind.seconds, ROUND_RECORDS_MIN / rate) : kind.seconds;
     }
 
     @Override

@@ -53,6 +53,12 @@ record Latency(
         return Variant.BROKERS;
     }
 
+    /** At 300 records/s, the 99th percentile of a shorter round would be a handful of records. */
+    @Override
+    public int roundSeconds() {
+        return 20;
+    }
+
     @Override
     public void prepare(Cluster cluster, Round round) throws IOException {
         Topics.create(cluster, round.topic(), round.partitions(partitions));
