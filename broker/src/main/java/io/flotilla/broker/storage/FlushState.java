@@ -9,6 +9,9 @@ final class FlushState {
     /** A log is busy if it gets this many bytes during one flush. */
     private static final int BUSY_BYTES_MIN = 32 << 10;
 
+    /** Writers that wait for their responses often all join one flush, so that nothing arrives during the next few. */
+    private static final int BUSY_FLUSHES = 16;
+
     private final PartitionLog log;
     private final LogStorage storage;
     private final LogSegments segments;
@@ -26,8 +29,8 @@ final class FlushState {
     /** The last flush went to the commit journal. */
     private boolean journaled;
 
-    /** The log was busy during its last flush. */
-    private boolean busy;
+    /** For how many more flushes the log counts as busy. */
+    private int busyFlushes;
 
     /** Bytes appended since the last flush began. */
     private long bytesUnsynced;
@@ -68,7 +71,7 @@ final class FlushState {
         long changes = segments.folderChanges();
         var flushTask = new FlushTask(log, storage, logEnd, dirty, indexFiles, changes, changes > folderChangesSynced);
         if (commit) {
-            flushTask.markAsCommit(tail, busy);
+            flushTask.markAsCommit(tail, busyFlushes > 0 && bytesUnsynced >= BUSY_BYTES_MIN);
         }
         inFlight.add(flushTask);
         bytesUnsynced = 0;
@@ -88,7 +91,7 @@ final class FlushState {
         end = Math.max(end, flushTask.end());
         tail = flushTask.tail();
         journaled = flushTask.isJournaled();
-        busy = bytesUnsynced >= BUSY_BYTES_MIN;
+        busyFlushes = bytesUnsynced >= BUSY_BYTES_MIN ? BUSY_FLUSHES : Math.max(0, busyFlushes - 1);
         return true;
     }
 

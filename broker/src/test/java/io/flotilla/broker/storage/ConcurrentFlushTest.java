@@ -233,6 +233,23 @@ class ConcurrentFlushTest {
         assertThat(logs).allMatch(log -> log.durableEnd() == log.logEnd());
     }
 
+    @Test
+    void aLogStaysBusyForSixteenFlushesButJournalsItsSmallCommits() throws InterruptedException {
+        var random = new Random(1);
+        open(new SimulatedDisk("/data"), scheduled::add, scheduled::add, 1);
+        PartitionLog log = logs.get(0);
+        commit(log, SMALL);
+        log.appendAsLeader(Batches.ofBytes(40_000), 0, 10);
+        runScheduled(random);
+
+        for (int flush = 0; flush <= 16; flush++) {
+            FlushTask task = commit(log, flush == 1 ? 100 : 40_000);
+            runScheduled(random);
+
+            assertThat(task.isJournaled()).as("flush " + flush).isEqualTo(flush == 1 || flush == 16);
+        }
+    }
+
     private boolean losesPowerAfter(int operations, Random random) throws InterruptedException {
         var disk = new SimulatedDisk("/data");
         open(disk, scheduled::add, scheduled::add, 3);
