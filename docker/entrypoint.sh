@@ -93,14 +93,26 @@ for variable in "${!KAFKA_@}"; do
   esac
 done
 
-# A compose file for Kafka's image may have a volume, and no variables.
-for folder in /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs; do
-  grep -qs " $folder " /proc/self/mountinfo || continue
-  if [ -z "${FLOTILLA_LOG_DIRS:-}" ] && [ -w "$folder" ] && ! [ -e /var/lib/flotilla/data ]; then
-    FLOTILLA_LOG_DIRS=$folder
-  elif [[ ${FLOTILLA_LOG_DIRS:-} != *"$folder"* ]]; then
-    echo "warning: the volume at $folder is not used; to keep the data in it, give it to user $UID and set FLOTILLA_LOG_DIRS" >&2
+# A compose file for Kafka's image may have a volume, and no variables. A directory that holds a node comes first.
+volumes=() nodes=()
+for folder in /var/lib/flotilla/data /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs; do
+  if [ -e "$folder/meta.properties" ] || [ -e "$folder/__metadata" ]; then nodes+=("$folder"); fi
+  if [[ $folder != */flotilla/* ]] && grep -qsE " ($folder|${folder%/data}) " /proc/self/mountinfo; then volumes+=("$folder"); fi
+done
+if [ -z "${FLOTILLA_LOG_DIRS:-}" ] && ! [ -e /var/lib/flotilla/data ]; then
+  if [ ${#nodes[@]} -gt 1 ]; then
+    echo "${nodes[0]} and ${nodes[1]} both hold a node's data; set FLOTILLA_LOG_DIRS to one of them" >&2
+    exit 2
   fi
+  FLOTILLA_LOG_DIRS=${nodes[0]:-${volumes[0]:-/var/lib/flotilla/data}}
+  if ! mkdir -p "$FLOTILLA_LOG_DIRS" || ! [ -w "$FLOTILLA_LOG_DIRS" ]; then
+    echo "$FLOTILLA_LOG_DIRS is not writable; give it to user $UID with chown, or set FLOTILLA_LOG_DIRS" >&2
+    exit 2
+  fi
+fi
+for folder in "${volumes[@]}"; do
+  [[ ${FLOTILLA_LOG_DIRS:-} == *"${folder%/data}"* ]] ||
+    echo "warning: the volume at $folder is not used; to keep the data in it, set FLOTILLA_LOG_DIRS" >&2
 done
 
 id=${FLOTILLA_NODE_ID:-1}

@@ -3,6 +3,6 @@ services:
   broker:
     image: ${IMAGE}
     hostname: broker
-    volumes: ["data:/tmp/kraft-combined-logs"]
+    volumes: ["data:/var/lib/kafka"]
 volumes:
   data:

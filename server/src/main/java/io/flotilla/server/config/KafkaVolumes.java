@@ -12,7 +12,7 @@ import java.util.stream.Stream;
  * The volumes of a container at the data paths of Kafka's images. Immutable.
  *
  * @param paths Confluent's default, Apache Kafka's, and that of Apache Kafka's examples
- * @param mounts the container's mount points, except for its root
+ * @param mounts the container's mount points below /var and /tmp; one at /tmp itself is often a tmpfs, or shared
  */
 record KafkaVolumes(List<Path> paths, List<Path> mounts) {
     private static final int MOUNT_POINT_FIELD = 4;
@@ -27,7 +27,7 @@ record KafkaVolumes(List<Path> paths, List<Path> mounts) {
                     paths,
                     Files.readAllLines(root.resolve("proc/self/mountinfo"), StandardCharsets.ISO_8859_1).stream()
                             .map(line -> line.split(" ", -1)[MOUNT_POINT_FIELD])
-                            .filter(point -> point.matches("/(var|tmp)[a-z/-]*"))
+                            .filter(point -> point.matches("/(var|tmp)/[a-z/-]+"))
                             .map(point -> root.resolve(point.substring(1)))
                             .toList());
         } catch (IOException e) {

@@ -175,7 +175,7 @@ class KafkaVariablesTest {
     @CsvSource({
         "/tmp/kafka-logs, tmp/kafka-logs",
         "/tmp/kraft-combined-logs, tmp/kraft-combined-logs",
-        "/tmp, tmp/kafka-logs",
+        "/tmp, var/lib/kafka/data",
         "/tmp /tmp/kraft-combined-logs, tmp/kraft-combined-logs",
         "/tmp /var/lib/kafka, var/lib/kafka/data",
         "/var/lib/flotilla, var/lib/kafka/data"
