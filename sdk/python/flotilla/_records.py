@@ -1,6 +1,7 @@
 """Records, as applications write and read them."""
 
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property
 from typing import Any, NamedTuple, TypedDict, TypeVar, overload
 
 from ._errors import Error
@@ -79,25 +80,27 @@ class Record:
 class Records(Sequence[Record]):
     """A batch of records. `messages` has them as protobuf messages, whose fields take no Python call to read."""
 
-    __slots__ = ("messages",)
-
     def __init__(self, messages: list[ConsumedRecord]) -> None:
         self.messages = messages
+
+    @cached_property
+    def _records(self) -> list[Record]:
+        return list(map(Record, self.messages))
 
     def __len__(self) -> int:
         return len(self.messages)
 
     def __iter__(self) -> Iterator[Record]:
-        return map(Record, self.messages)
+        return iter(self._records)
 
     @overload
     def __getitem__(self, index: int) -> Record: ...
 
     @overload
-    def __getitem__(self, index: slice) -> "Records": ...
+    def __getitem__(self, index: slice) -> list[Record]: ...
 
-    def __getitem__(self, index: int | slice) -> "Record | Records":
-        return Records(self.messages[index]) if isinstance(index, slice) else Record(self.messages[index])
+    def __getitem__(self, index: int | slice) -> Record | list[Record]:
+        return self._records[index]
 
     def __repr__(self) -> str:
         return f"<Records, {len(self)} from {self[0]!r}>" if self else "<Records, 0>"

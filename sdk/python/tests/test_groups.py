@@ -43,6 +43,7 @@ class GroupsTest(unittest.TestCase):
         batch = next(iter(self.batches(max_batch=10, max_wait=600)))
         self.assertEqual([(each.offset, each.value) for each in batch.messages], [(r.offset, r.value) for r in batch])
         self.assertEqual(([record.offset for record in batch[7:]], batch[-1].value), ([7, 8, 9], bytes(3)))
+        self.assertEqual([batch.index(record) for record in batch], list(range(10)))
 
     def test_batch_of_large_records_is_limited_in_bytes(self) -> None:
         self.fill(50, size=900_000)
