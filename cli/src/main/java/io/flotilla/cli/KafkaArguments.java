@@ -35,8 +35,10 @@ final class KafkaArguments {
             new Rule("cluster", "-c|--config", "--command-config"),
             new Rule("metadata-quorum", "-i", "--controller-id"),
             new Rule("metadata-quorum", "--human-readable", ""),
-            new Rule("configs", "--(topic|broker|group|user|client|ip)", "--entity-type $1s --entity-name"),
-            new Rule("configs", "--(broker|user|client|ip)-defaults", "--entity-type $1s --entity-default"));
+            new Rule("configs", "--(topic|broker|group|user|client)", "--entity-type $1s --entity-name"),
+            new Rule("configs", "--(broker|user|client)-defaults", "--entity-type $1s --entity-default"),
+            new Rule("configs", "--ip", "--entity-type ips --entity-name"),
+            new Rule("configs", "--ip-defaults", "--entity-type ips --entity-default"));
 
     /** Rejects a word, with {@code text} as the remedy. */
     private static final List<Rule> REJECTED = List.of(
