@@ -118,6 +118,13 @@ public record QuotaKey(String user, String clientId, String ip, Type type) imple
         return this;
     }
 
+    /** Without an address, the text is that of version 1.0.0. */
+    @Override
+    public String toString() {
+        return "QuotaKey[user=%s, clientId=%s, %stype=%s]"
+                .formatted(user, clientId, ip.isEmpty() ? "" : "ip=" + ip + ", ", type);
+    }
+
     @Override
     public int compareTo(QuotaKey other) {
         return ORDER.compare(this, other);
