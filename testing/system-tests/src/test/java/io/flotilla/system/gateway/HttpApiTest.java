@@ -132,7 +132,7 @@ class HttpApiTest {
 
         assertThat(get(2, "/v1/topics/managed/configs").get("configs"))
                 .contains(json("{'key':'retention.ms','value':'60000','source':'DYNAMIC_TOPIC',"
-                        + "'read_only':false,'synonyms':[]}"));
+                        + "'read_only':false,'synonyms':[],'inherited_value':'604800000'}"));
         assertThat(get(2, "/v1/topics/managed/explanation?partition=1").get("findings"))
                 .isNotEmpty();
         call(404, to(2, "/v1/topics/managed/explanation?partition=2"));
