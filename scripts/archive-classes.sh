@@ -24,7 +24,9 @@ rm -f "$archive" "$archive.size"
 cd "$work" # FLOTILLA_OPTS cannot hold a path with spaces
 option=ArchiveClassesAtExit
 [ "$(java_major)" -lt 25 ] || option=AOTCacheOutput
-FLOTILLA_OPTS=-XX:$option=classes.jsa "$FLOTILLA_SCRIPTS/flotilla" rehearse "$work" >"$work/log" 2>&1 &
+# A variable such as FLOTILLA_LOG_DIRS would point the training run at a real node's data.
+export -n "${!FLOTILLA_@}"
+FLOTILLA_LIB=$FLOTILLA_LIB FLOTILLA_OPTS=-XX:$option=classes.jsa "$FLOTILLA_SCRIPTS/flotilla" rehearse "$work" >"$work/log" 2>&1 &
 rehearsal=$!
 while kill -0 "$rehearsal" 2>/dev/null; do
   [ "$SECONDS" -lt 300 ] || kill -KILL "$rehearsal" || true

@@ -152,6 +152,22 @@ class LauncherTest {
         assertThat(Shell.run(environment, command).output()).isEmpty();
     }
 
+    /** The .deb creates the archive in the service's environment. */
+    @Test
+    void trainingRunGetsNoConfigVariables() throws Exception {
+        Path lib = Files.createSymbolicLink(folder.resolve("lib"), LIB);
+        Path java = Files.createDirectories(folder.resolve("jdk/bin")).resolve("java");
+        Files.writeString(folder.resolve("jdk/release"), "JAVA_VERSION=\"17\"\n");
+        Files.writeString(java, "#!/bin/sh\necho \"log dirs: ${FLOTILLA_LOG_DIRS:-none}\"\n");
+        assertThat(java.toFile().setExecutable(true)).isTrue();
+
+        Shell.Run run = Shell.run(
+                Map.of("FLOTILLA_LIB", lib.toString(), "JAVA_HOME", folder + "/jdk", "FLOTILLA_LOG_DIRS", "/data"),
+                SCRIPTS + "/archive-classes.sh");
+
+        assertThat(run.output()).contains("log dirs: none");
+    }
+
     @Test
     void invalidClassArchiveIsIgnoredSilently() throws Exception {
         Path lib = Files.createSymbolicLink(folder.resolve("lib"), LIB);
