@@ -95,9 +95,9 @@ done
 
 # A compose file for Kafka's image may have a volume, and no variables. A directory that holds a node comes first.
 volumes=() nodes=()
-for folder in /var/lib/flotilla/data /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs; do
+for folder in /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs; do
   if [ -e "$folder/meta.properties" ] || [ -e "$folder/__metadata" ]; then nodes+=("$folder"); fi
-  if [[ $folder != */flotilla/* ]] && grep -qsE " ($folder|${folder%/data}) " /proc/self/mountinfo; then volumes+=("$folder"); fi
+  if grep -qsE " ($folder|${folder%/data}) " /proc/self/mountinfo; then volumes+=("$folder"); fi
 done
 if [ -z "${FLOTILLA_LOG_DIRS:-}" ] && ! [ -e /var/lib/flotilla/data ]; then
   if [ ${#nodes[@]} -gt 1 ]; then

@@ -247,7 +247,7 @@ public final class KafkaVariables {
     /** As for the users in sasl.jaas.config: the node would start, and refuse all their logins. */
     private void refuseJaasUsers() throws InputFileException {
         Matcher file = JAAS_FILE.matcher(environment.getOrDefault("KAFKA_OPTS", ""));
-        if ((text(LISTENERS) + text("listener.security.protocol.map")).contains("SASL_")
+        if (hasSaslListener()
                 && file.find()
                 && Files.exists(Path.of(file.group(1)))
                 && JAAS_USER
@@ -256,6 +256,14 @@ public final class KafkaVariables {
             problems.add("KAFKA_OPTS: " + file.group(1) + " lists users, which Flotilla does not read; remove them, and"
                     + " create them with 'flotilla users --create'");
         }
+    }
+
+    /** Compose files often map protocols that no listener has. */
+    private boolean hasSaslListener() {
+        String map = "," + text("listener.security.protocol.map").replace(" ", "");
+        return Stream.of(text(LISTENERS).split(",", -1))
+                .map(listener -> listener.trim().split(":", 2)[0])
+                .anyMatch(name -> name.startsWith("SASL_") || map.contains("," + name + ":SASL_"));
     }
 
     private void prepareDirectories(NodeConfig config) {

@@ -204,6 +204,8 @@ class KafkaVariablesTest {
         String variables = ONE_NODE + "KAFKA_OPTS=-ea -Djava.security.auth.login.config=" + jaas + "\n";
 
         assertThat(load(variables).remarks()).noneMatch(warning -> warning.contains("jaas"));
+        String unusedSasl = variables.replace("OUT_SIDE:PLAINTEXT", "OUT_SIDE:PLAINTEXT,SASL_SSL:SASL_SSL");
+        assertThat(load(unusedSasl).remarks()).noneMatch(warning -> warning.contains("jaas"));
         assertThatThrownBy(() -> load(variables.replace("OUT_SIDE:PLAINTEXT", "OUT_SIDE:SASL_PLAINTEXT")))
                 .hasMessageContainingAll("jaas.conf lists users", "flotilla users")
                 .hasMessageNotContaining("secret");
