@@ -153,7 +153,8 @@ check_deb() {
 
   docker restart --time 60 "$container" >/dev/null
   await_boot
-  inside "$read; $maps_archive"
+  inside "$read"
+  inside "$maps_archive"
   inside 'flotilla cluster ready --bootstrap-server 127.0.0.1:19092 --timeout-ms 120000'
   say "ok: the service and a node of start-cluster.sh --systemd came back after a reboot"
   inside "$cluster/stop-cluster.sh $options --disable; ! ls /home/operator1/.config/systemd/user/*.service 2>/dev/null"
