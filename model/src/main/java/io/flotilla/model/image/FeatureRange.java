@@ -182,6 +182,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: the configs that Kafka 4.4 added, those that were dropped before, and Kafka's ranges. */
     public static final int KAFKA_CONFIGS = 17;
 
+    /** From this level on: replicas being added do not count when a new min.insync.replicas would clear the ELR. */
+    public static final int ELR_DURING_REASSIGNMENT = 17;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

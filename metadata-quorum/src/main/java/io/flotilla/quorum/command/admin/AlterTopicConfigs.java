@@ -10,6 +10,7 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.MirrorRules;
+import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TieringRules;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
@@ -116,16 +117,23 @@ public final class AlterTopicConfigs {
     /** Clears the ELR if min ISR changed, and retries the election of leaderless partitions. */
     static void adjust(Draft draft, TopicImage before) {
         TopicImage topic = draft.image().topics().withId(before.id()).orElseThrow();
-        // Below this level any change of min.insync.replicas clears the ELR, even if the effective min ISR is the same.
-        boolean capped = draft.image().featureLevel() >= FeatureRange.CLUSTER_DEFAULTS;
+        int level = draft.image().featureLevel();
         draft.changePartitions(topic, (settings, state) -> {
-            int cap = capped ? state.replicas().size() : Integer.MAX_VALUE;
+            int cap = minIsrCap(level, state);
             boolean newMinimum = before.settings().minInsyncReplicas(cap) != settings.minInsyncReplicas(cap);
             PartitionChange change = draft.changeOf(settings, state);
             return newMinimum
                     ? Optional.of(change.clearElr())
                     : Optional.of(change).filter(any -> !state.hasLeader());
         });
+    }
+
+    /** Older levels also clear the ELR for some changes that leave the effective min ISR as it is. */
+    private static int minIsrCap(int featureLevel, PartitionState state) {
+        if (featureLevel >= FeatureRange.ELR_DURING_REASSIGNMENT) {
+            return state.replicationFactor();
+        }
+        return featureLevel >= FeatureRange.CLUSTER_DEFAULTS ? state.replicas().size() : Integer.MAX_VALUE;
     }
 
     private static Optional<String> validate(int featureLevel, TopicImage topic, ConfigChange change) {

@@ -17,6 +17,7 @@ import io.flotilla.proto.internal.v1.NoopCommand;
 import io.flotilla.proto.internal.v1.TopicDefaults;
 import io.flotilla.proto.v1.ConfigChange;
 import io.flotilla.quorum.command.Decisions;
+import io.flotilla.quorum.command.Operations;
 import io.flotilla.quorum.command.TestCluster;
 import io.flotilla.quorum.command.broker.AllocateProducerIds;
 import io.flotilla.quorum.command.decision.Decision;
@@ -55,6 +56,17 @@ class ConfigsAndIdsTest {
         cluster.accepted(cluster.config(topic, "min.insync.replicas", "3"));
 
         assertThat(cluster.partition(topic).elr()).containsExactly(1, 2, 3);
+    }
+
+    @Test
+    void raisingMinIsrAboveTheReplicationFactorKeepsTheElrDuringAReassignment() {
+        TopicId topic = cluster.topic("orders", Map.of("min.insync.replicas", "2"), 1, 3);
+        cluster.shrinkOrExpand(topic, 1);
+        assertThat(Operations.reassigned(cluster, "orders", 1, 2)).isEmpty();
+
+        cluster.accepted(cluster.config(topic, "min.insync.replicas", "3"));
+
+        assertThat(cluster.partition(topic).elr()).containsExactly(3);
     }
 
     @Test

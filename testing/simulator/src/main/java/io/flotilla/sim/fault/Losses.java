@@ -3,9 +3,11 @@ package io.flotilla.sim.fault;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TopicSettings;
 import io.flotilla.sim.check.Election;
 import io.flotilla.sim.check.LossBudget;
 import io.flotilla.sim.check.NodeView;
@@ -81,6 +83,8 @@ public final class Losses implements LossBudget, RunObserver {
     private final Map<PartitionId, Integer> minIsr = new TreeMap<>();
 
     private final TreeSet<PartitionId> minIsrMoved = new TreeSet<>();
+    /** The settings of each partition's topic at the last revision processed. */
+    private final Map<PartitionId, TopicSettings> settings = new TreeMap<>();
     /** For each partition, since when all replicas have been in sync and intact. */
     private final Map<PartitionId, Long> healthySince = new TreeMap<>();
 
@@ -219,10 +223,20 @@ public final class Losses implements LossBudget, RunObserver {
             countEarlierLosses(image, id, state);
             lowestMinIsr.merge(id, minimum, Math::min);
             Integer before = minIsr.put(id, minimum);
-            if (before != null && before != minimum) {
+            TopicSettings earlier = settings.put(id, topic.settings());
+            if ((before != null && before != minimum)
+                    || (earlier != null && olderLevelClearsElr(image, state, earlier, topic.settings()))) {
                 minIsrMoved.add(id);
             }
         });
+    }
+
+    /** Released levels count the replicas that are being added, when they decide whether min ISR has changed. */
+    private static boolean olderLevelClearsElr(
+            MetadataImage image, PartitionState state, TopicSettings before, TopicSettings after) {
+        int replicas = state.replicas().size();
+        return image.featureLevel() < FeatureRange.ELR_DURING_REASSIGNMENT
+                && before.minInsyncReplicas(replicas) != after.minInsyncReplicas(replicas);
     }
 
     private boolean isHealthy(PartitionId partition, PartitionState state) {
