@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * All rounds of one workload that ran with the same options.
@@ -30,6 +31,9 @@ import java.util.Set;
 record Measurement(String workload, List<String> options, List<JsonNode> rounds, Optional<Measurement> repeat) {
     /** The JSON field with the workload's main result. */
     static final String VALUE = "value";
+
+    static final String MACHINE_BUSY = "machine_busy_percent";
+    private static final int MACHINE_BUSY_PERCENT_MAX = 90;
 
     /**
      * Reads a results file written by {@code --output}, and groups its rounds by workload and options, in file order.
@@ -126,9 +130,14 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds,
 
     /**
      * Whether the pages leave this workload out. The keyed workloads measure or limit latency, which is mostly the wait
-     * for a core once the load average exceeds the number of cores.
+     * for a core once either system keeps the machine almost fully busy. A round without that figure is judged by its
+     * load average, which overstates the load when many threads wake up together.
      */
     boolean isWithdrawn() {
+        if (has(MACHINE_BUSY)) {
+            return Stream.of(Variant.SYNCED, Variant.KAFKA)
+                    .anyMatch(variant -> median(variant, MACHINE_BUSY) > MACHINE_BUSY_PERCENT_MAX);
+        }
         return workload.startsWith("kafka-keyed")
                 && Series.median(loadAverages()) > rounds.get(0).path("cores").asInt();
     }

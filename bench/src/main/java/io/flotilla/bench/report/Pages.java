@@ -41,7 +41,7 @@ final class Pages {
                 results.stream().filter(measured -> !measured.isWithdrawn()).toList();
         if (shown.isEmpty()) {
             throw new IllegalArgumentException(
-                    "there are only keyed rows whose load average exceeded the cores; run: bench.sh table");
+                    "there are only keyed rows that saturated the machine; run: bench.sh table");
         }
         String table = String.join("\n", ResultTable.format(shown)) + "\n\n" + conditions(shown) + repetition(shown)
                 + withdrawal(results);

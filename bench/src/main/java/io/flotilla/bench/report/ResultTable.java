@@ -22,7 +22,7 @@ public final class ResultTable {
     private static final String COLLECTIONS = "broker_collections";
 
     /** These describe a round, and are not compared. */
-    private static final List<String> CONDITIONS = List.of(BATCH_SIZE, COLLECTIONS);
+    private static final List<String> CONDITIONS = List.of(BATCH_SIZE, COLLECTIONS, Measurement.MACHINE_BUSY);
 
     private static final String NOT_MEASURED = "–";
 
@@ -103,6 +103,7 @@ public final class ResultTable {
         }
         labels.put("e2e_p999_ms", "p99.9, ms");
         labels.put(COLLECTIONS, "Young collections");
+        labels.put(Measurement.MACHINE_BUSY, "Machine busy, %");
         labels.put("catch_up_mb_per_s", "Catch-up MB/s");
         // Transactions and workloads that measure ack latency send too few bytes for a meaningful cost per byte.
         if (measured.has("txns")) {

@@ -39,9 +39,9 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
             plain("kafka-produce-rf3-json", WRITERS),
             plain("ack-rf3", WRITERS),
             plain("stub-read-rf3", DEFAULTS),
-            plain("kafka-keyed", WRITERS),
-            plain("kafka-keyed-catch-up", DEFAULTS),
-            plain("kafka-keyed-max-rate", DEFAULTS),
+            plain("stub-consume-rf3", DEFAULTS),
+            plain("kafka-keyed-100", DEFAULTS),
+            plain("kafka-keyed-400", DEFAULTS),
             plain("idle", DEFAULTS),
             plain("idle-rf3", DEFAULTS),
             plain("stub-commit-40k", WRITERS),
@@ -49,9 +49,9 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
 
     /** Rows that run only when they are named. */
     static final List<TableRow> OPTIONAL = List.of(
-            plain("stub-consume-rf3", DEFAULTS),
-            plain("kafka-keyed-100", DEFAULTS),
-            plain("kafka-keyed-400", DEFAULTS),
+            plain("kafka-keyed", WRITERS),
+            plain("kafka-keyed-catch-up", DEFAULTS),
+            plain("kafka-keyed-max-rate", DEFAULTS),
             plain("produce-1k", BROKERS),
             plain("stub-topic-zstd", WRITERS),
             plain("consume-1k", NO_FSYNC),

@@ -1,6 +1,7 @@
 package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
+import io.flotilla.bench.cluster.CpuTime;
 import io.flotilla.bench.cluster.Driver;
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.cluster.YoungCollections;
@@ -9,6 +10,8 @@ import io.flotilla.bench.runner.Figure;
 import io.flotilla.bench.runner.Round;
 import io.flotilla.bench.runner.SharedWorkload;
 import io.flotilla.bench.runner.Topics;
+import io.flotilla.model.time.Clock;
+import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 import java.util.List;
 
@@ -23,11 +26,11 @@ record Keyed(String name, Kind kind, int rate) implements SharedWorkload {
     /** Bounds the disk use. In a longer round, the reader starts over. */
     private static final int BACKLOG_SECONDS_MAX = 120;
 
-    /** Three such rounds include ten young collections of Flotilla's nodes. */
-    private static final int ROUND_RECORDS_MIN = 18_000;
+    /** Three such rounds include ten young collections on Flotilla's three nodes together. */
+    private static final int ROUND_RECORDS_MIN = 9_000;
 
     enum Kind {
-        ALONE("median end-to-end latency", 60),
+        ALONE("median end-to-end latency", 45),
         CATCH_UP(ALONE.description + " beside a catch-up reader", 10),
         MAX_RATE("highest rate with an end-to-end p99 under " + P99_LIMIT_MS + " ms", 3);
 
@@ -97,8 +100,15 @@ record Keyed(String name, Kind kind, int rate) implements SharedWorkload {
     public Figure run(Cluster cluster, Round round) throws IOException {
         if (kind != Kind.MAX_RATE) {
             long before = YoungCollections.count(cluster.pids());
+            Clock clock = new SystemClock();
+            long startNanos = clock.nanos();
+            double busySecondsBefore = CpuTime.machineSeconds();
             Figure figure = drive(cluster, round, "e2e_p50_ms", 0);
-            return figure.with("broker_collections", (double) (YoungCollections.count(cluster.pids()) - before));
+            double busyCores = (CpuTime.machineSeconds() - busySecondsBefore) * 1e9 / (clock.nanos() - startNanos);
+            return figure.with(
+                            "machine_busy_percent",
+                            100 * busyCores / Runtime.getRuntime().availableProcessors())
+                    .with("broker_collections", (double) (YoungCollections.count(cluster.pids()) - before));
         }
         // Costs per byte would average over the rates that the search happened to try.
         Figure search = drive(cluster, round, "max_rate", P99_LIMIT_MS);

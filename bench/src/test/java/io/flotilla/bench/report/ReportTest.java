@@ -122,6 +122,20 @@ class ReportTest {
         assertThat(ResultTable.format(results)).anyMatch(line -> line.contains("| 287 (287–287) |"));
     }
 
+    @ParameterizedTest
+    @CsvSource({"60, 70, false", "60, 95, true", "95, 60, true"})
+    void aKeyedRowIsWithdrawnIfEitherSystemSaturatesTheMachine(int ours, int kafkas, boolean withdrawn)
+            throws IOException {
+        String keyed = "{'workload':'kafka-keyed-400','variant':'%s','value':5,'unit':'ms','cores':2,'load':7,"
+                + "'machine_busy_percent':%d}";
+
+        var results = read(
+                keyed.formatted("synced", ours).replace('\'', '"'),
+                keyed.formatted("kafka", kafkas).replace('\'', '"'));
+
+        assertThat(results.get(0).isWithdrawn()).isEqualTo(withdrawn);
+    }
+
     @Test
     void aSustainedRowAlsoShowsItsRateWithoutTheFinalFlush() throws IOException {
         String line = "{'workload':'sustained-1k','variant':'%s','unit':'MB/s','value':%d,'mb_per_s':%d,"
