@@ -200,7 +200,7 @@ class QueueSubscription(_message.Message):
     def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., prefetch: _Optional[int] = ..., lock_ms: _Optional[int] = ..., processing_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ..., reports_idle: bool = ...) -> None: ...
 
 class ReadRequest(_message.Message):
-    __slots__ = ["isolation_level", "max_message_bytes", "max_records", "offset", "offsets", "partition", "position", "stop_at_end", "timestamp_ms", "topic"]
+    __slots__ = ["isolation_level", "max_message_bytes", "max_records", "offset", "offsets", "partition", "position", "stop_at_end", "timestamp_ms", "topic", "topic_id"]
     class OffsetsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -218,6 +218,7 @@ class ReadRequest(_message.Message):
     STOP_AT_END_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_MS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     isolation_level: _log_pb2.IsolationLevel
     max_message_bytes: int
     max_records: int
@@ -228,10 +229,11 @@ class ReadRequest(_message.Message):
     stop_at_end: bool
     timestamp_ms: int
     topic: str
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, str]] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., offsets: _Optional[_Mapping[int, int]] = ..., max_records: _Optional[int] = ..., stop_at_end: bool = ..., max_message_bytes: _Optional[int] = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ...) -> None: ...
+    topic_id: bytes
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, str]] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., offsets: _Optional[_Mapping[int, int]] = ..., max_records: _Optional[int] = ..., stop_at_end: bool = ..., max_message_bytes: _Optional[int] = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., topic_id: _Optional[bytes] = ...) -> None: ...
 
 class ReadResponse(_message.Message):
-    __slots__ = ["next_offsets", "records"]
+    __slots__ = ["next_offsets", "records", "topic_id"]
     class NextOffsetsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -241,9 +243,11 @@ class ReadResponse(_message.Message):
         def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
     NEXT_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     next_offsets: _containers.ScalarMap[int, int]
     records: _containers.RepeatedCompositeFieldContainer[ConsumedRecord]
-    def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next_offsets: _Optional[_Mapping[int, int]] = ...) -> None: ...
+    topic_id: bytes
+    def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next_offsets: _Optional[_Mapping[int, int]] = ..., topic_id: _Optional[bytes] = ...) -> None: ...
 
 class ReceiveRequest(_message.Message):
     __slots__ = ["compact", "group", "lock_ms", "max_message_bytes", "max_records", "queues", "topics", "wait_ms"]

@@ -1,5 +1,6 @@
 package io.flotilla.gateway.consume;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.client.internal.fetch.FetchSettings.ResetPolicy;
 import io.flotilla.client.internal.fetch.FetchTransport.FoundOffset;
@@ -18,6 +19,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.RegionBytes;
 import io.flotilla.proto.v1.Position;
 import io.flotilla.proto.v1.ReadRequest;
@@ -53,6 +55,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
 
     private @Nullable RecordFeed feed;
     private @Nullable FlotillaError failure;
+    private ByteString topicId = ByteString.EMPTY;
     private int messageBytesMax;
     private boolean readCommitted;
     private long recordsLeft;
@@ -103,6 +106,13 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
     }
 
     private void open(TopicImage topic) {
+        topicId = Ids.bytes(topic.id());
+        if (!request.getTopicId().isEmpty() && !request.getTopicId().equals(topicId)) {
+            // UNKNOWN_TOPIC_ID is retriable, so a client would repeat this request for ever.
+            throw Limits.error(
+                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                    "topic '" + topic.name() + "' was deleted and recreated; read it without the old id and offsets");
+        }
         int count = topic.partitions().size();
         if (request.hasOffset() && !request.hasPartition() && count > 1) {
             throw Limits.invalid("offset is ambiguous because topic '" + topic.name() + "' has " + count
@@ -272,8 +282,10 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
     }
 
     private void sendStartOffsets() {
-        ReadResponse response =
-                ReadResponse.newBuilder().putAllNextOffsets(startOffsets).build();
+        ReadResponse response = ReadResponse.newBuilder()
+                .putAllNextOffsets(startOffsets)
+                .setTopicId(topicId)
+                .build();
         if (response.getSerializedSize() > messageBytesMax) {
             throw Limits.tooLarge(
                     "next_offsets of " + startOffsets.size() + " partitions",
