@@ -48,6 +48,8 @@ const GROWN_BATCH_RECORDS = 5_000;
 const MEMBER_OPTIONS = ["group", "start", "ackTimeoutMs", "idleTimeoutMs", "maxBatch", "signal"];
 const ACK_MS_MAX = 3_600_000;
 const BATCH_BYTES_MAX = 32 << 20;
+/** The member of a lost call keeps its partitions until its ack timeout or its session ends, which is 45 s in Kafka. */
+const LOST_MEMBER_MS = 60_000;
 
 /** The member has lost its partitions, or its transaction was aborted. */
 const FENCED = [
@@ -94,7 +96,8 @@ export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> 
     return new Stream(this.connection, streams.Read, { ...this.#request, ...this.#start }, metadata);
   }
 
-  protected decode({ records, nextOffsets }: ReadResponse): ConsumedRecord[] {
+  protected decode({ records, nextOffsets, topicId }: ReadResponse): ConsumedRecord[] {
+    if (topicId.length > 0) this.#request.topicId = topicId;
     if (Object.keys(nextOffsets).length > 0) {
       // The original start would skip the first records of a new partition.
       this.#start = { offsets: Object.assign(this.#start.offsets ?? {}, nextOffsets) };
@@ -110,6 +113,7 @@ function isForLoop({ deliveryId, recallId, assignment }: Delivery): boolean {
 /** A Consume call. Besides deliveries, it receives assignments and recalls; see docs/design/gateway.md. */
 class MemberStream extends Stream<Request, Delivery> {
   assigned = false;
+  partitions = new Set<string>();
   /** More than the broker leaves unacknowledged, so that a recall or an error does not wait behind records. */
   protected override readAhead = 20;
   #progressAt = performance.now();
@@ -145,7 +149,10 @@ class MemberStream extends Stream<Request, Delivery> {
     this.#progressAt = performance.now();
     if (response && response.deliveryId === 0) {
       this.assigned = response.recallId === 0;
-      if (!this.assigned) {
+      if (this.assigned) {
+        const topics = response.assignment?.topics ?? [];
+        this.partitions = new Set(topics.flatMap(({ topic, partitions }) => partitions.map((n) => `${topic}-${n}`)));
+      } else {
         this.stale = this.error !== undefined;
         this.send({ ackRecall: response.recallId });
       }
@@ -175,6 +182,9 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
   protected delivery?: Delivery;
   readonly #limit: string;
   readonly #idleTimeoutMs?: number;
+  #lastStream?: MemberStream;
+  #lostPartitions: string[] = [];
+  #lostUntil = 0;
 
   constructor(connection: Connection, topics: string | string[], options: TransformOptions) {
     checkOptions(options, MEMBER_OPTIONS);
@@ -200,15 +210,24 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
 
   protected open(metadata: Metadata): MemberStream {
     const removed = `the member was removed from group '${this.subscribe.group}', which gets its records again`;
-    return new MemberStream(this.connection, this.subscribe, metadata, `${removed}: ${this.advice(this.#limit)}`);
+    const tooSlow = `${removed}: ${this.advice(this.#limit)}`;
+    this.#lostPartitions = [...new Set([...this.#lostPartitions, ...(this.#lastStream?.partitions ?? [])])];
+    this.#lostUntil = performance.now() + Math.max(LOST_MEMBER_MS, this.subscribe.ackTimeoutMs);
+    return (this.#lastStream = new MemberStream(this.connection, this.subscribe, metadata, tooSlow));
   }
 
   /** A member that is still joining, or has lost its broker, is not idle. */
   protected override async receive(): Promise<Delivery | undefined> {
     for (;;) {
-      const response = await this.stream?.receiveUnlessIdle(this.stream.assigned ? this.#idleTimeoutMs : undefined);
+      const response = await this.stream?.receiveUnlessIdle(this.#idleMs(this.stream));
       if (!response || response.deliveryId > 0) return response;
     }
+  }
+
+  #idleMs({ assigned, partitions }: MemberStream): number | undefined {
+    if (this.#idleTimeoutMs === undefined || !assigned) return undefined;
+    this.#lostPartitions = this.#lostPartitions.filter((partition) => !partitions.has(partition));
+    return Math.max(this.#idleTimeoutMs, this.#lostPartitions.length > 0 ? this.#lostUntil - performance.now() : 0);
   }
 
   protected override canResume(error: FlotillaError): boolean {

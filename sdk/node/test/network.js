@@ -88,13 +88,25 @@ const scenarios = {
   async drains(client) {
     await client.publish(name, "first");
     let other;
-    for await (const record of client.consume(name, { group: name, idleTimeoutMs: 1_000 })) {
+    for await (const record of client.consume(name, { group: name, ackTimeoutMs: 25_000, idleTimeoutMs: 1_000 })) {
       show("consumed", record.text);
       other ??= await connect(String(await once(process.stdin, "data")).trim());
       if (record.text === "first") await other.publish(name, "last", { key: Buffer.alloc(900_000) });
     }
     process.stdin.destroy();
     await other?.close();
+  },
+
+  async follows(client) {
+    await client.publish(name, "old");
+    try {
+      for await (const record of client.read(name, { follow: true })) {
+        show("read", record.topic);
+        if (record.offset > 0) break;
+      }
+    } catch (error) {
+      show(error.reason);
+    }
   },
 
   connects: () => show("connected"),

@@ -23,6 +23,8 @@ _GROWN_BATCH_RECORDS = 5_000
 _ACK_SECONDS_MAX = 3_600
 _IDLE_SECONDS_MAX = 24 * 3_600
 _POLL_SECONDS = 0.05
+# The member of a lost call keeps its partitions until its ack timeout or its session ends, which is 45 s in Kafka.
+_LOST_MEMBER_SECONDS = 60
 
 # The member has lost its partitions, or its transaction was aborted.
 _FENCED = {
@@ -74,6 +76,7 @@ class Reader(Source[Record]):
         return not self._request.stop_at_end
 
     def _decode(self, response: ReadResponse) -> Sequence[Record]:
+        self._request.topic_id = self._request.topic_id or response.topic_id
         if response.next_offsets:
             self._request.ClearField("start")  # It would skip the first records of a new partition.
             self._request.offsets.update(response.next_offsets)
@@ -92,6 +95,7 @@ class _MemberStream(Stream):
         self._progress_at = time.monotonic()
         self.assigned = False
         self.recalled = False
+        self.partitions: set[tuple[str, int]] = set()
         super().__init__(connection, "Consume", ConsumeRequest(subscribe=subscribe), bidirectional=True)
         self.send(ConsumeRequest(ack=0))  # Tells a broker of version 1.0.0 that every delivery is acknowledged.
         # With fixed limits, keepalives are harmless from the start, and a first batch can take long to fill.
@@ -118,6 +122,9 @@ class _MemberStream(Stream):
         self._progress_at = time.monotonic()
         if response is not None and not response.delivery_id:
             self.assigned = not response.recall_id
+            if self.assigned:
+                topics = response.assignment.topics
+                self.partitions = {(each.topic, number) for each in topics for number in each.partitions}
             if response.recall_id:
                 self.recalled = False
                 self.send(ConsumeRequest(ack_recall=response.recall_id))
@@ -185,6 +192,8 @@ class _Member(Source[T]):
             serial=True,
         )
         self._delivery: ConsumeResponse | None = None
+        self._lost_partitions: set[tuple[str, int]] = set()
+        self._lost_until = 0.0
 
     def _open(self) -> Stream:
         return _MemberStream(self._connection, self._subscribe, self._too_slow)
@@ -192,9 +201,21 @@ class _Member(Source[T]):
     def _receive(self, stream: Any) -> Any:
         """A member that is still joining, or has lost its broker, is not idle."""
         while True:
-            response = stream.receive_unless_idle(self._idle_timeout if stream.assigned else None)
+            response = stream.receive_unless_idle(self._idle_seconds(stream))
             if response is None or response.delivery_id > 0:
                 return response
+
+    def _idle_seconds(self, stream: _MemberStream) -> float | None:
+        if self._idle_timeout is None or not stream.assigned:
+            return None
+        self._lost_partitions = self._lost_partitions - stream.partitions
+        return max(self._idle_timeout, self._lost_until - time.monotonic() if self._lost_partitions else 0)
+
+    def _recover(self, error: Error, retry: Retry) -> None:
+        if self._stream:
+            self._lost_partitions |= self._stream.partitions
+        self._lost_until = time.monotonic() + max(_LOST_MEMBER_SECONDS, self._subscribe.ack_timeout_ms / 1000)
+        super()._recover(error, retry)
 
     def _can_resume(self, error: Error) -> bool:
         return error.reason in _FENCED

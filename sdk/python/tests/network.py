@@ -113,11 +113,20 @@ def blocking(client: flotilla.Client) -> None:
 def drains(client: flotilla.Client) -> None:
     """Publishes its second record through the address that it reads from its input."""
     client.publish(name, "first")
-    for record in client.consume(name, group=name, idle_timeout=1):
+    for index, record in enumerate(client.consume(name, group=name, ack_timeout=25, idle_timeout=1)):
         show("consumed", record.text)
-        if record.text == "first":
+        if index == 0:
             with flotilla.connect(input()) as other:
                 other.publish(name, "last", key=bytes(900_000))
+
+
+def follows(client: flotilla.Client) -> None:
+    client.publish(name, "old")
+    try:
+        for record in itertools.islice(client.read(name, follow=True), 2):
+            show("read", record.topic)
+    except flotilla.Error as error:
+        show(error.reason)
 
 
 def connects(client: flotilla.Client) -> None:

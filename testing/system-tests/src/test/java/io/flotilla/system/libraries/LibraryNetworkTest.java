@@ -9,6 +9,7 @@ import static io.flotilla.system.libraries.Proxy.Kind.NGINX;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.system.support.ClientProcess;
+import io.flotilla.system.support.StubClient;
 import io.flotilla.system.support.TcpProxy;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
@@ -19,7 +20,9 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
@@ -231,6 +234,54 @@ class LibraryNetworkTest {
         program.send(CLUSTER.client(1));
 
         assertThat(program.finish()).contains("consumed last");
+    }
+
+    @Test
+    void waitForThePartitionsOfALostCallDoesNotEndALoopAsIdle() throws Exception {
+        Link link = link();
+        Set<Thread> lost = ConcurrentHashMap.newKeySet();
+        link.proxy().filter((toTarget, bytes, length) -> lost.add(Thread.currentThread()));
+        List<ClientProcess> started = programs.startAll("drains", link.address());
+        started.forEach(program -> awaitLines(program, "consumed first", 1));
+        var ended = new CompletableFuture<Boolean>();
+        resources.add(() -> ended.complete(true));
+
+        // The broker does not see these connections close, so their members stay in the group.
+        link.proxy().filter((toTarget, bytes, length) -> {
+            if (lost.contains(Thread.currentThread())) {
+                ended.join();
+            }
+        });
+        for (ClientProcess program : started) {
+            program.send(CLUSTER.client(1));
+        }
+
+        for (ClientProcess program : started) {
+            assertThat(program.finish()).contains("consumed last");
+        }
+    }
+
+    @Test
+    void readFailsIfItsTopicWasRecreatedWhileItWasDisconnected() throws Exception {
+        Link link = link();
+        List<ClientProcess> started = programs.startAll("follows", link.address());
+        started.forEach(program -> awaitLines(program, "read", 1));
+
+        link.proxy().refuse();
+        link.proxy().reset();
+        try (var stub = new StubClient(CLUSTER.client(1))) {
+            for (ClientProcess program : started) {
+                String topic = program.output().get(0).replace("read ", "");
+                CLUSTER.admin().deleteTopics(List.of(topic)).get(0).orThrow();
+                CLUSTER.createTopic(topic, 1, 1);
+                stub.produce(StubClient.request(topic, StubClient.batch(List.of("skipped", "next"))));
+            }
+        }
+        link.proxy().accept();
+
+        for (ClientProcess program : started) {
+            assertThat(program.finish()).hasSize(2).endsWith("UNKNOWN_TOPIC_OR_PARTITION");
+        }
     }
 
     @Test
