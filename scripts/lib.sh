@@ -84,6 +84,15 @@ trial_disables_c2() {
   [ "$1" -gt 1 ] && [ "$(core_count)" -lt $((2 * $1)) ] && [[ ${FLOTILLA_OPTS:-} != *TieredStopAtLevel* ]]
 }
 
+# tool_options: the system properties in FLOTILLA_OPTS, for a tool that runs beside the nodes. JMX and the other options
+# may name a node's port or file.
+tool_options() {
+  local word
+  for word in ${FLOTILLA_OPTS:-}; do
+    if [[ $word == -D* && $word != -Dcom.sun.management.* ]]; then printf '%s ' "$word"; fi
+  done
+}
+
 # script_plan STEP NAME=VALUE...: runs the planner (io.flotilla.cli.plan) of this version, since FLOTILLA_LIB may be an older one.
 script_plan() {
   local lib

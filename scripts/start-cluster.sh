@@ -247,7 +247,7 @@ wait_ready() {
     say "here$ ${command[*]}"
     return 0
   fi
-  "${command[@]}" &
+  FLOTILLA_OPTS=$(tool_options) "${command[@]}" &
   waiter=$!
   watch "$waiter" &
   watcher=$!
@@ -257,7 +257,7 @@ wait_ready() {
   case $status in
     0) ;;
     143) die "the cluster did not start; to stop the nodes that are running: $bin_dir/stop-cluster.sh$(again)" ;;
-    *) die "the cluster is not ready (see above); its nodes are still running; see their logs:" \
+    *) die "the cluster is not ready (see above); its nodes were not stopped; see their logs:" \
       "$(if $remote; then echo "$cluster_dir/node-N/server.log on each host"; else echo "$cluster_dir/node-*/server.log"; fi)" ;;
   esac
 }

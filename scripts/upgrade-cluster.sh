@@ -63,8 +63,8 @@ in_sync() {
       sleep 0.5
     done
   fi
-  exec "$FLOTILLA_SCRIPTS/flotilla" cluster ready --bootstrap-server "$bootstrap" --brokers "$brokers" --full-isr \
-    --timeout-ms "${timeout}000" ${command_config[@]+"${command_config[@]}"} >/dev/null
+  FLOTILLA_OPTS=$(tool_options) exec "$FLOTILLA_SCRIPTS/flotilla" cluster ready --bootstrap-server "$bootstrap" \
+    --brokers "$brokers" --full-isr --timeout-ms "${timeout}000" ${command_config[@]+"${command_config[@]}"} >/dev/null
 }
 
 # exited ID: an ssh failure (255) proves nothing.

@@ -35,7 +35,7 @@ open_secrets() {
 }
 
 # tool COMMAND ARGUMENT...: runs a flotilla command as the administrator.
-tool() { "$FLOTILLA_SCRIPTS/flotilla" "$@" ${command_config[@]+"${command_config[@]}"}; }
+tool() { FLOTILLA_OPTS=$(tool_options) "$FLOTILLA_SCRIPTS/flotilla" "$@" ${command_config[@]+"${command_config[@]}"}; }
 
 # registered_brokers ENDPOINTS: the id and client endpoint of each registered broker, a line each.
 registered_brokers() { tool cluster describe --bootstrap-server "$1" | awk 'NR > 1 { print $1, $2 }'; }
