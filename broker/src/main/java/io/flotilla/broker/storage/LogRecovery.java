@@ -230,7 +230,10 @@ public final class LogRecovery {
         return next;
     }
 
-    /** The offset to replay from; a snapshot covers everything before it. */
+    /**
+     * The offset to replay from; a snapshot covers everything before it. It may lie inside a segment without an index,
+     * which is then scanned: a replay from the first segment would forget the producers of deleted batches.
+     */
     private long startingPoint() {
         long first = segments.get(0).baseOffset();
         var bytes = files.contains(LogFileNames.EPOCHS)
@@ -246,26 +249,13 @@ public final class LogRecovery {
                 ? checkpointed.recoveryPoint()
                 : Math.min(checkpointed.recoveryPoint(), markedCorruption.offset());
         var snapshot = ProducerStateLoader.newestSnapshot(storage, files, Math.min(trusted, restored.coveredTo()));
-        if (snapshot == null || !isReachable(snapshot.offset())) {
+        if (snapshot == null || snapshot.offset() < first) {
             return first;
         }
         epochs = restored.history();
         epochs.truncateTo(snapshot.offset());
         producers = snapshot.producers();
         return snapshot.offset();
-    }
-
-    /** Whether replay can start at the offset: a segment's base offset, or the end recorded in its index. */
-    private boolean isReachable(long offset) {
-        LogSegment floor = null;
-        for (var segment : segments) {
-            floor = segment.baseOffset() <= offset ? segment : floor;
-        }
-        if (floor == null || floor.baseOffset() == offset) {
-            return floor != null;
-        }
-        var summary = storedSummary(floor, ACTIVE);
-        return summary != null && summary.nextOffset() == offset && summary.sizeBytes() <= floor.fileBytes();
     }
 
     private @Nullable SegmentSummary storedSummary(LogSegment segment, long followedAt) {

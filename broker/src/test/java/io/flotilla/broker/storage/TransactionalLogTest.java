@@ -89,6 +89,29 @@ class TransactionalLogTest {
         assertThat(log.lastStableOffset(log.logEnd())).isEqualTo(log.logEnd() - 1);
     }
 
+    /** The truncation deletes the index that the shutdown wrote beside its snapshot. */
+    @Test
+    void producersOfDeletedBatchesSurviveAShutdownATruncationAndACrash() {
+        append(data(9, 0, 0, "still=open"));
+        int sequence = 0;
+        while (log.view().extents().size() < 8) {
+            append(Batches.from(2, 0, sequence++, 1));
+            sync();
+        }
+        log.advanceLogStart(log.logEnd() / 4);
+        for (int i = 0; i < 20; i++) {
+            append(Batches.from(2, 0, sequence++, 1));
+        }
+        log.flushForShutdown();
+        restart();
+        append(Batches.from(2, 0, sequence, 1));
+        log.truncateTo(log.logEnd() - 1);
+
+        restart();
+
+        assertThat(log.producers().openTransactions()).containsOnlyKeys(0L);
+    }
+
     private SequenceCheckResult admit(long producerId, long nowMs) {
         return log.producers()
                 .admit(BatchRegion.of(data(producerId, 0, 0, "k=v")), CallContext.internal("test"), nowMs);
