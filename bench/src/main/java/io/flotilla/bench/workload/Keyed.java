@@ -26,7 +26,7 @@ record Keyed(String name, Kind kind, int rate) implements SharedWorkload {
     /** Bounds the disk use. In a longer round, the reader starts over. */
     private static final int BACKLOG_SECONDS_MAX = 120;
 
-    /** Three such rounds include ten young collections on Flotilla's three nodes together. */
+    /** Two runs of three such rounds include ten young collections on Flotilla's three nodes together. */
     private static final int ROUND_RECORDS_MIN = 9_000;
 
     enum Kind {
