@@ -23,9 +23,9 @@ final class Pages {
     /** The place of the queue table, which is empty until it has been measured. */
     private static final Pattern QUEUES = Pattern.compile("(?s)(?<=<!-- queue results -->\n).*?(?=<!-- end -->)");
 
-    /** A README's row: labels, two medians, two comparisons, and a comment with the workload, metric and peer. */
+    /** A README's row: labels, C2, two medians, two comparisons, and a comment with the workload, metric and peer. */
     private static final Pattern HEADLINE =
-            Pattern.compile("(?m)^(\\|.*)(?:\\|[^|\\n]*){4}(<!-- ([a-z0-9-]+) (\\w+)(?: ([\\w-]+))? -->)");
+            Pattern.compile("(?m)^(\\|.*)(?:\\|[^|\\n]*){5}(<!-- ([a-z0-9-]+) (\\w+)(?: ([\\w-]+))? -->)");
 
     /** The version in the heading of a README's column. */
     private static final Pattern KAFKA_VERSION = Pattern.compile("(?<=\\| Kafka )\\d[\\d.]+");
@@ -78,20 +78,21 @@ final class Pages {
                 .findFirst()
                 .orElse(null);
         if (measured == null) {
-            return "%s| – | – | %s | – %s".formatted(labels, Verdict.NONE.label(chinese), row.group(2));
+            return "%s| – | – | – | %s | – %s".formatted(labels, Verdict.NONE.label(chinese), row.group(2));
         }
-        String noC2 = chinese ? "，无 C2" : ", no C2";
-        String mark = measured.isWithoutC2() ? noC2 : "";
+        String on = chinese ? "开" : "On";
+        String off = chinese ? "关" : "Off";
         String cpu = ResultTable.cpuMetric(measured)
                 .map(cost -> new Comparison(measured, own, peer, cost))
                 .filter(Comparison::exists)
                 .map(cost -> cost.format(chinese))
                 .orElse("–");
-        return "%s| %s | %s | %s | %s %s"
+        return "%s| %s | %s | %s | %s | %s %s"
                 .formatted(
                         labels,
-                        ResultTable.round(measured.median(Variant.SYNCED, metric)) + mark,
-                        ResultTable.round(Series.median(measured.values(peer, metric))) + mark,
+                        measured.isWithoutC2() ? off : on,
+                        ResultTable.round(measured.median(Variant.SYNCED, metric)),
+                        ResultTable.round(Series.median(measured.values(peer, metric))),
                         new Comparison(measured, own, peer, metric).format(chinese),
                         cpu,
                         row.group(2));

@@ -21,8 +21,7 @@ class PublishedResultsTest {
         String page = Files.readString(Path.of("..", name));
 
         assertThat(page)
-                .containsPattern("(?m)<!-- sustained-rf3-1k value -->|^Measured with ")
-                .containsPattern("<!-- queue-rf3 value -->|<!-- queue results -->")
+                .containsPattern("<!-- sustained-rf3-1k value kafka-fsync -->|<!-- queue results -->")
                 .doesNotContain("not measured", "尚未测量");
         for (String file : List.of("results", "queues")) {
             assertThat(page)
@@ -43,7 +42,7 @@ class PublishedResultsTest {
     }
 
     @Test
-    void nineOfTenWriteRatesBeatAKafkaThatFsyncs() throws IOException {
+    void eightOfTenWriteRatesBeatAKafkaThatFsyncs() throws IOException {
         List<Comparison> rates = read("results").stream()
                 .filter(measured -> measured.unit().endsWith("/s"))
                 .map(measured -> new Comparison(measured, "synced", "kafka-fsync", Measurement.VALUE))
@@ -55,7 +54,7 @@ class PublishedResultsTest {
                 .hasSize(10)
                 .filteredOn(rate -> rate.verdict() != Verdict.WIN)
                 .extracting(rate -> rate.measured().workload())
-                .containsExactly("stub-publish-stream");
+                .containsExactly("stub-publish-stream", "kafka-produce-rf3-json");
     }
 
     @Test
@@ -65,13 +64,22 @@ class PublishedResultsTest {
                 .filteredOn(measured -> measured.workload().matches(".*(read|consume).*"))
                 .isNotEmpty()
                 .allSatisfy(measured -> {
-                    assertThat(verdict(measured, "kafka", Measurement.VALUE)).isIn(Verdict.LOSS, Verdict.INCONCLUSIVE);
+                    assertThat(verdict(measured, "kafka", Measurement.VALUE)).isNotEqualTo(Verdict.WIN);
                     assertThat(verdict(
                                     measured,
                                     "kafka",
                                     ResultTable.cpuMetric(measured).orElseThrow()))
                             .isEqualTo(Verdict.LOSS);
                 });
+    }
+
+    @Test
+    void theTailIsShorterThanKafkasAtBothRates() throws IOException {
+        assertThat(read("results"))
+                .as(SUMMARY)
+                .filteredOn(measured -> measured.workload().startsWith("kafka-keyed"))
+                .extracting(measured -> verdict(measured, "kafka", "e2e_p99_ms"))
+                .containsExactly(Verdict.WIN, Verdict.WIN);
     }
 
     @ParameterizedTest

@@ -17,7 +17,7 @@ import picocli.CommandLine;
 
 class ReportTest {
     private static final String ONE_ROW_PAGE = """
-            | Write | | | | <!-- produce-300p value --> |
+            | Write | | | | | <!-- produce-300p value --> |
 
             | Workload | Metric |
             |---|---|
@@ -61,7 +61,7 @@ class ReportTest {
                 produce("synced", high, ""),
                 produce("kafka", 90, ""),
                 produce("kafka", 100, ""));
-        String row = "| %s | | | | <!-- produce-300p value --> |";
+        String row = "| %s | | | | | <!-- produce-300p value --> |";
 
         assertThat(ResultTable.format(results).get(2)).endsWith("| 95 (90–100): " + english + " " + ratio + " |");
         assertThat(Pages.update(row.formatted("Write"), results))
@@ -97,8 +97,8 @@ class ReportTest {
                 produce("kafka", 100, "").replace("{", mark));
 
         assertThat(Pages.update(ONE_ROW_PAGE, results))
-                .contains("| Write | 200, no C2 | 100, no C2 |", "(`produce-300p`), no C2 | MB/s |");
-        assertThat(Pages.update(ONE_ROW_PAGE.replace("Write", "写入"), results)).contains("| 200，无 C2 | 100，无 C2 |");
+                .contains("| Write | Off | 200 | 100 |", "(`produce-300p`), no C2 | MB/s |");
+        assertThat(Pages.update(ONE_ROW_PAGE.replace("Write", "写入"), results)).contains("| 关 | 200 | 100 |");
     }
 
     @ParameterizedTest
@@ -113,7 +113,7 @@ class ReportTest {
                 keyed.formatted("synced", 287),
                 keyed.formatted("kafka", 1120));
 
-        String page = Pages.update("| Keyed | | | | <!-- kafka-keyed value --> |\n" + ONE_ROW_PAGE, results);
+        String page = Pages.update("| Keyed | | | | | <!-- kafka-keyed value --> |\n" + ONE_ROW_PAGE, results);
 
         assertThat(page).contains("| 200 (200–200) |");
         assertThat(page.contains("287")).isEqualTo(!withdrawn);
@@ -183,18 +183,18 @@ class ReportTest {
                         .replace('\'', '"');
         var results = read(line.formatted("synced", 4), line.formatted("kafka", 2), line.formatted("noop", 8));
         String page = """
-                | A | | | | <!-- stub-read broker_cpu_us_per_record --> |
-                | B | | | | <!-- stub-read value noop --> |
-                | C | 7 | 1 | win | – <!-- ack-rf3 value --> |
-                | D | 7 | 1 | win | – <!-- queue-rf3 value --> |
+                | A | | | | | <!-- stub-read broker_cpu_us_per_record --> |
+                | B | | | | | <!-- stub-read value noop --> |
+                | C | On | 7 | 1 | win | – <!-- ack-rf3 value --> |
+                | D | On | 7 | 1 | win | – <!-- queue-rf3 value --> |
                 """;
 
         assertThat(Pages.update(page, results))
                 .contains(
-                        "| A | 4 | 2 | **loss** 2.00× | **loss** 2.00×",
-                        "| B | 4 | 8 | **loss** 0.50× | **win** 0.50×",
-                        "| C | – | – | not measured",
-                        "| D | 7 | 1 | win");
+                        "| A | On | 4 | 2 | **loss** 2.00× | **loss** 2.00×",
+                        "| B | On | 4 | 8 | **loss** 0.50× | **win** 0.50×",
+                        "| C | – | – | – | not measured",
+                        "| D | On | 7 | 1 | win");
         assertThat(ResultTable.format(results))
                 .endsWith("|  | CPU µs/record | 4 (4–4) | 2 (2–2): **loss** 2.00× | 8 (8–8): **win** 0.50× |");
     }
@@ -222,7 +222,7 @@ class ReportTest {
     @Test
     void aMissingHeadlineFailsTheReportAndNamesItsCommand() throws IOException {
         Path results = Files.writeString(directory.resolve("results.jsonl"), produce("synced", 1, ""));
-        Path page = Files.writeString(directory.resolve("page.md"), "| A | | | | <!-- produce-300p value --> |");
+        Path page = Files.writeString(directory.resolve("page.md"), "| A | | | | | <!-- produce-300p value --> |");
         ReportCommand report = CommandLine.populateCommand(new ReportCommand(), results.toString(), "--update=" + page);
 
         assertThatThrownBy(report::call).hasMessageContaining("bench.sh table produce-300p");
@@ -245,7 +245,7 @@ class ReportTest {
     void updateRewritesTheTableAndTheMarkedMediansOnly() throws IOException {
         var results = read(produce("synced", 150, "--duration=4"), produce("kafka", 100, "--duration=4"));
         String page = """
-                | Produce | Own | 1 | 2 | 3 | 4 <!-- produce-300p value --> |
+                | Produce | Own | 0 | 1 | 2 | 3 | 4 <!-- produce-300p value --> |
                 | Other | Own | 1 | 2 | 3 |
 
                 | Workload | Metric |
@@ -257,8 +257,9 @@ class ReportTest {
                 """;
 
         assertThat(Pages.update(page, results))
-                .startsWith("| Produce | Own | 150 | 100 | **win** 1.50× | tie 1.00× <!-- produce-300p value --> |\n"
-                        + "| Other | Own | 1 | 2 | 3 |")
+                .startsWith(
+                        "| Produce | Own | On | 150 | 100 | **win** 1.50× | tie 1.00× <!-- produce-300p value --> |\n"
+                                + "| Other | Own | 1 | 2 | 3 |")
                 .contains("| MB/s | 150 (150–150) | 100 (100–100): **win** 1.50× |", "`--rounds=1 --duration=4`")
                 .doesNotContain("stale", "long ago")
                 .endsWith("The end.\n");
@@ -299,8 +300,8 @@ class ReportTest {
         assertThat(ResultTable.format(results))
                 .anyMatch(line -> line.endsWith("| 30 (30–30): **win** 2.00× | 20 (20–20): **win** 3.00× |"))
                 .contains("|  | `batch.size` | – | 131072 | 1000000 |");
-        assertThat(Pages.update("| A | | | | <!-- produce-300p value kafka-fsync --> |", results))
-                .startsWith("| A | 60 | 20 | **win** 3.00× |");
+        assertThat(Pages.update("| A | | | | | <!-- produce-300p value kafka-fsync --> |", results))
+                .startsWith("| A | On | 60 | 20 | **win** 3.00× |");
     }
 
     @Test
