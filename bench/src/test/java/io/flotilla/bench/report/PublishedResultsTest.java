@@ -64,7 +64,7 @@ class PublishedResultsTest {
                 .filteredOn(measured -> measured.workload().matches(".*(read|consume).*"))
                 .isNotEmpty()
                 .allSatisfy(measured -> {
-                    assertThat(verdict(measured, "kafka", Measurement.VALUE)).isNotEqualTo(Verdict.WIN);
+                    assertThat(verdict(measured, "kafka", Measurement.VALUE)).isIn(Verdict.LOSS, Verdict.INCONCLUSIVE);
                     assertThat(verdict(
                                     measured,
                                     "kafka",
