@@ -118,7 +118,18 @@ public enum ErrorCode {
     KEY_AUTHORIZATION_FAILED(10004, PERMISSION_DENIED, false),
     LEASE_NOT_FOUND(10005, NOT_FOUND, false),
     REVISION_COMPACTED(10006, OUT_OF_RANGE, false),
-    STORE_FULL(10007, RESOURCE_EXHAUSTED, false);
+    STORE_FULL(10007, RESOURCE_EXHAUSTED, false),
+    /** Flotilla's own, like the other errors of the schema registry. */
+    SUBJECT_NOT_FOUND(10008, NOT_FOUND, false),
+    SCHEMA_VERSION_NOT_FOUND(10009, NOT_FOUND, false),
+    SCHEMA_NOT_FOUND(10010, NOT_FOUND, false),
+    INVALID_SCHEMA(10011, INVALID_ARGUMENT, false),
+    INCOMPATIBLE_SCHEMA(10012, FAILED_PRECONDITION, false),
+    /** The subject's mode, or an id or version that is taken, forbids the change. */
+    SCHEMA_CHANGE_NOT_PERMITTED(10013, FAILED_PRECONDITION, false),
+    SCHEMA_REFERENCED(10014, FAILED_PRECONDITION, false),
+    SCHEMA_SOFT_DELETED(10015, NOT_FOUND, false),
+    SCHEMA_NOT_SOFT_DELETED(10016, FAILED_PRECONDITION, false);
 
     private static final Map<Integer, ErrorCode> BY_NUMBER = new TreeMap<>();
 

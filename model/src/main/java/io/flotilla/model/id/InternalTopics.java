@@ -7,6 +7,7 @@ public final class InternalTopics {
     public static final String KV = "__flotilla_kv";
 
     public static final String REMOTE = "__flotilla_remote";
+    public static final String SCHEMAS = "__flotilla_schemas";
 
     private InternalTopics() {}
 }

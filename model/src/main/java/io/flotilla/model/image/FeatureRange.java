@@ -185,6 +185,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: replicas being added do not count when a new min.insync.replicas would clear the ELR. */
     public static final int ELR_DURING_REASSIGNMENT = 17;
 
+    /** From this level on: the schema registry's topic, schema validation, and mirrors that copy a registry. */
+    public static final int SCHEMAS = 17;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

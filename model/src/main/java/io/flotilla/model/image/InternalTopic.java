@@ -80,8 +80,17 @@ public record InternalTopic(
             /* superUsersOnly= */ true,
             new Terms("manifest", "remote storage", "broker with remote storage", "tiered records"));
 
+    public static final InternalTopic SCHEMAS = new InternalTopic(
+            InternalTopics.SCHEMAS,
+            FeatureRange.SCHEMAS,
+            /* partitionsMax= */ 1,
+            LOSSLESS.plus("min.insync.replicas", "2"),
+            Map.of(),
+            /* superUsersOnly= */ true,
+            new Terms("schema", "the schema registry", "client of the schema registry", "schemas"));
+
     /** In the order of their feature levels. */
-    public static final List<InternalTopic> ALL = List.of(OFFSETS, TRANSACTION_STATE, KV, REMOTE);
+    public static final List<InternalTopic> ALL = List.of(OFFSETS, TRANSACTION_STATE, KV, REMOTE, SCHEMAS);
 
     /**
      * The words for log and error messages.
