@@ -17,6 +17,7 @@
     <module>proto</module>
     <module>model</module>
     <module>testing/test-support</module>
+    <module>schema</module>
     <module>metadata-quorum</module>
     <module>broker</module>
     <module>client</module>
@@ -108,6 +109,10 @@
     <prometheus.version>1.10.0</prometheus.version>
     <!-- JSON for the command line's machine-readable output, and for health checks. -->
     <jackson.version>2.22.4</jackson.version>
+    <!-- The formats of the schema registry. Wire parses .proto text; version 3 of the validator needs Jackson 3. -->
+    <avro.version>1.12.2</avro.version>
+    <wire.version>7.2.2</wire.version>
+    <json.schema.validator.version>2.0.8</json.schema.validator.version>
     <!-- Null-safety annotations that NullAway checks. -->
     <jspecify.version>1.0.1</jspecify.version>
     <!-- Tests: runner, assertions, architecture rules. -->
@@ -115,8 +120,6 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
-    <!-- Validates HTTP responses against the OpenAPI file; 3.x needs Jackson 3. -->
-    <json.schema.validator.version>2.0.8</json.schema.validator.version>
     <!-- The fuzzer. Only scripts/fuzz.sh runs it, so no module depends on it. -->
     <jazzer.version>0.30.0</jazzer.version>
     <!-- The codecs of Kafka's wire protocol, and the system that the benchmarks compare with. -->
@@ -149,6 +152,7 @@
     <dependencies>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-proto</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-model</artifactId><version>${project.version}</version></dependency>
+      <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-schema</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-metadata-quorum</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-broker</artifactId><version>${project.version}</version></dependency>
       <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-client</artifactId><version>${project.version}</version></dependency>
@@ -216,7 +220,27 @@
       <dependency><groupId>org.assertj</groupId><artifactId>assertj-core</artifactId><version>${assertj.version}</version></dependency>
       <dependency><groupId>org.awaitility</groupId><artifactId>awaitility</artifactId><version>${awaitility.version}</version></dependency>
       <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><version>${archunit.version}</version></dependency>
-      <dependency><groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><version>${json.schema.validator.version}</version></dependency>
+      <dependency>
+        <groupId>org.apache.avro</groupId><artifactId>avro</artifactId><version>${avro.version}</version>
+        <exclusions>
+          <exclusion><groupId>org.apache.commons</groupId><artifactId>commons-compress</artifactId></exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.squareup.wire</groupId><artifactId>wire-schema-jvm</artifactId><version>${wire.version}</version>
+        <exclusions>
+          <exclusion><groupId>com.google.guava</groupId><artifactId>guava</artifactId></exclusion>
+          <exclusion><groupId>com.palantir.javapoet</groupId><artifactId>*</artifactId></exclusion>
+          <exclusion><groupId>com.squareup</groupId><artifactId>*</artifactId></exclusion>
+          <exclusion><groupId>org.jetbrains</groupId><artifactId>annotations</artifactId></exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.networknt</groupId><artifactId>json-schema-validator</artifactId><version>${json.schema.validator.version}</version>
+        <exclusions>
+          <exclusion><groupId>com.fasterxml.jackson.dataformat</groupId><artifactId>jackson-dataformat-yaml</artifactId></exclusion>
+        </exclusions>
+      </dependency>
       <dependency><groupId>com.h2database</groupId><artifactId>h2</artifactId><version>${h2.version}</version></dependency>
       <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-clients</artifactId><version>${kafka.version}</version></dependency>
       <dependency><groupId>org.testcontainers</groupId><artifactId>testcontainers</artifactId><version>${testcontainers.version}</version></dependency>

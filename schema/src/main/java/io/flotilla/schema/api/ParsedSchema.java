@@ -1,0 +1,51 @@
+package io.flotilla.schema.api;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+
+/**
+ * A valid schema with its references resolved. Immutable and thread-safe. For any input, a method throws nothing but
+ * {@link SchemaException}, and its time and memory are bounded by {@link SchemaLimits}.
+ */
+public interface ParsedSchema {
+    SchemaFormat format();
+
+    /** The direct references, which have this schema's format. */
+    List<Reference> references();
+
+    /** The text to store and to serve. Parsing it with the same references gives the same canonical form. */
+    String text();
+
+    /** The text for clients that ask for {@code format=serialized}. Only Protobuf has another one. */
+    default String serialized() {
+        return text();
+    }
+
+    /** Equal for all spellings of a schema. Ids are derived from it, so it must never change between releases. */
+    byte[] canonicalForm();
+
+    /** An upper estimate of the heap that this object keeps, without its references, in bytes. */
+    long heapBytes();
+
+    /**
+     * Why this schema cannot read all data of the writer's; empty if it can.
+     *
+     * @param writer has this schema's format
+     */
+    List<Incompatibility> checkReads(ParsedSchema writer);
+
+    /**
+     * Converts plain JSON to what follows the schema id in a record. For Protobuf, that starts with the message indexes.
+     *
+     * @param messageName which message of a Protobuf schema, by its full or its unambiguous simple name; empty for the
+     *     first, and for the other formats
+     */
+    byte[] encode(String json, String messageName);
+
+    /**
+     * The reverse of {@link #encode}: returns JSON on one line, as valid UTF-8. The buffer's position does not change.
+     *
+     * @param bytesMax fails as soon as the JSON would be longer
+     */
+    byte[] decode(ByteBuffer payload, int bytesMax);
+}
