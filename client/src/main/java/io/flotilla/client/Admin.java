@@ -134,6 +134,11 @@ public final class Admin implements AutoCloseable {
         return new HealthAdmin(calls);
     }
 
+    /** Returns the client for the schema registry. */
+    public SchemaAdmin schemas() {
+        return new SchemaAdmin(calls);
+    }
+
     /** Returns the client for ACLs, users and quotas. */
     public SecurityAdmin security() {
         return security;
