@@ -1,15 +1,107 @@
 package io.flotilla.schema.avro;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
 import io.flotilla.schema.api.Reference;
-import io.flotilla.schema.api.SchemaException;
+import io.flotilla.schema.api.SchemaFormat;
+import io.flotilla.schema.text.CanonicalJson;
+import io.flotilla.schema.text.JsonReader;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.apache.avro.Schema;
 
-/** Parses a schema of this format. */
-public final class AvroSchema {
-    private AvroSchema() {}
+/** A parsed Avro schema. Immutable and thread-safe. */
+public final class AvroSchema implements ParsedSchema {
+    private static final Pattern BARE_NAME = Pattern.compile("[A-Za-z_][\\w.]*+");
 
+    private final List<Reference> references;
+    private final String text;
+    private final byte[] canonicalForm;
+    private final Schema root;
+
+    /** The named types that this schema defines, by full name. */
+    private final Map<String, Schema> types;
+
+    private final long heapBytes;
+
+    private AvroSchema(String source, List<Reference> references) {
+        JsonNode tree = JsonReader.readSchema(source);
+        AvroParser parser = new AvroParser(importedTypes(references));
+        AvroParser.Parsed parsed = parser.parse(tree);
+        this.references = List.copyOf(references);
+        this.text = JsonReader.minify(source);
+        this.canonicalForm = CanonicalJson.bytes(parsed.canonical());
+        this.root = parsed.schema();
+        this.types = parser.definedTypes();
+        this.heapBytes = 1_024 + 4L * text.length() + canonicalForm.length + parser.heapBytes();
+    }
+
+    /** Also accepts a type's name without quotes, such as {@code string}. */
     public static ParsedSchema parse(String text, List<Reference> references) {
-        throw new SchemaException("this format is not available");
+        String name = text.strip();
+        return new AvroSchema(BARE_NAME.matcher(name).matches() ? '"' + name + '"' : text, references);
+    }
+
+    /** Of two types with one name, the nearer reference's counts. */
+    private static Map<String, Schema> importedTypes(List<Reference> references) {
+        Map<String, Schema> imported = new HashMap<>();
+        Set<ParsedSchema> seen = new HashSet<>();
+        Queue<Reference> queue = new ArrayDeque<>(references);
+        while (!queue.isEmpty()) {
+            AvroSchema schema = (AvroSchema) queue.remove().schema();
+            if (seen.add(schema)) {
+                schema.types.forEach(imported::putIfAbsent);
+                queue.addAll(schema.references);
+            }
+        }
+        return imported;
+    }
+
+    @Override
+    public SchemaFormat format() {
+        return SchemaFormat.AVRO;
+    }
+
+    @Override
+    public List<Reference> references() {
+        return references;
+    }
+
+    @Override
+    public String text() {
+        return text;
+    }
+
+    @Override
+    public byte[] canonicalForm() {
+        return canonicalForm.clone();
+    }
+
+    @Override
+    public long heapBytes() {
+        return heapBytes;
+    }
+
+    @Override
+    public List<Incompatibility> checkReads(ParsedSchema writer) {
+        return AvroCompatibility.check(root, ((AvroSchema) writer).root);
+    }
+
+    @Override
+    public byte[] encode(String json, String messageName) {
+        return AvroEncoder.encode(root, JsonReader.readValue(json));
+    }
+
+    @Override
+    public byte[] decode(ByteBuffer payload, int bytesMax) {
+        return AvroDecoder.decode(root, payload, bytesMax);
     }
 }

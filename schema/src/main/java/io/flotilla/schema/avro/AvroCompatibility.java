@@ -1,0 +1,192 @@
+package io.flotilla.schema.avro;
+
+import io.flotilla.schema.api.Incompatibility;
+import io.flotilla.schema.api.SchemaLimits;
+import io.flotilla.schema.text.JsonReader;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.avro.Schema;
+import org.apache.avro.SchemaCompatibility;
+
+/**
+ * Applies Avro's rules of schema resolution to one reader and writer. {@link SchemaCompatibility} decides on names,
+ * aliases and promotions. The walk is ours: the library repeats a shared type's errors for each path to it, which takes
+ * exponential memory, and does not say which field inside a union differs.
+ */
+final class AvroCompatibility {
+    private static final int STEPS_MAX = 2_000_000;
+    private static final int PAIRS_MAX = 100_000;
+    private static final int DEPTH_MAX = 5 * SchemaLimits.DEPTH_MAX;
+    private static final Map<List<Schema.Type>, Boolean> PROMOTIONS = promotions();
+
+    /** The problems of pairs of records, by reader and writer. A pair in progress has none, which ends recursion. */
+    private final Map<Schema, Map<Schema, List<Incompatibility>>> records = new IdentityHashMap<>();
+
+    private long steps;
+    private int pairs;
+
+    private AvroCompatibility() {}
+
+    static List<Incompatibility> check(Schema reader, Schema writer) {
+        String root = Mismatch.rootName(reader);
+        AvroCompatibility comparison = new AvroCompatibility();
+        List<Incompatibility> found = new ArrayList<>();
+        add(found, root, comparison.compare(reader, writer, 0));
+        if (comparison.exhausted()) {
+            return List.of(new Incompatibility(
+                    root,
+                    "the schemas are too large or too deep to compare",
+                    "simplify their unions, or set the compatibility to NONE"));
+        }
+        return found;
+    }
+
+    private static Map<List<Schema.Type>, Boolean> promotions() {
+        Map<List<Schema.Type>, Boolean> promotions = new HashMap<>();
+        for (Schema reader : AvroParser.PRIMITIVES.values()) {
+            for (Schema writer : AvroParser.PRIMITIVES.values()) {
+                var result = SchemaCompatibility.checkReaderWriterCompatibility(reader, writer)
+                        .getResult();
+                promotions.put(
+                        List.of(reader.getType(), writer.getType()),
+                        result.getIncompatibilities().isEmpty());
+            }
+        }
+        return Map.copyOf(promotions);
+    }
+
+    private boolean exhausted() {
+        return steps > STEPS_MAX || pairs > PAIRS_MAX;
+    }
+
+    /** The paths of the result are relative to these types. */
+    private List<Incompatibility> compare(Schema reader, Schema writer, int depth) {
+        steps += depth > DEPTH_MAX ? STEPS_MAX : 1;
+        if (exhausted()) {
+            return List.of();
+        } else if (writer.isUnion()) {
+            List<Incompatibility> found = new ArrayList<>();
+            for (Schema branch : writer.getTypes()) {
+                add(found, "", compare(reader, branch, depth + 1));
+            }
+            return found;
+        } else if (reader.isUnion()) {
+            return anyBranch(reader, writer, depth + 1);
+        } else if (!resolves(reader, writer)) {
+            boolean renamed = reader.getType() == writer.getType();
+            return problem(
+                    "the reader's " + Mismatch.describe(reader) + " cannot read the writer's "
+                            + Mismatch.describe(writer),
+                    renamed
+                            ? "keep the name, or add '" + JsonReader.abbreviate(writer.getFullName())
+                                    + "' to the reader's aliases"
+                            : "keep the type, give the reader a union of both, or add a new field with a default");
+        }
+        return switch (reader.getType()) {
+            case ARRAY ->
+                add(new ArrayList<>(), "[]", compare(reader.getElementType(), writer.getElementType(), depth + 1));
+            case MAP -> add(new ArrayList<>(), ".*", compare(reader.getValueType(), writer.getValueType(), depth + 1));
+            case RECORD -> record(reader, writer, depth + 1);
+            case ENUM -> symbols(reader, writer);
+            case FIXED ->
+                reader.getFixedSize() == writer.getFixedSize()
+                        ? List.of()
+                        : problem(
+                                "the reader's size is " + reader.getFixedSize() + ", and the writer's is "
+                                        + writer.getFixedSize(),
+                                "keep the size, or add a new field with a default");
+            default -> List.of();
+        };
+    }
+
+    private static boolean resolves(Schema reader, Schema writer) {
+        if (reader.getType() == writer.getType()) {
+            return SchemaCompatibility.schemaNameEquals(reader, writer);
+        }
+        return PROMOTIONS.getOrDefault(List.of(reader.getType(), writer.getType()), false);
+    }
+
+    private List<Incompatibility> anyBranch(Schema union, Schema writer, int depth) {
+        Integer namesake = union.getIndexNamed(writer.getFullName());
+        List<Incompatibility> found =
+                namesake == null ? null : compare(union.getTypes().get(namesake), writer, depth);
+        for (int i = 0; i < union.getTypes().size() && (found == null || !found.isEmpty()) && !exhausted(); i++) {
+            steps++;
+            Schema branch = union.getTypes().get(i);
+            if ((namesake == null || namesake != i) && resolves(branch, writer)) {
+                List<Incompatibility> problems = compare(branch, writer, depth);
+                found = found == null || problems.isEmpty() ? problems : found;
+            }
+        }
+        return found != null
+                ? found
+                : problem(
+                        "the reader's union " + Mismatch.describe(union) + " lacks the writer's "
+                                + Mismatch.describe(writer),
+                        "add that type to the reader's union");
+    }
+
+    private List<Incompatibility> record(Schema reader, Schema writer, int depth) {
+        var byWriter = records.computeIfAbsent(reader, key -> new IdentityHashMap<>(2));
+        List<Incompatibility> known = byWriter.putIfAbsent(writer, List.of());
+        if (known != null) {
+            return known;
+        }
+        List<Incompatibility> found = new ArrayList<>();
+        for (Schema.Field field : reader.getFields()) {
+            steps += 1 + field.aliases().size();
+            add(found, "." + JsonReader.abbreviate(field.name()), field((AvroField) field, writer, depth));
+        }
+        pairs += 1 + 2 * found.size();
+        byWriter.put(writer, found);
+        return found;
+    }
+
+    private List<Incompatibility> field(AvroField field, Schema writer, int depth) {
+        // The library throws in this case, with a message that prints the whole schema.
+        long matches = field.aliases().stream()
+                .filter(alias -> writer.getField(alias) != null)
+                .count();
+        if (matches + (writer.getField(field.name()) == null ? 0 : 1) > 1) {
+            return problem("the reader's field matches several of the writer's", "remove one of its aliases");
+        }
+        Schema.Field written = SchemaCompatibility.lookupWriterField(writer, field);
+        if (written != null) {
+            return compare(field.schema(), written.schema(), depth);
+        }
+        return field.defaultJson != null
+                ? List.of()
+                : problem(
+                        "the reader's field has no default, and the writer lacks the field",
+                        "give the field a default, or an alias if it was renamed");
+    }
+
+    private List<Incompatibility> symbols(Schema reader, Schema writer) {
+        steps += writer.getEnumSymbols().size();
+        List<String> missing = writer.getEnumSymbols().stream()
+                .filter(symbol -> !reader.hasEnumSymbol(symbol))
+                .limit(5)
+                .map(JsonReader::abbreviate)
+                .toList();
+        return missing.isEmpty() || reader.getEnumDefault() != null
+                ? List.of()
+                : problem(
+                        "the reader's enum lacks symbols of the writer's, such as " + missing,
+                        "keep the symbols, or give the reader's enum a default");
+    }
+
+    private static List<Incompatibility> problem(String problem, String remedy) {
+        return List.of(new Incompatibility("", problem, remedy));
+    }
+
+    private static List<Incompatibility> add(List<Incompatibility> found, String prefix, List<Incompatibility> more) {
+        for (int i = 0; i < more.size() && found.size() < SchemaLimits.INCOMPATIBILITIES_MAX; i++) {
+            Incompatibility one = more.get(i);
+            found.add(new Incompatibility(Mismatch.shortenPath(prefix + one.path()), one.problem(), one.remedy()));
+        }
+        return found;
+    }
+}
