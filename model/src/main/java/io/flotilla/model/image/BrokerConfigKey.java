@@ -151,7 +151,9 @@ public enum BrokerConfigKey {
     TRANSACTION_MAX_TIMEOUT_MS("transaction.max.timeout.ms", 3_600_000, 1, Integer.MAX_VALUE),
     TRANSACTIONAL_ID_EXPIRATION_MS("transactional.id.expiration.ms", 604_800_000, 1, Integer.MAX_VALUE),
     KV_MAX_BYTES("kv.max.bytes", 32 << 20, 1 << 16, 1 << 30),
-    KV_REPLICATION_FACTOR("kv.replication.factor", 0, 0, Short.MAX_VALUE);
+    KV_REPLICATION_FACTOR("kv.replication.factor", 0, 0, Short.MAX_VALUE),
+    SCHEMAS_MAX_BYTES("schemas.max.bytes", 32 << 20, 1 << 16, 1 << 30),
+    SCHEMAS_REPLICATION_FACTOR("schemas.replication.factor", 0, 0, Short.MAX_VALUE);
 
     /** The values of {@link #AUTHORIZER_CLASS_NAME} that enforce ACLs. */
     public static final String AUTHORIZER = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";

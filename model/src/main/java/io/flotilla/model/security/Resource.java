@@ -24,6 +24,12 @@ public record Resource(Type type, String name) {
         return new Resource(Type.TOPIC, name);
     }
 
+    /** A subject of the schema registry is authorized as the topic of its name, less "-key" or "-value". */
+    public static Resource subject(String name) {
+        boolean suffixed = name.endsWith("-key") || name.endsWith("-value");
+        return topic(suffixed ? name.substring(0, name.lastIndexOf('-')) : name);
+    }
+
     public static Resource transactionalId(String id) {
         return new Resource(Type.TRANSACTIONAL_ID, id);
     }

@@ -1,6 +1,7 @@
 package io.flotilla.server.broker;
 
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
+import io.flotilla.broker.coordinator.schema.SchemaCoordinatorService;
 import io.flotilla.broker.membership.clock.BrokerClock;
 import io.flotilla.broker.membership.controller.GrpcControllerForwarder;
 import io.flotilla.broker.membership.controller.GrpcFeatureCheck;
@@ -16,12 +17,19 @@ import io.flotilla.broker.peer.GrpcRelay;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.broker.replication.verification.ScrubVerifier;
+import io.flotilla.broker.request.api.InternalTopicCreator;
 import io.flotilla.broker.request.api.RevisionWaiter;
+import io.flotilla.broker.request.api.data.ControllerRevision;
+import io.flotilla.broker.request.api.schema.SchemaStoreClient;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.InternalTopic;
+import io.flotilla.proto.internal.v1.SchemaStoreRequest;
+import io.flotilla.proto.internal.v1.SchemaStoreServiceGrpc;
 import io.flotilla.server.config.EffectiveConfig;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.StaticConfigs;
@@ -66,6 +74,8 @@ public final class BrokerContext {
     final AppliedMetadata applied;
     final RevisionWaiter revisions;
     final CoordinatorHost coordinators;
+    final SchemaCoordinatorService schemaCoordinator;
+    final SchemaStoreClient schemaStore;
 
     /** Replaced before the broker starts, if it has an object store. Otherwise tiered leaders delete nothing. */
     volatile Consumer<TieredLeader> tiering;
@@ -103,6 +113,22 @@ public final class BrokerContext {
         this.applied = new AppliedMetadata(ports.metadataLoop(), List.of(), statics.forBroker());
         this.revisions = new RevisionWaiter(applied, ports.metadataLoop(), clock);
         this.coordinators = new CoordinatorHost(this);
+        var schemas = coordinators.register(
+                InternalTopic.SCHEMAS,
+                () -> new InternalTopicCreator.Settings(1, settings().schemas().replicationFactor()),
+                hosted -> new SchemaCoordinatorService(
+                        hosted, () -> settings().schemas().bytesMax(), security.authorizer()::subjectsOf));
+        this.schemaCoordinator = schemas.coordinator;
+        var controllerRevision = new ControllerRevision(forwarder, clock);
+        this.schemaStore = new SchemaStoreClient(
+                schemas.serve(
+                        SchemaStoreServiceGrpc.getSchemaStoreMethod(),
+                        SchemaStoreRequest::getClusterId,
+                        SchemaCoordinatorService::handle),
+                () -> controllerRevision
+                        .get()
+                        .thenCompose(revision ->
+                                revisions.await(revision, CallContext.internal(InternalTopic.SCHEMAS.clientId()))));
     }
 
     /** @param own the services that calls to this broker reach, in process */

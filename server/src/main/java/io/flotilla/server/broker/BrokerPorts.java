@@ -55,6 +55,7 @@ import java.util.stream.IntStream;
  * @param fetched holds the batches of Read and Consume streams; separate, because a stalled client pins its slabs
  * @param mirrorLoop runs the fetchers of mirrors
  * @param mirrorTasks runs the steps of mirror requests and of copying metadata, each at once; those of a check block
+ * @param schemaWorkers parse and compare schemas, and convert large records
  * @param requestInterceptor wraps the sender of follower requests, to observe them
  * @param eventInterceptor wraps the listener of partition events, to observe them
  * @param remote empty without {@code remote.storage.uri}
@@ -80,6 +81,7 @@ public record BrokerPorts(
         ControlLoop mirrorLoop,
         Executor mirrorConverters,
         Executor mirrorTasks,
+        Executor schemaWorkers,
         UnaryOperator<ReplicaRequestSender> requestInterceptor,
         UnaryOperator<PartitionListener> eventInterceptor,
         Optional<RemotePorts> remote) {
@@ -125,6 +127,7 @@ public record BrokerPorts(
                 new ScheduledControlLoop(threads.single("mirror-fetcher")),
                 threads.onDemand("mirror-converter", sizes.decompressors()),
                 threads.pool("mirror-admin"),
+                threads.onDemand("schema-worker", Math.max(2, sizes.decompressors())),
                 UnaryOperator.identity(),
                 UnaryOperator.identity(),
                 config.remote()

@@ -43,6 +43,7 @@ import io.flotilla.server.metrics.KvMetrics;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.MirrorMetrics;
 import io.flotilla.server.metrics.ReplicaMetrics;
+import io.flotilla.server.metrics.SchemaMetrics;
 import io.flotilla.server.network.ClientNetwork;
 import io.flotilla.server.network.GrpcHealth;
 import io.flotilla.server.network.GrpcReflection;
@@ -372,6 +373,7 @@ public final class BrokerRole implements AutoCloseable {
                 broker.transactions.metrics(),
                 broker.services.shares.metrics(),
                 new KvMetrics(broker.kv),
+                new SchemaMetrics(base.schemaCoordinator),
                 remoteMetrics(),
                 mirrorMetrics(),
                 new GroupLagMetrics(broker.groups.lags(), broker.groups.shareLags()));

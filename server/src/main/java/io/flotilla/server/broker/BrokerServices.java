@@ -48,7 +48,9 @@ import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.gateway.rpc.GrpcTransports;
 import io.flotilla.gateway.rpc.KvServices;
 import io.flotilla.gateway.rpc.QueuesService;
+import io.flotilla.gateway.rpc.SchemaService;
 import io.flotilla.gateway.rpc.StreamService;
+import io.flotilla.gateway.schema.SchemaApi;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
@@ -85,6 +87,7 @@ final class BrokerServices {
     final QueueApi queues;
     final QueueAdminApi queueAdmin;
     final KvApi kv;
+    final SchemaApi schemas;
     final List<ServerServiceDefinition> client;
     final List<ServerServiceDefinition> internal;
 
@@ -127,6 +130,8 @@ final class BrokerServices {
         this.topics = new TopicResolver(
                 base.applied::image, lookups.controllerRevision(), base.revisions::await, base.security.authorizer());
         GatewayContext gateway = gateway(base, self, gatewayPath, engine, coordinator);
+        this.schemas =
+                SchemaApi.create(gateway, base.schemaStore, base.security.authorizer(), base.ports.schemaWorkers());
         this.publish = new PublishApi(gateway);
         this.transact = new TransactApi(gateway, transactions);
         this.consume = new ConsumeApi(gateway);
@@ -253,6 +258,7 @@ final class BrokerServices {
                 MetadataService.definition(metadata, CLIENT, base.clock),
                 GroupsService.definition(groups, CLIENT, base.clock),
                 KvServices.forClients(kv, consume, CLIENT, base.clock),
+                SchemaService.definition(schemas, CLIENT, base.clock),
                 QueuesService.definition(queueAdmin, CLIENT, base.clock),
                 ShareServices.forClients(shares.admin, CLIENT, base.clock),
                 TransactionServices.forClients(transactions, transactionAdmin, CLIENT, base.clock));

@@ -21,7 +21,8 @@ public final class EffectiveConfig {
      * The parts of {@link NodeConfig} that have cluster keys. An image that changes no cluster setting yields the same
      * instance.
      */
-    public record Values(Groups groups, Transactions transactions, KvConfig kv, KafkaConfig kafka) {}
+    public record Values(
+            Groups groups, Transactions transactions, KvConfig kv, SchemasConfig schemas, KafkaConfig kafka) {}
 
     private record Cached(BrokerConfigsImage configs, Map<String, String> cluster, Values values) {}
 
@@ -75,6 +76,7 @@ public final class EffectiveConfig {
                 Groups.of(properties),
                 Transactions.of(properties),
                 KvConfig.of(properties).fitting(config.kv()),
+                SchemasConfig.of(properties),
                 KafkaConfig.of(properties));
     }
 }

@@ -661,6 +661,14 @@ public enum ServerKey {
     KV_REPLICATION_FACTOR(
             BrokerConfigKey.KV_REPLICATION_FACTOR,
             "replicas of __flotilla_kv, at its creation; 0 means 3, or as many as there are brokers until there are 3"),
+    SCHEMAS_MAX_BYTES(
+            BrokerConfigKey.SCHEMAS_MAX_BYTES,
+            "size of the schema registry, whose coordinator needs up to twice as much heap; registrations that would"
+                    + " exceed it fail; if unset, at most 1/8 of the heap"),
+    SCHEMAS_REPLICATION_FACTOR(
+            BrokerConfigKey.SCHEMAS_REPLICATION_FACTOR,
+            "replicas of __flotilla_schemas, at its creation; 0 means 3, or as many as there are brokers until there"
+                    + " are 3"),
     REMOTE_STORAGE_URI(
             "remote.storage.uri",
             "",

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
@@ -154,6 +155,12 @@ public final class Authorizer implements KvAuthorizer {
 
     public boolean mayDescribeTopic(CallContext caller, String topic) {
         return allows(caller, AclOperation.DESCRIBE, Resource.topic(topic));
+    }
+
+    /** Which subjects of the schema registry the caller may describe. Throws if this broker has no ACLs yet. */
+    public Predicate<String> subjectsOf(CallContext caller) {
+        requireReady(caller.principal());
+        return subject -> allows(caller, AclOperation.DESCRIBE, Resource.subject(subject));
     }
 
     private boolean decide(AclsImage acls, CallContext caller, AclOperation operation, Resource resource) {

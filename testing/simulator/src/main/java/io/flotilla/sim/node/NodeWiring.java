@@ -304,6 +304,7 @@ public final class NodeWiring {
                 /* mirrorLoop= */ gateway,
                 /* mirrorConverters= */ task -> process.at(node.delays().syncNanos(), task),
                 /* mirrorTasks= */ task -> process.at(node.delays().threadNanos(), task),
+                /* schemaWorkers= */ task -> process.at(node.delays().threadNanos(), task),
                 sender -> new ObservedRequestSender(sender, this::onFollowerRequest),
                 listener -> new ObservedPartitionListener(listener, this::dropped),
                 env.bucket().map(bucket -> bucket.portsOf(process)));

@@ -1,0 +1,143 @@
+package io.flotilla.broker.coordinator.schema;
+
+import io.flotilla.broker.coordinator.runtime.Coordinator;
+import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
+import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
+import io.flotilla.broker.coordinator.runtime.CoordinatorShard;
+import io.flotilla.broker.coordinator.runtime.CoordinatorStateMachine;
+import io.flotilla.broker.coordinator.schema.core.SchemaCore;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
+import io.flotilla.broker.storage.directory.SpaceUse;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.coordinator.CoordinatorRecord;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.internal.v1.SchemaStoreRequest;
+import io.flotilla.proto.internal.v1.SchemaStoreResponse;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+
+/** Serves the schema registry's state while this broker leads its partition. Thread-safe; never blocks. */
+public final class SchemaCoordinatorService implements Coordinator {
+    private final CoordinatorRuntime<StateMachine> runtime;
+    private final Function<CallContext, Predicate<String>> visibleSubjects;
+
+    /** @param visibleSubjects which subjects a caller may describe; may throw a FlotillaException */
+    public SchemaCoordinatorService(
+            CoordinatorRuntime.Ports ports,
+            LongSupplier bytesMax,
+            Function<CallContext, Predicate<String>> visibleSubjects) {
+        this.visibleSubjects = visibleSubjects;
+        this.runtime = new CoordinatorRuntime<>(
+                ports,
+                () -> new StateMachine(bytesMax),
+                change -> !change.before().mirrors().equals(change.after().mirrors()));
+    }
+
+    @Override
+    public CoordinatorRuntime<?> runtime() {
+        return runtime;
+    }
+
+    /** Empty unless this broker has loaded the registry. */
+    public CompletableFuture<List<SchemaCore.Usage>> usage() {
+        return runtime.inspect(state -> List.of(state.core.usage()));
+    }
+
+    /** Fails with a FlotillaException. */
+    public CompletableFuture<SchemaStoreResponse> handle(SchemaStoreRequest request) {
+        var call = new Call(request);
+        runtime.withPartition(0, call::submit, call::onFailure);
+        return call.response;
+    }
+
+    private final class Call implements ResultCallback<SchemaStoreResponse> {
+        final CompletableFuture<SchemaStoreResponse> response = new CompletableFuture<>();
+
+        private final SchemaStoreRequest request;
+
+        Call(SchemaStoreRequest request) {
+            this.request = request;
+        }
+
+        void submit(CoordinatorShard<StateMachine> shard) {
+            Optional<FlotillaError> full = SchemaCore.isChange(request)
+                    ? shard.checkSpace(request.hasAdd() ? SpaceUse.KV_PUT : SpaceUse.KV_CHANGE)
+                    : Optional.empty();
+            full.ifPresentOrElse(this::onFailure, () -> shard.submit(state -> run(state.core), this));
+        }
+
+        private CoordinatorResult<SchemaStoreResponse> run(SchemaCore core) {
+            try {
+                Predicate<String> visible = request.getPrincipal().isEmpty()
+                        ? subject -> true
+                        : visibleSubjects.apply(
+                                new CallContext(request.getPrincipal(), "", request.getHost(), "", Long.MAX_VALUE, ""));
+                SchemaStoreResponse result = core.handle(request, visible);
+                return CoordinatorResult.of(core.takeRecords(), result);
+            } catch (FlotillaException e) {
+                return CoordinatorResult.rejected(e.error());
+            }
+        }
+
+        @Override
+        public void onResult(SchemaStoreResponse result) {
+            response.complete(result);
+        }
+
+        @Override
+        public void onFailure(FlotillaError error) {
+            response.completeExceptionally(error.exception());
+        }
+    }
+
+    private static final class StateMachine implements CoordinatorStateMachine {
+        final SchemaCore core;
+
+        private Set<String> mirrors = Set.of();
+
+        StateMachine(LongSupplier bytesMax) {
+            this.core = new SchemaCore(bytesMax, name -> mirrors.contains(name));
+        }
+
+        @Override
+        public void replay(long offset, CoordinatorRecord record) {
+            core.replay(record);
+        }
+
+        @Override
+        public CoordinatorResult<?> onLoaded(MetadataImage image) {
+            return onMetadata(image);
+        }
+
+        @Override
+        public CoordinatorResult<?> onMetadata(MetadataImage image) {
+            mirrors = image.mirrors().keySet();
+            return CoordinatorResult.of(List.of(), image);
+        }
+
+        @Override
+        public long nextDeadlineNanos() {
+            return Long.MAX_VALUE;
+        }
+
+        @Override
+        public CoordinatorResult<?> tick() {
+            return CoordinatorResult.of(List.of(), this);
+        }
+
+        @Override
+        public void onUnloaded(FlotillaError reason) {}
+
+        @Override
+        public int keyCount() {
+            return core.usage().subjects();
+        }
+    }
+}

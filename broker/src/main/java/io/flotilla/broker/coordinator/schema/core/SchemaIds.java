@@ -1,0 +1,61 @@
+package io.flotilla.broker.coordinator.schema.core;
+
+import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaException;
+import io.flotilla.proto.internal.v1.StoredSchema;
+import java.nio.ByteBuffer;
+import java.util.UUID;
+
+/** Chooses the id and GUID of a schema. Clusters agree on them, so the derivation must never change. */
+final class SchemaIds {
+    /** Leaves room below for the counters of other registries, and above for those that continue from these ids. */
+    private static final int MIN = 1 << 24;
+
+    private static final int END = 1 << 30;
+
+    private SchemaIds() {}
+
+    /** The id that the hash maps to or, if other schemas have taken it, the next one. */
+    static int derive(SchemaState state, ByteString hash) {
+        int id = MIN + (int) Long.remainderUnsigned(hash.asReadOnlyByteBuffer().getLong(), END - MIN);
+        while (hasOtherSchema(state, id, hash)) {
+            id = id + 1 == END ? MIN : id + 1;
+        }
+        return id;
+    }
+
+    /**
+     * The schema as it is stored under the id. Throws if another schema has or had the id or the GUID.
+     *
+     * @param givenGuid empty unless it is imported
+     */
+    static StoredSchema assign(SchemaState state, StoredSchema schema, int id, String givenGuid) {
+        ByteBuffer hash = schema.getHash().asReadOnlyByteBuffer();
+        StoredSchema old = state.schemas.get(id);
+        String guid = old != null
+                ? old.getGuid()
+                : givenGuid.isEmpty() ? new UUID(hash.getLong(), hash.getLong()).toString() : givenGuid;
+        if (hasOtherSchema(state, id, schema.getHash())) {
+            throw taken("id " + id + " belongs to another schema, and records may carry it");
+        } else if (!givenGuid.isEmpty() && !givenGuid.equals(guid)) {
+            throw taken("id " + id + " has the GUID " + guid + ", not " + givenGuid);
+        } else if (state.idsOf(guid).stream().anyMatch(other -> hasOtherSchema(state, other, schema.getHash()))) {
+            throw taken("GUID " + guid + " belongs to another schema, and records may carry it");
+        }
+        return schema.toBuilder().setId(id).setGuid(guid).build();
+    }
+
+    private static boolean hasOtherSchema(SchemaState state, int id, ByteString hash) {
+        StoredSchema stored = state.schemas.get(id);
+        return stored != null && !stored.getHash().equals(hash);
+    }
+
+    private static FlotillaException taken(String reason) {
+        return reject(
+                ErrorCode.SCHEMA_CHANGE_NOT_PERMITTED,
+                reason + "; import into another cluster, or register the schema without it");
+    }
+}

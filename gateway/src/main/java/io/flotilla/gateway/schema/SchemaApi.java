@@ -1,0 +1,389 @@
+package io.flotilla.gateway.schema;
+
+import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Message;
+import io.flotilla.broker.coordinator.schema.core.Subjects;
+import io.flotilla.broker.loop.memory.MemoryPool;
+import io.flotilla.broker.request.api.schema.SchemaStoreClient;
+import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.schema.SchemaChecker.Candidate;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.ErrorText;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.proto.internal.v1.AddVersion;
+import io.flotilla.proto.internal.v1.FoundSubject;
+import io.flotilla.proto.internal.v1.ReadSubject;
+import io.flotilla.proto.internal.v1.RemoveVersions;
+import io.flotilla.proto.internal.v1.SchemaStoreRequest;
+import io.flotilla.proto.internal.v1.SchemaStoreResponse;
+import io.flotilla.proto.internal.v1.StoredSchema;
+import io.flotilla.proto.v1.CheckCompatibilityRequest;
+import io.flotilla.proto.v1.CheckCompatibilityResponse;
+import io.flotilla.proto.v1.Compatibility;
+import io.flotilla.proto.v1.ConfigureSubjectRequest;
+import io.flotilla.proto.v1.ConfigureSubjectResponse;
+import io.flotilla.proto.v1.DeleteSchemasRequest;
+import io.flotilla.proto.v1.DeleteSchemasResponse;
+import io.flotilla.proto.v1.DescribeSubjectRequest;
+import io.flotilla.proto.v1.DescribeSubjectResponse;
+import io.flotilla.proto.v1.GetSchemaRequest;
+import io.flotilla.proto.v1.GetSchemaResponse;
+import io.flotilla.proto.v1.GetSchemaVersionRequest;
+import io.flotilla.proto.v1.GetSchemaVersionResponse;
+import io.flotilla.proto.v1.ListSubjectsRequest;
+import io.flotilla.proto.v1.ListSubjectsResponse;
+import io.flotilla.proto.v1.LookUpSchemaRequest;
+import io.flotilla.proto.v1.LookUpSchemaResponse;
+import io.flotilla.proto.v1.RegisterSchemaRequest;
+import io.flotilla.proto.v1.RegisterSchemaResponse;
+import io.flotilla.proto.v1.SchemaImport;
+import io.flotilla.proto.v1.SchemaType;
+import io.flotilla.proto.v1.SchemaVersion;
+import io.flotilla.proto.v1.Subject;
+import io.flotilla.proto.v1.SubjectMode;
+import io.flotilla.schema.api.SchemaLimits;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+
+/**
+ * The schema registry through any broker. Requests are retried while its coordinator fails over. An invalid request may
+ * throw a FlotillaException, and futures fail with one. Thread-safe; never blocks.
+ */
+public final class SchemaApi {
+    /** A heap estimate for a response with one schema, or with a page of subjects. */
+    private static final int RESPONSE_BYTES = 3 * SchemaLimits.TEXT_BYTES_MAX;
+
+    /** A response up to this size never waits for memory. */
+    private static final int SMALL_RESPONSE_BYTES = 8 << 10;
+
+    private final RegistryCalls calls;
+    private final SchemaResolver resolver;
+    private final SchemaChecker checker;
+    private final MemoryPool responses;
+    private final String mirror;
+
+    private SchemaApi(
+            RegistryCalls calls, SchemaResolver resolver, SchemaChecker checker, MemoryPool responses, String mirror) {
+        this.calls = calls;
+        this.resolver = resolver;
+        this.checker = checker;
+        this.responses = responses;
+        this.mirror = mirror;
+    }
+
+    /** @param workers parse and compare schemas */
+    public static SchemaApi create(
+            GatewayContext context, SchemaStoreClient store, Authorizer authorizer, Executor workers) {
+        var calls = new RegistryCalls(context, store, authorizer, workers);
+        var resolver = new SchemaResolver(calls);
+        return new SchemaApi(calls, resolver, new SchemaChecker(calls, resolver), calls.pool(8), "");
+    }
+
+    /** The same registry for a mirror, whose changes ignore the mode and make their subjects read-only for others. */
+    public SchemaApi asMirror(String name) {
+        return new SchemaApi(calls, resolver, checker, responses, name);
+    }
+
+    public SchemaResolver resolver() {
+        return resolver;
+    }
+
+    public CompletableFuture<RegisterSchemaResponse> register(RegisterSchemaRequest request, CallContext caller) {
+        String name = request.getSubject();
+        require(caller, request.getImported().getForce() ? AclOperation.ALTER_CONFIGS : AclOperation.WRITE, name);
+        SchemaChecker.checkSize(request.getSchema());
+        var template = AddVersion.newBuilder().setSubject(name);
+        if (request.hasImported()) {
+            template.setImported(checked(request.getImported()));
+        }
+        return calls.run(
+                request,
+                caller,
+                call -> checker.with(request.getSchema(), request.hasImported(), call, candidate -> {
+                    AddVersion.Builder add = template.clone().setSchema(candidate.stored());
+                    return (request.hasImported() ? add(add) : addIfCompatible(add, candidate, call))
+                            .thenApply(response -> fitting(response.toBuilder()
+                                    .setVersion(response.getVersion().toBuilder()
+                                            .setSchema(candidate.stored().getSchema()))
+                                    .build()));
+                }));
+    }
+
+    private CompletableFuture<RegisterSchemaResponse> addIfCompatible(
+            AddVersion.Builder add, Candidate candidate, CallContext caller) {
+        return read(add.getSubject(), candidate.stored().getHash()).thenCompose(found -> {
+            if (found.hasMatch() && !found.getMatch().getDeleted()) {
+                return CompletableFuture.completedFuture(RegisterSchemaResponse.newBuilder()
+                        .setVersion(found.getMatch())
+                        .build());
+            }
+            Subject subject = found.getDescription().getSubject();
+            Compatibility level = found.getDescription().getEffective().getCompatibility();
+            return checker.compare(candidate.parsed(), SchemaChecker.toCompare(subject, level), level, caller)
+                    .thenCompose(conflicts -> {
+                        if (!conflicts.isEmpty()) {
+                            throw reject(
+                                    ErrorCode.INCOMPATIBLE_SCHEMA,
+                                    ErrorText.abbreviate("Schema being registered is incompatible with an earlier"
+                                            + " schema for subject '"
+                                            + subject.getName() + "' ("
+                                            + level.name().substring("COMPATIBILITY_".length()) + "): "
+                                            + String.join(" | ", conflicts)));
+                        }
+                        return add(add.setCheckedLevel(level).addAllCheckedVersions(subject.getVersionsList()));
+                    });
+        });
+    }
+
+    private CompletableFuture<RegisterSchemaResponse> add(AddVersion.Builder add) {
+        return calls.send(change().setAdd(add)).thenApply(SchemaStoreResponse::getAdd);
+    }
+
+    public CompletableFuture<LookUpSchemaResponse> lookUp(LookUpSchemaRequest request, CallContext caller) {
+        require(caller, AclOperation.DESCRIBE, request.getSubject());
+        SchemaChecker.checkSize(request.getSchema());
+        return calls.run(
+                request,
+                caller,
+                call -> checker.with(
+                                request.getSchema(),
+                                /* includeDeleted= */ true,
+                                call,
+                                candidate -> read(
+                                        request.getSubject(), candidate.stored().getHash()))
+                        .thenCompose(found -> {
+                            Subjects.versions(found.getDescription().getSubject(), request.getIncludeDeleted());
+                            if (!found.hasMatch() || (found.getMatch().getDeleted() && !request.getIncludeDeleted())) {
+                                throw reject(
+                                        ErrorCode.SCHEMA_NOT_FOUND,
+                                        "Schema not found in subject '" + request.getSubject()
+                                                + "'; register it first");
+                            }
+                            return withSchema(found.getMatch(), request.getSerialized(), call);
+                        })
+                        .thenApply(version -> LookUpSchemaResponse.newBuilder()
+                                .setVersion(version)
+                                .build()));
+    }
+
+    public CompletableFuture<GetSchemaResponse> get(GetSchemaRequest request, CallContext caller) {
+        var key = GetSchemaRequest.newBuilder()
+                .setSerialized(request.getSerialized())
+                .setId(request.getId());
+        if (request.hasGuid()) {
+            key.setGuid(guid(request.getGuid()));
+        }
+        return calls.run(request, caller, call -> fetch(key.build(), call));
+    }
+
+    public CompletableFuture<GetSchemaVersionResponse> getVersion(GetSchemaVersionRequest request, CallContext caller) {
+        Subjects.checkName(request.getSubject());
+        return calls.run(
+                request,
+                caller,
+                call -> calls.send(SchemaStoreRequest.newBuilder().setVersion(request), call)
+                        .thenApply(SchemaStoreResponse::getVersion)
+                        .thenCompose(found -> withSchema(found.getVersion(), request.getSerialized(), call)
+                                .thenApply(version ->
+                                        found.toBuilder().setVersion(version).build())));
+    }
+
+    private CompletableFuture<SchemaVersion> withSchema(SchemaVersion version, boolean serialized, CallContext caller) {
+        return fetch(
+                        GetSchemaRequest.newBuilder()
+                                .setId(version.getId())
+                                .setSerialized(serialized)
+                                .build(),
+                        caller)
+                .thenApply(found ->
+                        version.toBuilder().setSchema(found.getSchema()).build());
+    }
+
+    private CompletableFuture<GetSchemaResponse> fetch(GetSchemaRequest request, CallContext caller) {
+        return calls.leased(
+                responses,
+                RESPONSE_BYTES,
+                caller,
+                () -> calls.send(SchemaStoreRequest.newBuilder().setGet(request), caller)
+                        .thenCompose(found -> {
+                            StoredSchema stored = found.getGet().getSchema();
+                            var response = GetSchemaResponse.newBuilder()
+                                    .setId(stored.getId())
+                                    .setGuid(stored.getGuid())
+                                    .setSchema(stored.getSchema())
+                                    .addAllVersions(found.getGet().getVersionsList());
+                            return request.getSerialized()
+                                            && stored.getSchema().getType() == SchemaType.SCHEMA_TYPE_PROTOBUF
+                                    ? resolver.load(stored.getId(), caller)
+                                            .thenApplyAsync(
+                                                    schema -> response.setSchema(stored.getSchema().toBuilder()
+                                                            .setText(schema.parsed()
+                                                                    .serialized())),
+                                                    calls.workers)
+                                    : CompletableFuture.completedFuture(response);
+                        })
+                        .thenApply(response -> fitting(response.build())));
+    }
+
+    public CompletableFuture<ListSubjectsResponse> list(ListSubjectsRequest request, CallContext caller) {
+        return calls.run(
+                request,
+                caller,
+                call -> calls.leased(
+                        responses,
+                        RESPONSE_BYTES,
+                        call,
+                        () -> calls.send(SchemaStoreRequest.newBuilder().setList(request), call)
+                                .thenApply(response -> fitting(response.getList()))));
+    }
+
+    public CompletableFuture<DescribeSubjectResponse> describe(DescribeSubjectRequest request, CallContext caller) {
+        if (!request.getSubject().isEmpty()) {
+            require(caller, AclOperation.DESCRIBE, request.getSubject());
+        }
+        return calls.run(
+                request,
+                caller,
+                call -> read(request.getSubject(), ByteString.EMPTY)
+                        .thenApply(found -> fitting(found.getDescription())));
+    }
+
+    public CompletableFuture<CheckCompatibilityResponse> check(CheckCompatibilityRequest request, CallContext caller) {
+        require(caller, AclOperation.DESCRIBE, request.getSubject());
+        SchemaChecker.checkSize(request.getSchema());
+        return calls.run(
+                request,
+                caller,
+                call -> checker.with(
+                        request.getSchema(),
+                        /* includeDeleted= */ false,
+                        call,
+                        candidate -> read(
+                                        request.getSubject(), candidate.stored().getHash())
+                                .thenCompose(found -> {
+                                    Subject subject = found.getDescription().getSubject();
+                                    Compatibility level = found.getDescription()
+                                            .getEffective()
+                                            .getCompatibility();
+                                    List<SchemaVersion> versions = request.getVersion() != 0
+                                            ? List.of(Subjects.version(
+                                                    subject, request.getVersion(), /* includeDeleted= */ false))
+                                            : found.hasMatch()
+                                                            && !found.getMatch().getDeleted()
+                                                    ? List.of()
+                                                    : SchemaChecker.toCompare(subject, level);
+                                    return checker.compare(candidate.parsed(), versions, level, call);
+                                })
+                                .thenApply(conflicts -> CheckCompatibilityResponse.newBuilder()
+                                        .addAllIncompatibilities(conflicts)
+                                        .build())));
+    }
+
+    /** Chooses the versions once, so that a retry deletes no others. */
+    public CompletableFuture<DeleteSchemasResponse> delete(DeleteSchemasRequest request, CallContext caller) {
+        require(caller, AclOperation.ALTER_CONFIGS, request.getSubject());
+        return calls.run(request, caller, call -> read(request.getSubject(), ByteString.EMPTY))
+                .thenCompose(found -> {
+                    RemoveVersions remove = RemoveVersions.newBuilder()
+                            .setSubject(request.getSubject())
+                            .addAllVersions(toDelete(found.getDescription().getSubject(), request))
+                            .setPermanent(request.getPermanent())
+                            .setWithSettings(!request.hasVersion())
+                            .build();
+                    return calls.run(remove, caller, call -> calls.send(change().setDelete(remove)));
+                })
+                .thenApply(SchemaStoreResponse::getDelete);
+    }
+
+    private static List<SchemaVersion> toDelete(Subject subject, DeleteSchemasRequest request) {
+        if (request.hasVersion() && request.getVersion() == 0) {
+            throw reject(ErrorCode.INVALID_REQUEST, "version 0 must be at least 1, or -1 for the latest");
+        }
+        List<SchemaVersion> named = request.hasVersion()
+                ? List.of(Subjects.version(
+                        subject, request.getVersion(), request.getPermanent() || request.getVersion() > 0))
+                : Subjects.versions(subject, /* includeDeleted= */ true);
+        List<SchemaVersion> live =
+                named.stream().filter(version -> !version.getDeleted()).toList();
+        String what = "Subject '" + subject.getName() + "'"
+                + (request.hasVersion() ? " Version " + named.get(0).getVersion() : "");
+        if (request.getPermanent() && !live.isEmpty()) {
+            throw reject(
+                    ErrorCode.SCHEMA_NOT_SOFT_DELETED,
+                    what + " was not deleted first; soft-delete it before you delete it permanently");
+        } else if (!request.getPermanent() && live.isEmpty()) {
+            throw reject(ErrorCode.SCHEMA_SOFT_DELETED, what + " was soft deleted; delete it permanently to remove it");
+        }
+        return request.getPermanent() ? named : live;
+    }
+
+    public CompletableFuture<ConfigureSubjectResponse> configure(ConfigureSubjectRequest request, CallContext caller) {
+        if (request.getSubject().isEmpty()) {
+            calls.authorizer.require(caller, AclOperation.ALTER_CONFIGS, Resource.CLUSTER);
+        } else {
+            require(caller, AclOperation.ALTER_CONFIGS, request.getSubject());
+        }
+        if (request.getCompatibility() == Compatibility.UNRECOGNIZED || request.getMode() == SubjectMode.UNRECOGNIZED) {
+            throw reject(
+                    ErrorCode.INVALID_REQUEST,
+                    "compatibility " + request.getCompatibilityValue() + " or mode " + request.getModeValue()
+                            + " is unknown");
+        }
+        return calls.run(request, caller, call -> calls.send(change().setConfigure(request)))
+                .thenApply(SchemaStoreResponse::getConfigure);
+    }
+
+    private CompletableFuture<FoundSubject> read(String subject, ByteString hash) {
+        return calls.send(SchemaStoreRequest.newBuilder()
+                        .setRead(ReadSubject.newBuilder().setSubject(subject).setHash(hash)))
+                .thenApply(SchemaStoreResponse::getRead);
+    }
+
+    private SchemaStoreRequest.Builder change() {
+        return SchemaStoreRequest.newBuilder().setMirror(mirror);
+    }
+
+    private void require(CallContext caller, AclOperation operation, String subject) {
+        Subjects.checkName(subject);
+        calls.authorizer.require(caller, operation, Resource.subject(subject));
+    }
+
+    /** Fails the attempt while clients that do not read have filled the memory budget. */
+    private <T extends Message> T fitting(T response) {
+        int bytes = response.getSerializedSize();
+        if (bytes > SMALL_RESPONSE_BYTES && !calls.context.budget().makeRoom(bytes)) {
+            throw FlotillaError.unknown(
+                            ErrorCode.OVERLOADED,
+                            "the broker has no memory for a response of " + bytes + " bytes; retry later")
+                    .exception();
+        }
+        return response;
+    }
+
+    private static SchemaImport checked(SchemaImport imported) {
+        if (imported.getId() < 1 || imported.getVersion() < 0) {
+            throw reject(
+                    ErrorCode.INVALID_REQUEST,
+                    "an imported id and version must be at least 1, not " + imported.getId() + " and "
+                            + imported.getVersion());
+        }
+        return imported.getGuid().isEmpty()
+                ? imported
+                : imported.toBuilder().setGuid(guid(imported.getGuid())).build();
+    }
+
+    private static String guid(String text) {
+        if (!text.matches("\\p{XDigit}{8}(-\\p{XDigit}{4}){3}-\\p{XDigit}{12}")) {
+            throw reject(ErrorCode.INVALID_REQUEST, "GUID '" + ErrorText.abbreviate(text, 80) + "' is not a UUID");
+        }
+        return text.toLowerCase(Locale.ROOT);
+    }
+}

@@ -1,0 +1,163 @@
+package io.flotilla.gateway.schema;
+
+import io.flotilla.broker.coordinator.schema.core.Subjects;
+import io.flotilla.broker.loop.memory.MemoryPool;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.id.SchemaKey;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.proto.internal.v1.SchemaStoreRequest;
+import io.flotilla.proto.internal.v1.StoredSchema;
+import io.flotilla.proto.v1.GetSchemaRequest;
+import io.flotilla.proto.v1.GetSchemaVersionRequest;
+import io.flotilla.schema.api.SchemaException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds registered schemas, and keeps the recently used ones parsed. An id never gets another schema, so an entry is
+ * never stale. Futures fail with a FlotillaException. Thread-safe; never blocks.
+ */
+public final class SchemaResolver {
+    private static final int PERMITS_MAX = 16;
+
+    /** A heap estimate per entry, besides its schema. */
+    private static final int ENTRY_BYTES = 2 << 10;
+
+    private final RegistryCalls calls;
+    private final long cacheBytesMax;
+
+    /** Admits one load at a time. That bounds their memory, and many streams that miss one schema parse it once. */
+    private final MemoryPool loads = new MemoryPool(1, bytes -> {});
+
+    /** In the order of use. Guarded by this object's lock, like its entries and their size. */
+    private final Map<SchemaKey, Entry> cache = new LinkedHashMap<>(16, 0.75f, true);
+
+    private long cacheBytes;
+
+    /** @param permits subjects whose DESCRIBE permits reading the schema; the latest few that a caller needed */
+    private record Entry(ResolvedSchema schema, long bytes, Deque<String> permits) {}
+
+    SchemaResolver(RegistryCalls calls) {
+        this.calls = calls;
+        this.cacheBytesMax = calls.context.budget().limitBytes() / 4;
+    }
+
+    /** Completes at once if the schema is cached. Fails with SCHEMA_NOT_FOUND, or if the caller may not read it. */
+    public CompletableFuture<ResolvedSchema> resolve(SchemaKey key, CallContext caller) {
+        ResolvedSchema cached = cached(key, caller);
+        return cached != null
+                ? CompletableFuture.completedFuture(cached)
+                : calls.retry(caller, call -> load(key, call));
+    }
+
+    /** Asks the coordinator each time, so that a version applies as soon as it is registered. */
+    public CompletableFuture<ResolvedSchema> latest(String subject, CallContext caller) {
+        var request = GetSchemaVersionRequest.newBuilder().setSubject(subject);
+        return calls.retry(
+                caller,
+                call -> calls.send(SchemaStoreRequest.newBuilder().setVersion(request), call)
+                        .thenCompose(
+                                found -> load(found.getVersion().getVersion().getId(), call)));
+    }
+
+    /** One attempt, for an id that the caller is known to be allowed to read. */
+    CompletableFuture<ResolvedSchema> load(int id, CallContext caller) {
+        return load(SchemaKey.of(id), asBroker(caller));
+    }
+
+    private CompletableFuture<ResolvedSchema> load(SchemaKey key, CallContext caller) {
+        ResolvedSchema cached = cached(key, caller);
+        return cached != null
+                ? CompletableFuture.completedFuture(cached)
+                : calls.leased(loads, 1, caller, () -> fetch(key, caller, new TreeMap<>()));
+    }
+
+    /** @param fetched the references of this load so far, which a small cache may already have dropped */
+    private CompletableFuture<ResolvedSchema> fetch(
+            SchemaKey key, CallContext caller, Map<Integer, ResolvedSchema> fetched) {
+        ResolvedSchema cached = cached(key, caller);
+        if (cached != null) {
+            return CompletableFuture.completedFuture(cached);
+        }
+        var request = GetSchemaRequest.newBuilder();
+        if (key.guid() == null) {
+            request.setId(key.id());
+        } else {
+            request.setGuid(key.toString());
+        }
+        return calls.send(SchemaStoreRequest.newBuilder().setGet(request), caller)
+                .thenCompose(response -> {
+                    StoredSchema stored = response.getGet().getSchema();
+                    return RegistryCalls.inOrder(
+                                    stored.getReferenceIdsList(),
+                                    id -> fetched.containsKey(id)
+                                            ? CompletableFuture.completedFuture(id)
+                                            : fetch(SchemaKey.of(id), asBroker(caller), fetched)
+                                                    .thenAccept(used -> fetched.put(id, used)))
+                            .thenApplyAsync(
+                                    done -> {
+                                        ResolvedSchema known = cached(key, asBroker(caller));
+                                        return put(
+                                                key,
+                                                known != null ? known : parse(stored, fetched),
+                                                response.getGet().getPermittedBy());
+                                    },
+                                    calls.workers);
+                });
+    }
+
+    private static ResolvedSchema parse(StoredSchema stored, Map<Integer, ResolvedSchema> fetched) {
+        try {
+            List<ResolvedSchema> references = stored.getReferenceIdsList().stream()
+                    .map(id -> Objects.requireNonNull(fetched.get(id)))
+                    .toList();
+            return ResolvedSchema.parse(stored.getId(), stored.getSchema(), references);
+        } catch (SchemaException e) {
+            throw Subjects.reject(
+                    ErrorCode.INVALID_SCHEMA, "cannot parse schema " + stored.getId() + ": " + e.getMessage());
+        }
+    }
+
+    private synchronized @Nullable ResolvedSchema cached(SchemaKey key, CallContext caller) {
+        Entry entry = cache.get(key);
+        boolean permitted = entry != null
+                && (calls.authorizer.isUnrestricted(caller.principal())
+                        || entry.permits.stream()
+                                .anyMatch(subject -> calls.authorizer.allows(
+                                        caller, AclOperation.DESCRIBE, Resource.subject(subject))));
+        return entry != null && permitted ? entry.schema : null;
+    }
+
+    /** Keeps the newest entry even if it exceeds the limit alone. */
+    private synchronized ResolvedSchema put(SchemaKey key, ResolvedSchema schema, String permit) {
+        Entry entry = cache.get(key);
+        if (entry == null) {
+            entry = new Entry(schema, ENTRY_BYTES + schema.heapBytes(), new ArrayDeque<>());
+            cache.put(key, entry);
+            cacheBytes += entry.bytes;
+        }
+        entry.permits.addFirst(permit);
+        if (entry.permits.size() > PERMITS_MAX) {
+            entry.permits.removeLast();
+        }
+        for (Iterator<Entry> oldest = cache.values().iterator(); cacheBytes > cacheBytesMax && cache.size() > 1; ) {
+            cacheBytes -= oldest.next().bytes;
+            oldest.remove();
+        }
+        return schema;
+    }
+
+    private static CallContext asBroker(CallContext caller) {
+        return CallContext.internal("schema-resolver").until(caller.deadlineNanos());
+    }
+}
