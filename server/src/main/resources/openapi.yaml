@@ -8,6 +8,11 @@ info:
 servers:
   - url: http://127.0.0.1:9095
 security: [{}, {password: []}, {token: []}]
+tags:
+  - name: registry
+    description: >-
+      The schema registry, with Confluent's paths and errors. These routes ignore unknown query parameters and request fields.
+      They respond with application/vnd.schemaregistry.v1+json, unless Accept has application/json and not that type.
 paths:
   /v1/topics/{topic}/records:
     parameters:
@@ -752,12 +757,385 @@ paths:
           description: This document.
           content: {application/yaml: {schema: {type: object}}}
         default: {$ref: "#/components/responses/Failure"}
+  /subjects:
+    get:
+      operationId: listSubjects
+      tags: [registry]
+      summary: List the subjects
+      parameters:
+        - $ref: "#/components/parameters/subjectPrefix"
+        - $ref: "#/components/parameters/deleted"
+        - $ref: "#/components/parameters/deletedOnly"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+      responses:
+        "200":
+          description: Their names, in order.
+          content: {application/json: {schema: {type: array, items: {type: string}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /subjects/{subject}:
+    parameters: [{$ref: "#/components/parameters/subject"}]
+    post:
+      operationId: lookUpSchema
+      tags: [registry]
+      summary: Find the version that has a schema
+      parameters: [{$ref: "#/components/parameters/deleted"}, {$ref: "#/components/parameters/format"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}}
+      responses:
+        "200":
+          description: The version.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+    delete:
+      operationId: deleteSubject
+      tags: [registry]
+      summary: Delete all versions of a subject
+      parameters: [{$ref: "#/components/parameters/permanent"}]
+      responses:
+        "200":
+          description: The deleted versions.
+          content: {application/json: {schema: {type: array, items: {type: integer}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /subjects/{subject}/versions:
+    parameters: [{$ref: "#/components/parameters/subject"}]
+    get:
+      operationId: listSchemaVersions
+      tags: [registry]
+      summary: List a subject's versions
+      parameters:
+        - $ref: "#/components/parameters/deleted"
+        - $ref: "#/components/parameters/deletedOnly"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+      responses:
+        "200":
+          description: In ascending order.
+          content: {application/json: {schema: {type: array, items: {type: integer}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+    post:
+      operationId: registerSchema
+      tags: [registry]
+      summary: Register a schema, or import it with id and version
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}}
+      responses:
+        "200":
+          description: Its id, version and guid.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /subjects/{subject}/versions/{version}:
+    parameters: [{$ref: "#/components/parameters/subject"}, {$ref: "#/components/parameters/version"}]
+    get:
+      operationId: getSchemaVersion
+      tags: [registry]
+      summary: Read a version
+      parameters: [{$ref: "#/components/parameters/deleted"}, {$ref: "#/components/parameters/format"}]
+      responses:
+        "200":
+          description: The version.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+    delete:
+      operationId: deleteSchemaVersion
+      tags: [registry]
+      summary: Delete a version
+      parameters: [{$ref: "#/components/parameters/permanent"}]
+      responses:
+        "200":
+          description: Its number.
+          content: {application/json: {schema: {type: integer}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /subjects/{subject}/versions/{version}/schema:
+    parameters: [{$ref: "#/components/parameters/subject"}, {$ref: "#/components/parameters/version"}]
+    get:
+      operationId: getSchemaVersionText
+      tags: [registry]
+      summary: Read the text of a version's schema
+      parameters: [{$ref: "#/components/parameters/deleted"}, {$ref: "#/components/parameters/format"}]
+      responses:
+        "200":
+          description: The text, unquoted.
+          content: {application/json: {schema: {}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /subjects/{subject}/versions/{version}/referencedby:
+    parameters: [{$ref: "#/components/parameters/subject"}, {$ref: "#/components/parameters/version"}]
+    get:
+      operationId: listSchemaReferrers
+      tags: [registry]
+      summary: List the schemas that reference a version
+      parameters:
+        - $ref: "#/components/parameters/deleted"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+      responses:
+        "200":
+          description: Their ids.
+          content: {application/json: {schema: {type: array, items: {type: integer}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /schemas:
+    get:
+      operationId: listSchemas
+      tags: [registry]
+      summary: List the versions of all subjects, with their schemas
+      parameters:
+        - $ref: "#/components/parameters/subjectPrefix"
+        - $ref: "#/components/parameters/deleted"
+        - $ref: "#/components/parameters/latestOnly"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+      responses:
+        "200":
+          description: By subject and version.
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/RegistrySchema"}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /schemas/types:
+    get:
+      operationId: listSchemaTypes
+      tags: [registry]
+      summary: List the formats
+      responses:
+        "200":
+          description: AVRO, JSON and PROTOBUF.
+          content: {application/json: {schema: {type: array, items: {type: string}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /schemas/ids/{id}:
+    parameters: [{$ref: "#/components/parameters/schemaId"}]
+    get:
+      operationId: getSchema
+      tags: [registry]
+      summary: Read a schema by its id
+      parameters: [{$ref: "#/components/parameters/context"}, {$ref: "#/components/parameters/format"}]
+      responses:
+        "200":
+          description: The schema.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /schemas/ids/{id}/schema:
+    parameters: [{$ref: "#/components/parameters/schemaId"}]
+    get:
+      operationId: getSchemaText
+      tags: [registry]
+      summary: Read the text of a schema
+      parameters: [{$ref: "#/components/parameters/context"}, {$ref: "#/components/parameters/format"}]
+      responses:
+        "200":
+          description: The text, unquoted.
+          content: {application/json: {schema: {}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /schemas/ids/{id}/subjects:
+    parameters: [{$ref: "#/components/parameters/schemaId"}]
+    get:
+      operationId: listSubjectsOfSchema
+      tags: [registry]
+      summary: List the subjects that have a schema
+      parameters:
+        - $ref: "#/components/parameters/context"
+        - $ref: "#/components/parameters/deleted"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+      responses:
+        "200":
+          description: Those of its first 1,000 versions.
+          content: {application/json: {schema: {type: array, items: {type: string}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /schemas/ids/{id}/versions:
+    parameters: [{$ref: "#/components/parameters/schemaId"}]
+    get:
+      operationId: listVersionsOfSchema
+      tags: [registry]
+      summary: List the versions that have a schema
+      parameters:
+        - $ref: "#/components/parameters/context"
+        - $ref: "#/components/parameters/deleted"
+        - $ref: "#/components/parameters/offset"
+        - $ref: "#/components/parameters/limit"
+      responses:
+        "200":
+          description: The first 1,000, each as subject and version.
+          content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/RegistrySchema"}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /schemas/guids/{guid}:
+    parameters: [{$ref: "#/components/parameters/guid"}]
+    get:
+      operationId: getSchemaByGuid
+      tags: [registry]
+      summary: Read a schema by its GUID
+      parameters: [{$ref: "#/components/parameters/format"}]
+      responses:
+        "200":
+          description: The schema.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /compatibility/subjects/{subject}/versions:
+    parameters: [{$ref: "#/components/parameters/subject"}]
+    post:
+      operationId: checkSchema
+      tags: [registry]
+      summary: Compare a schema with a subject, as a registration does
+      parameters: [{$ref: "#/components/parameters/verbose"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}}
+      responses:
+        "200":
+          description: The result.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryCheck"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /compatibility/subjects/{subject}/versions/{version}:
+    parameters: [{$ref: "#/components/parameters/subject"}, {$ref: "#/components/parameters/version"}]
+    post:
+      operationId: checkSchemaAgainstVersion
+      tags: [registry]
+      summary: Compare a schema with one version
+      parameters: [{$ref: "#/components/parameters/verbose"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}}
+      responses:
+        "200":
+          description: The result.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryCheck"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /config:
+    get:
+      operationId: getDefaultCompatibility
+      tags: [registry]
+      summary: Read the default compatibility level
+      responses:
+        "200":
+          description: The setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryCompatibility"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+    put:
+      operationId: setDefaultCompatibility
+      tags: [registry]
+      summary: Set the default compatibility level
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegistryCompatibility"}}}}
+      responses:
+        "200":
+          description: The new setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryCompatibility"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+    delete:
+      operationId: deleteDefaultCompatibility
+      tags: [registry]
+      summary: Remove the default compatibility level
+      responses:
+        "200":
+          description: The previous setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryCompatibility"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /config/{subject}:
+    parameters: [{$ref: "#/components/parameters/subject"}]
+    get:
+      operationId: getSubjectCompatibility
+      tags: [registry]
+      summary: Read a subject's compatibility level
+      parameters: [{$ref: "#/components/parameters/defaultToGlobal"}]
+      responses:
+        "200":
+          description: The setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryCompatibility"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+    put:
+      operationId: setSubjectCompatibility
+      tags: [registry]
+      summary: Set a subject's compatibility level
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegistryCompatibility"}}}}
+      responses:
+        "200":
+          description: The new setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryCompatibility"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+    delete:
+      operationId: deleteSubjectCompatibility
+      tags: [registry]
+      summary: Remove a subject's compatibility level
+      responses:
+        "200":
+          description: The previous setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryCompatibility"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /mode:
+    get:
+      operationId: getDefaultMode
+      tags: [registry]
+      summary: Read the default mode
+      responses:
+        "200":
+          description: The setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryMode"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+    put:
+      operationId: setDefaultMode
+      tags: [registry]
+      summary: Set the default mode
+      parameters: [{$ref: "#/components/parameters/force"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegistryMode"}}}}
+      responses:
+        "200":
+          description: The new setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryMode"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /mode/{subject}:
+    parameters: [{$ref: "#/components/parameters/subject"}]
+    get:
+      operationId: getSubjectMode
+      tags: [registry]
+      summary: Read a subject's mode
+      parameters: [{$ref: "#/components/parameters/defaultToGlobal"}]
+      responses:
+        "200":
+          description: The setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryMode"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+    put:
+      operationId: setSubjectMode
+      tags: [registry]
+      summary: Set a subject's mode
+      parameters: [{$ref: "#/components/parameters/force"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegistryMode"}}}}
+      responses:
+        "200":
+          description: The new setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryMode"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+    delete:
+      operationId: deleteSubjectMode
+      tags: [registry]
+      summary: Remove a subject's mode
+      responses:
+        "200":
+          description: The previous setting.
+          content: {application/json: {schema: {$ref: "#/components/schemas/RegistryMode"}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /contexts:
+    get:
+      operationId: listSchemaContexts
+      tags: [registry]
+      summary: List the contexts
+      responses:
+        "200":
+          description: Only the default one, a dot.
+          content: {application/json: {schema: {type: array, items: {type: string}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
 components:
   securitySchemes:
     password: {type: http, scheme: basic}
     token: {type: http, scheme: bearer, bearerFormat: JWT}
   parameters:
     topic: {name: topic, in: path, required: true, schema: {type: string}}
+    subject: {name: subject, in: path, required: true, description: "Write a slash as %2F.", schema: {type: string}}
+    version: {name: version, in: path, required: true, description: "A number, or latest.", schema: {type: string}}
+    schemaId: {name: id, in: path, required: true, schema: {type: integer}}
+    guid: {name: guid, in: path, required: true, schema: {type: string, format: uuid}}
+    subjectPrefix: {name: subjectPrefix, in: query, description: "Only subjects that start with this.", schema: {type: string}}
+    context: {name: subject, in: query, description: "Refused if it names a context, and otherwise ignored.", schema: {type: string}}
+    deleted: {name: deleted, in: query, description: "Includes what is soft-deleted.", schema: {type: boolean, default: false}}
+    deletedOnly: {name: deletedOnly, in: query, description: "Only what is soft-deleted.", schema: {type: boolean, default: false}}
+    latestOnly: {name: latestOnly, in: query, description: "Only each subject's latest version.", schema: {type: boolean, default: false}}
+    offset: {name: offset, in: query, description: "Entries to skip.", schema: {type: integer, minimum: 0}}
+    limit: {name: limit, in: query, description: "Negative means no limit.", schema: {type: integer, default: -1}}
+    format: {name: format, in: query, description: "With serialized, Protobuf is a FileDescriptorProto in Base64.", schema: {type: string}}
+    permanent: {name: permanent, in: query, description: "Removes what is soft-deleted.", schema: {type: boolean, default: false}}
+    verbose: {name: verbose, in: query, description: "Adds the reasons.", schema: {type: boolean, default: false}}
+    defaultToGlobal: {name: defaultToGlobal, in: query, description: "Falls back to the default.", schema: {type: boolean, default: false}}
+    force: {name: force, in: query, description: "Enters mode IMPORT although there are versions.", schema: {type: boolean, default: false}}
     ifRevision:
       name: if_revision
       in: query
@@ -783,7 +1161,53 @@ components:
             required: [error]
             properties:
               error: {$ref: "#/components/schemas/Error"}
+    RegistryFailure:
+      description: >-
+        400 invalid request, 401 not authenticated, 403 denied, 404 not found, 409 incompatible schema, 422 invalid schema or
+        setting, or change not permitted, 429 over a quota, 503 unavailable. Retry 429 and 503.
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [error_code, message]
+            properties:
+              error_code: {type: integer, description: "Confluent's code, such as 40401."}
+              message: {type: string}
   schemas:
+    RegistrySchema:
+      type: object
+      description: A request needs schema. Only an import has id, version, guid and deleted.
+      properties:
+        subject: {type: string}
+        version: {type: integer}
+        id: {type: integer}
+        guid: {type: string, format: uuid}
+        schemaType: {type: string, enum: [AVRO, JSON, PROTOBUF], default: AVRO}
+        schema: {type: string, description: At most 1 MiB.}
+        references:
+          type: array
+          items: {type: object, properties: {name: {type: string}, subject: {type: string}, version: {type: integer}}}
+        deleted: {type: boolean}
+    RegistryCheck:
+      type: object
+      required: [is_compatible]
+      properties:
+        is_compatible: {type: boolean}
+        messages: {type: array, items: {type: string}}
+    RegistryCompatibility:
+      type: object
+      description: PUT takes and returns compatibility. GET and DELETE return compatibilityLevel.
+      properties:
+        compatibility:
+          type: string
+          enum: [NONE, BACKWARD, BACKWARD_TRANSITIVE, FORWARD, FORWARD_TRANSITIVE, FULL, FULL_TRANSITIVE]
+        compatibilityLevel: {type: string}
+        normalize: {type: boolean, description: Has no effect. Schemas are always normalized.}
+    RegistryMode:
+      type: object
+      required: [mode]
+      properties:
+        mode: {type: string, enum: [READWRITE, READONLY, IMPORT]}
     KeyValue:
       type: object
       required: [key, create_revision, mod_revision, lease, lock]

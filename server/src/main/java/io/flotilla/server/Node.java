@@ -236,7 +236,8 @@ final class Node implements AutoCloseable {
                                 pages.all(stopCheck, catchUpCheck),
                                 pageThreads,
                                 healthThreads,
-                                Stream.concat(api.routes().stream(), api.consoleRoutes().stream())
+                                Stream.of(api.routes(), api.registryRoutes(), api.consoleRoutes())
+                                        .flatMap(List::stream)
                                         .toList()),
                         new HttpSecurity(security::secureHttp, security.http()),
                         HttpLimits.of(servesApi ? config.httpApi().connectionsMax() : 0),

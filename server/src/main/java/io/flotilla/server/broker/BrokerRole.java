@@ -352,6 +352,7 @@ public final class BrokerRole implements AutoCloseable {
                 services.transactions,
                 services.transactionAdmin,
                 services.kv,
+                services.schemas,
                 services.metadata,
                 services.groups,
                 services.admin,

@@ -238,6 +238,12 @@ public final class Exchange {
 
     /** Responds with the failure as JSON, or ends a stream with it. */
     public void fail(Throwable failure) {
+        if (RegistryException.appliesTo(uri())) {
+            RegistryException known = RegistryException.of(failure, uri());
+            known.sendTo(this);
+            failStream(FlotillaError.unknown(ErrorCode.UNKNOWN_SERVER_ERROR, String.valueOf(known.getMessage())));
+            return;
+        }
         HttpException known = HttpException.of(failure);
         respond(known.status(), Json.CONTENT_TYPE, known.headers(), Json.error(known.error()));
         failStream(known.error());
@@ -313,6 +319,11 @@ public final class Exchange {
 
     public void endStream() {
         writeStream(this::writeEnd);
+    }
+
+    /** Closes the connection, so that the client sees a started response as incomplete. */
+    public void disconnect() {
+        connection.execute(connection::close);
     }
 
     private void writeStream(Runnable write) {

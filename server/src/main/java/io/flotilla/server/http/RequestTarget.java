@@ -52,6 +52,27 @@ public final class RequestTarget {
         return parameters;
     }
 
+    /**
+     * Returns the known parameters and the variables of a route's path, by name. As JAX-RS does, it ignores other
+     * parameters, takes the first of repeated ones, and reads + in the query as a space.
+     */
+    public Map<String, String> lenientParameters(List<String> known, String routePath) {
+        Map<String, String> parameters = new HashMap<>();
+        String[] expected = routePath.split("/", -1);
+        for (int i = 0; i < expected.length; i++) {
+            if (expected[i].startsWith("{")) {
+                parameters.put(expected[i].substring(1, expected[i].length() - 1), segments.get(i));
+            }
+        }
+        for (String pair : query.split("&", -1)) {
+            String[] parts = pair.split("=", 2);
+            if (known.contains(parts[0]) && parts.length > 1) {
+                parameters.putIfAbsent(parts[0], decode(parts[1].replace('+', ' ')));
+            }
+        }
+        return parameters;
+    }
+
     /** Netty passes each byte of the request line as one char. */
     private static String decode(String encoded) {
         try {

@@ -6,13 +6,13 @@ import java.util.Optional;
 /**
  * An entry of the route table. A GET route also serves HEAD.
  *
- * @param path may have one variable segment, as in {@code /v1/topics/{topic}}
+ * @param path may have variable segments, as in {@code /v1/topics/{topic}}
  * @param parameters the query parameters that the handler reads
  */
 public record Route(String method, String path, List<String> parameters, Handler handler) {
     /** Runs on the event loop and must not block. An exception becomes the response. */
     public interface Handler {
-        /** @param resource the decoded variable segment; empty if the path has none */
+        /** @param resource the first variable segment, decoded; empty if the path has none */
         void handle(Exchange exchange, RequestTarget target, String resource);
     }
 
@@ -25,7 +25,7 @@ public record Route(String method, String path, List<String> parameters, Handler
         String resource = "";
         for (int i = 0; i < expected.length; i++) {
             if (expected[i].startsWith("{") && !segments.get(i).isEmpty()) {
-                resource = segments.get(i);
+                resource = resource.isEmpty() ? segments.get(i) : resource;
             } else if (!expected[i].equals(segments.get(i))) {
                 return Optional.empty();
             }

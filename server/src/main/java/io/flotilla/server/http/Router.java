@@ -16,7 +16,9 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The node's route table: the status pages, the console, and the API under {@code /v1}. Immutable. */
+/**
+ * The node's route table: the status pages, the console, the API under {@code /v1}, and the schema registry. Immutable.
+ */
 public final class Router {
     private static final Logger LOG = LoggerFactory.getLogger(Router.class);
 
@@ -82,8 +84,13 @@ public final class Router {
         RequestTarget target = new RequestTarget(exchange.uri());
         String method = exchange.method().equals("HEAD") ? "GET" : exchange.method();
         Set<String> allowed = new TreeSet<>();
+        boolean registry = RegistryException.appliesTo(target.path);
+        // Not for PUT and DELETE, where /config/ is more likely to lack its subject than to mean the defaults.
+        boolean trailingSlash =
+                registry && target.path.endsWith("/") && (method.equals("GET") || method.equals("POST"));
+        List<String> segments = target.segments.subList(0, target.segments.size() - (trailingSlash ? 1 : 0));
         for (Route route : routes) {
-            Optional<String> resource = route.match(target.segments);
+            Optional<String> resource = route.match(segments);
             if (resource.isPresent() && route.method().equals(method)) {
                 route.handler().handle(exchange, target, resource.get());
                 return;
@@ -91,7 +98,9 @@ public final class Router {
                 allowed.add(route.method().equals("GET") ? "GET, HEAD" : route.method());
             }
         }
-        if (isApi(target.path)) {
+        if (registry) {
+            rejectRegistryRequest(exchange, target.path, String.join(", ", allowed));
+        } else if (isApi(target.path)) {
             rejectApiRequest(exchange, target.path, String.join(", ", allowed));
         } else if (method.equals("GET")) {
             respondWithText(exchange, 404, "not found; available paths: " + paths(false));
@@ -110,11 +119,27 @@ public final class Router {
         exchange.respond(405, Json.CONTENT_TYPE, Map.of("Allow", allowed), Json.error(error));
     }
 
+    private static void rejectRegistryRequest(Exchange exchange, String path, String allowed) {
+        if (allowed.isEmpty()) {
+            throw new RegistryException(
+                    404,
+                    "no route for " + HttpException.quote(path) + "; /v1/openapi.yaml lists the routes. Contexts,"
+                            + " associations, metadata and tags are not supported");
+        }
+        String message = "method " + HttpException.quote(exchange.method()) + " is not supported here; use " + allowed;
+        exchange.respond(
+                405,
+                RegistryException.contentType(exchange),
+                Map.of("Allow", allowed),
+                RegistryException.body(405, message));
+    }
+
     /** The paths of the API, or of the status pages. */
     String paths(boolean api) {
         return routes.stream()
                 .map(Route::path)
                 .filter(path -> api ? isApi(path) : !isApi(path) && !path.contains("{"))
+                .filter(path -> !RegistryException.appliesTo(path))
                 .distinct()
                 .sorted()
                 .collect(Collectors.joining(", "));

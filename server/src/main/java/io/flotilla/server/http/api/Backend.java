@@ -14,6 +14,7 @@ import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
 import io.flotilla.gateway.queue.QueueApi;
+import io.flotilla.gateway.schema.SchemaApi;
 import io.flotilla.mirror.MirrorApi;
 import io.flotilla.server.diagnostics.ClusterHealthApi;
 
@@ -28,6 +29,7 @@ public record Backend(
         TransactionApi transactions,
         TransactionAdminApi transactionAdmin,
         KvApi kv,
+        SchemaApi schemas,
         MetadataApi metadata,
         GroupApi groups,
         AdminApi admin,

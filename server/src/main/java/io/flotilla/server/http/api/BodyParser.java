@@ -123,6 +123,18 @@ final class BodyParser {
         return given;
     }
 
+    /** Unlike {@link #object}, skips each value that the reader leaves unread. Jackson limits its nesting. */
+    void openObject(String example, FieldReader reader) throws IOException {
+        expect(JsonToken.START_OBJECT, "an object such as " + example);
+        while (json.nextToken() == JsonToken.FIELD_NAME) {
+            String name = json.currentName();
+            if (json.nextToken() != JsonToken.VALUE_NULL) {
+                reader.read(name);
+                json.skipChildren();
+            }
+        }
+    }
+
     String text() throws IOException {
         expect(JsonToken.VALUE_STRING, "a string");
         String text = json.getText();

@@ -11,6 +11,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.server.config.HttpApiConfig;
 import io.flotilla.server.http.Exchange;
 import io.flotilla.server.http.HttpException;
+import io.flotilla.server.http.RequestTarget;
 import io.flotilla.server.http.Route;
 import java.io.IOException;
 import java.io.InputStream;
@@ -22,10 +23,14 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The routes under {@code /v1}, and the checks that every request to them passes. Thread-safe. */
+/**
+ * The routes under {@code /v1} and of the schema registry, and the checks that every request to them passes.
+ * Thread-safe.
+ */
 public final class HttpApi {
     private static final String RECORDS = "/v1/topics/{topic}/records";
     private static final String NEWEST = "/v1/topics/{topic}/newest";
@@ -144,6 +149,45 @@ public final class HttpApi {
                 route("GET", "/v1/openapi.yaml", List.of(), call -> call.execute(() -> openApi(call))));
     }
 
+    /** The schema registry's REST API, with the paths that Confluent's clients use. */
+    public List<Route> registryRoutes() {
+        String subject = "/subjects/{subject}";
+        String version = subject + "/versions/{version}";
+        String id = "/schemas/ids/{id}";
+        String page = " offset limit";
+        return List.of(
+                registry("GET", "/subjects", "subjectPrefix deleted deletedOnly" + page, RegistryRoutes::listSubjects),
+                registry("POST", subject, "deleted format", RegistryRoutes::lookUp),
+                registry("DELETE", subject, "permanent", RegistryRoutes::deleteSubject),
+                registry("GET", subject + "/versions", "deleted deletedOnly" + page, RegistryRoutes::listVersions),
+                registry("POST", subject + "/versions", "", RegistryRoutes::register),
+                registry("GET", version, "deleted format", RegistryRoutes::version),
+                registry("DELETE", version, "permanent", RegistryRoutes::deleteVersion),
+                registry("GET", version + "/schema", "deleted format", RegistryRoutes::versionText),
+                registry("GET", version + "/referencedby", "deleted" + page, RegistryRoutes::referencedBy),
+                registry("GET", "/schemas", "subjectPrefix deleted latestOnly" + page, RegistryRoutes::listSchemas),
+                registry("GET", "/schemas/types", "", call -> call.respond(List.of("AVRO", "JSON", "PROTOBUF"))),
+                registry("GET", id, "subject format", RegistryRoutes::schema),
+                registry("GET", id + "/schema", "subject format", RegistryRoutes::schemaText),
+                registry("GET", id + "/subjects", "subject deleted" + page, RegistryRoutes::subjectsOfSchema),
+                registry("GET", id + "/versions", "subject deleted" + page, RegistryRoutes::versionsOfSchema),
+                registry("GET", "/schemas/guids/{guid}", "format", RegistryRoutes::schema),
+                registry("POST", "/compatibility" + subject + "/versions", "verbose", RegistryRoutes::check),
+                registry("POST", "/compatibility" + version, "verbose", RegistryRoutes::check),
+                registry("GET", "/config", "", RegistrySetting.COMPATIBILITY::get),
+                registry("PUT", "/config", "", RegistrySetting.COMPATIBILITY::put),
+                registry("DELETE", "/config", "", RegistrySetting.COMPATIBILITY::delete),
+                registry("GET", "/config/{subject}", "defaultToGlobal", RegistrySetting.COMPATIBILITY::get),
+                registry("PUT", "/config/{subject}", "", RegistrySetting.COMPATIBILITY::put),
+                registry("DELETE", "/config/{subject}", "", RegistrySetting.COMPATIBILITY::delete),
+                registry("GET", "/mode", "", RegistrySetting.MODE::get),
+                registry("PUT", "/mode", "force", RegistrySetting.MODE::put),
+                registry("GET", "/mode/{subject}", "defaultToGlobal", RegistrySetting.MODE::get),
+                registry("PUT", "/mode/{subject}", "force", RegistrySetting.MODE::put),
+                registry("DELETE", "/mode/{subject}", "", RegistrySetting.MODE::delete),
+                registry("GET", "/contexts", "", call -> call.respond(List.of("."))));
+    }
+
     /**
      * The web console's files. They hold no data, so unlike the API they may be opened by a link from another site, and
      * before a login, for which they have a form. A controller-only node serves them too, and the console shows the
@@ -166,7 +210,27 @@ public final class HttpApi {
         return List.of(new Route("GET", "/", List.of(), file), new Route("GET", "/console/{file}", List.of(), file));
     }
 
+    /** @param parameters separated by spaces */
+    private Route registry(String method, String path, String parameters, Consumer<RegistryCall> handler) {
+        List<String> known = parameters.isEmpty() ? List.of() : List.of(parameters.split(" ", -1));
+        return route(
+                method,
+                path,
+                known,
+                target -> target.lenientParameters(known, path),
+                call -> handler.accept(new RegistryCall(call)));
+    }
+
     private Route route(String method, String path, List<String> parameters, Consumer<ApiCall> handler) {
+        return route(method, path, parameters, target -> target.parameters(parameters), handler);
+    }
+
+    private Route route(
+            String method,
+            String path,
+            List<String> parameters,
+            Function<RequestTarget, Map<String, String>> parser,
+            Consumer<ApiCall> handler) {
         return new Route(
                 method,
                 path,
@@ -191,7 +255,7 @@ public final class HttpApi {
                                         : QuotaKey.Type.PRODUCER_BYTE_RATE);
                     }
                     var call = new ApiCall(
-                            exchange, resource, target.parameters(parameters), caller, memory, running, workers, clock);
+                            exchange, resource, parser.apply(target), caller, memory, running, workers, clock);
                     exchange.security().quotas().runTimed(caller, () -> handler.accept(call));
                 }));
     }

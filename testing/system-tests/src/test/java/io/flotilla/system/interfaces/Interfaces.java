@@ -163,11 +163,13 @@ record Interfaces(Path root) {
     private List<String> routes() throws IOException {
         List<String> lines = new ArrayList<>();
         var api = new HttpApi(new HttpApiConfig(true, Set.of(), 1), true, Runnable::run, new SystemClock());
-        Stream.concat(api.routes().stream(), api.consoleRoutes().stream()).forEach(route -> {
-            String name = route.method() + " " + route.path();
-            lines.add(name);
-            route.parameters().forEach(parameter -> lines.add(name + "?" + parameter));
-        });
+        Stream.of(api.routes(), api.registryRoutes(), api.consoleRoutes())
+                .flatMap(List::stream)
+                .forEach(route -> {
+                    String name = route.method() + " " + route.path();
+                    lines.add(name);
+                    route.parameters().forEach(parameter -> lines.add(name + "?" + parameter));
+                });
         find("new Page\\(\\s*\"([^\"]+)\"", text("server/src/main/java"))
                 .forEach(page -> lines.add("GET " + page.group(1)));
         return lines;
