@@ -1,0 +1,279 @@
+package io.flotilla.broker.coordinator.schema.core;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.flotilla.model.coordinator.CoordinatorRecord;
+import io.flotilla.proto.internal.v1.AddVersion;
+import io.flotilla.proto.internal.v1.FoundSchema;
+import io.flotilla.proto.internal.v1.ReadSubject;
+import io.flotilla.proto.internal.v1.RemoveVersions;
+import io.flotilla.proto.internal.v1.SchemaStoreRequest;
+import io.flotilla.proto.internal.v1.SchemaStoreResponse;
+import io.flotilla.proto.internal.v1.StoredSchema;
+import io.flotilla.proto.v1.Compatibility;
+import io.flotilla.proto.v1.ConfigureSubjectRequest;
+import io.flotilla.proto.v1.DescribeSubjectResponse;
+import io.flotilla.proto.v1.GetSchemaRequest;
+import io.flotilla.proto.v1.ListSubjectsRequest;
+import io.flotilla.proto.v1.ListSubjectsResponse;
+import io.flotilla.proto.v1.Schema;
+import io.flotilla.proto.v1.SchemaImport;
+import io.flotilla.proto.v1.SchemaReference;
+import io.flotilla.proto.v1.SchemaVersion;
+import io.flotilla.proto.v1.Subject;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class SchemaCoreTest {
+    private final List<CoordinatorRecord> log = new ArrayList<>();
+    private long bytesMax = 1 << 20;
+    private SchemaCore core = newCore();
+
+    @Test
+    void anIdDependsOnTheHashAlone() {
+        SchemaVersion first = add(version("a", "0123456789abcdef"));
+        core = newCore();
+        add(version("b", "other"));
+
+        assertThat(add(version("c", "0123456789abcdef")).getId())
+                .isEqualTo(first.getId())
+                .isEqualTo(641_021_495);
+        assertThat(first.getGuid()).isEqualTo("30313233-3435-3637-3839-616263646566");
+    }
+
+    @Test
+    void aCollisionTakesTheNextFreeId() {
+        int id = add(version("a", "12345678 first")).getId();
+
+        assertThat(add(version("b", "12345678 second")).getId()).isEqualTo(id + 1);
+        remove("a", false);
+        remove("a", true);
+        assertThat(add(version("c", "12345678 second")).getId()).isEqualTo(id + 1);
+        assertThat(add(version("a", "12345678 first")).getId()).isEqualTo(id);
+    }
+
+    @Test
+    void aVersionIsAddedOnlyIfTheSubjectIsAsItWasChecked() {
+        AddVersion.Builder late = version("a", "late");
+        add(version("a", "early"));
+        assertThatThrownBy(() -> add(late)).hasMessageContaining("changed while the schema was checked");
+
+        AddVersion.Builder underOldLevel = version("a", "late");
+        configure(ConfigureSubjectRequest.newBuilder().setCompatibility(Compatibility.COMPATIBILITY_FULL));
+        assertThatThrownBy(() -> add(underOldLevel)).hasMessageContaining("changed while the schema was checked");
+        assertThat(add(version("a", "late")).getVersion()).isEqualTo(2);
+    }
+
+    @Test
+    void aLateDuplicateDoesNotReviveASoftDeletedVersion() {
+        AddVersion.Builder request = version("a", "one");
+        add(request);
+        remove("a", false);
+
+        assertThatThrownBy(() -> add(request)).hasMessageContaining("changed while the schema was checked");
+    }
+
+    @Test
+    void aRepeatedDeletionSparesAVersionThatWasAddedMeanwhile() {
+        add(version("a", "one"));
+        var request = SchemaStoreRequest.newBuilder()
+                .setDelete(RemoveVersions.newBuilder()
+                        .setSubject("a")
+                        .addAllVersions(subject("a").getVersionsList()));
+        run(request);
+        add(version("a", "two"));
+
+        assertThat(run(request).getDelete().getVersionsList()).containsExactly(1);
+        assertThat(Subjects.live(subject("a")))
+                .extracting(SchemaVersion::getVersion)
+                .containsExactly(2);
+    }
+
+    @Test
+    void anIdNeverGetsAnotherSchemaEvenAfterItsDeletionAndACompaction() {
+        add(imported("a", "one", 7, 3));
+        remove("a", false);
+        remove("a", true);
+        reloadCompacted();
+
+        assertThatThrownBy(() -> get(7, subject -> true)).hasMessageContaining("Schema 7 not found");
+        assertThatThrownBy(() -> add(imported("a", "two", 7, 1)))
+                .hasMessageContaining("id 7 belongs to another schema");
+        assertThat(add(imported("a", "one", 7, 3)).getVersion()).isEqualTo(3);
+    }
+
+    @Test
+    void anImportMayBeRepeatedButReplacesNoVersion() {
+        add(imported("a", "five", 50, 5));
+        add(imported("a", "two", 20, 2));
+        int records = log.size();
+        add(imported("a", "two", 20, 2));
+
+        assertThat(log).hasSize(records);
+        assertThatThrownBy(() -> add(imported("a", "other", 21, 2))).hasMessageContaining("has schema 20, not 21");
+        assertThat(add(version("a", "next")).getVersion()).isEqualTo(6);
+        assertThat(subject("a").getVersionsList())
+                .extracting(SchemaVersion::getVersion)
+                .containsExactly(2, 5, 6);
+    }
+
+    @Test
+    void aReferencedVersionOutlivesItsReferrers() {
+        int shared = add(version("shared", "address")).getId();
+        add(referencing(version("a", "order"), "shared", shared));
+        reloadCompacted();
+
+        assertThatThrownBy(() -> remove("shared", false)).hasMessageContaining("SCHEMA_REFERENCED");
+        remove("a", false);
+        remove("shared", false);
+        assertThatThrownBy(() -> remove("shared", true)).hasMessageContaining("SCHEMA_REFERENCED");
+        remove("a", true);
+        remove("shared", true);
+        assertThat(core.usage().schemas()).isZero();
+    }
+
+    @Test
+    void aCallerReadsWhatItsSubjectsReferenceAndNothingElse() {
+        int inner = add(version("inner", "country")).getId();
+        int middle =
+                add(referencing(version("middle", "address"), "inner", inner)).getId();
+        add(referencing(version("mine", "order"), "middle", middle));
+        int secret = add(version("secret", "salary")).getId();
+
+        FoundSchema found = get(inner, "mine"::equals);
+        assertThat(found.getPermittedBy()).isEqualTo("mine");
+        assertThat(found.getVersionsList()).isEmpty();
+        assertThatThrownBy(() -> get(secret, "mine"::equals)).hasMessageContaining("TOPIC_AUTHORIZATION_FAILED");
+    }
+
+    @Test
+    void aFullRegistryRejectsOnlyWhatGrowsIt() {
+        AddVersion.Builder first = version("a", "one");
+        first.getSchemaBuilder().getSchemaBuilder().setText("x".repeat(10_000));
+        add(first);
+        bytesMax = core.usage().bytes();
+
+        assertThatThrownBy(() -> add(version("b", "two"))).hasMessageContaining("schemas.max.bytes=" + bytesMax);
+        assertThat(add(version("a", "one")).getVersion()).isEqualTo(1);
+        remove("a", false);
+        remove("a", true);
+        assertThat(add(version("b", "two")).getVersion()).isEqualTo(1);
+        SchemaCore.Usage before = core.usage();
+        reloadCompacted();
+        assertThat(core.usage()).isEqualTo(before);
+    }
+
+    @Test
+    void aListingIsPaged() {
+        List<String> names = IntStream.range(100, 400)
+                .mapToObj(i -> "p" + i + "x".repeat(900))
+                .toList();
+        Stream.concat(names.stream(), Stream.of("o", "q")).forEach(name -> add(version(name, "one")));
+
+        List<String> listed = new ArrayList<>();
+        int pages = 0;
+        var request = ListSubjectsRequest.newBuilder().setPrefix("p");
+        do {
+            ListSubjectsResponse page =
+                    run(SchemaStoreRequest.newBuilder().setList(request)).getList();
+            page.getSubjectsList().forEach(subject -> listed.add(subject.getName()));
+            request.setStartAfter(page.getNextStartAfter());
+            pages++;
+        } while (!request.getStartAfter().isEmpty());
+
+        assertThat(listed).isEqualTo(names);
+        assertThat(pages).isEqualTo(3);
+    }
+
+    private SchemaCore newCore() {
+        return new SchemaCore(() -> bytesMax, mirror -> false);
+    }
+
+    /** Replays the last record of each key, in the reverse order of the keys: subjects come before their schemas. */
+    private void reloadCompacted() {
+        NavigableMap<String, CoordinatorRecord> last = new TreeMap<>();
+        log.forEach(record -> last.put(new String(record.key(), UTF_8), record));
+        core = newCore();
+        last.descendingMap().values().forEach(core::replay);
+    }
+
+    private SchemaStoreResponse run(SchemaStoreRequest.Builder request) {
+        SchemaStoreResponse response = core.handle(request.build(), subject -> true);
+        log.addAll(core.takeRecords());
+        return response;
+    }
+
+    private DescribeSubjectResponse describe(String name) {
+        return run(SchemaStoreRequest.newBuilder()
+                        .setRead(ReadSubject.newBuilder().setSubject(name)))
+                .getRead()
+                .getDescription();
+    }
+
+    private Subject subject(String name) {
+        return describe(name).getSubject();
+    }
+
+    /** A request that was checked against the subject as it is now. The text stands for its own hash. */
+    private AddVersion.Builder version(String subject, String text) {
+        return AddVersion.newBuilder()
+                .setSubject(subject)
+                .setSchema(StoredSchema.newBuilder()
+                        .setHash(ByteString.copyFrom(Arrays.copyOf(text.getBytes(UTF_8), 32)))
+                        .setSchema(Schema.newBuilder().setText(text)))
+                .setCheckedLevel(describe(subject).getEffective().getCompatibility())
+                .addAllCheckedVersions(subject(subject).getVersionsList());
+    }
+
+    private AddVersion.Builder imported(String subject, String text, int id, int version) {
+        return version(subject, text)
+                .setImported(
+                        SchemaImport.newBuilder().setId(id).setVersion(version).setForce(true));
+    }
+
+    private static AddVersion.Builder referencing(AddVersion.Builder request, String subject, int id) {
+        request.getSchemaBuilder()
+                .addReferenceIds(id)
+                .getSchemaBuilder()
+                .addReferences(SchemaReference.newBuilder()
+                        .setName(subject)
+                        .setSubject(subject)
+                        .setVersion(1));
+        return request;
+    }
+
+    private SchemaVersion add(AddVersion.Builder request) {
+        return run(SchemaStoreRequest.newBuilder().setAdd(request)).getAdd().getVersion();
+    }
+
+    private void remove(String subject, boolean permanent) {
+        run(SchemaStoreRequest.newBuilder()
+                .setDelete(RemoveVersions.newBuilder()
+                        .setSubject(subject)
+                        .addAllVersions(subject(subject).getVersionsList())
+                        .setPermanent(permanent)));
+    }
+
+    private void configure(ConfigureSubjectRequest.Builder request) {
+        run(SchemaStoreRequest.newBuilder().setConfigure(request));
+    }
+
+    private FoundSchema get(int id, Predicate<String> mayDescribe) {
+        return core.handle(
+                        SchemaStoreRequest.newBuilder()
+                                .setGet(GetSchemaRequest.newBuilder().setId(id))
+                                .build(),
+                        mayDescribe)
+                .getGet();
+    }
+}
