@@ -1,15 +1,227 @@
 package io.flotilla.schema.protobuf;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.DescriptorProtos.FileDescriptorProto;
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FileDescriptor;
+import com.google.protobuf.ExtensionRegistry;
+import com.google.protobuf.Message;
+import com.google.protobuf.TypeRegistry;
+import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
 import io.flotilla.schema.api.Reference;
 import io.flotilla.schema.api.SchemaException;
+import io.flotilla.schema.api.SchemaFormat;
+import io.flotilla.schema.api.SchemaLimits;
+import io.flotilla.schema.protobuf.Linker.Linked;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
+import java.util.regex.Pattern;
 
-/** Parses a schema of this format. */
-public final class ProtobufSchema {
-    private ProtobufSchema() {}
+/** A Protobuf file, given as text or as a FileDescriptorProto in Base64. Immutable and thread-safe. */
+public final class ProtobufSchema implements ParsedSchema {
+    private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/\\s]++=?=?\\s*+");
 
-    public static ParsedSchema parse(String text, List<Reference> references) {
-        throw new SchemaException("this format is not available");
+    private final String text;
+    private final List<Reference> references;
+    private final Linked linked;
+    private final byte[] canonicalForm;
+    private final TypeRegistry types;
+    private final long heapBytes;
+
+    private ProtobufSchema(String text, List<Reference> references) {
+        this.text = text;
+        this.references = List.copyOf(references);
+        linked = Linker.compile(text, references);
+        canonicalForm = ProtoPrinter.canonical(linked).getBytes(UTF_8);
+        TypeRegistry.Builder registry = TypeRegistry.newBuilder();
+        long visible = 0;
+        for (FileDescriptor file : Linker.withImports(file())) {
+            registry.add(file.getMessageTypes());
+            visible += 1 + Linker.messages(file).size();
+        }
+        types = registry.build();
+        heapBytes = 4096 + 2L * text.length() + 3L * canonicalForm.length + 64 * visible + declarationBytes(file());
+    }
+
+    /** Throws {@link SchemaException} if the schema is invalid or exceeds a limit. */
+    public static ParsedSchema parse(String source, List<Reference> references) {
+        try {
+            boolean isDescriptor =
+                    BASE64.matcher(source).matches() && !source.strip().contains(" ");
+            return new ProtobufSchema(isDescriptor ? print(source, references) : source, references);
+        } catch (IOException | RuntimeException e) {
+            throw refusal("the schema is neither valid .proto text nor a valid descriptor in Base64", e);
+        }
+    }
+
+    /** A descriptor is compiled from its printed text, as it will be when that text is read from the store. */
+    private static String print(String base64, List<Reference> references) throws IOException {
+        byte[] bytes = Base64.getMimeDecoder().decode(base64);
+        new HeapBudget("the descriptor")
+                .scan(
+                        FileDescriptorProto.getDescriptor(),
+                        CodedInputStream.newInstance(bytes),
+                        ExtensionRegistry.getEmptyRegistry(),
+                        0);
+        FileDescriptorProto.Builder proto = FileDescriptorProto.parseFrom(bytes).toBuilder();
+        Linker.check(List.of("", "proto2", "proto3").contains(proto.getSyntax()), "", Linker.NO_EDITIONS);
+        Linked linked = Linker.link(proto.clearSourceCodeInfo(), references);
+        Validator.validate(linked.file());
+        String text = ProtoPrinter.text(linked);
+        Linker.check(
+                text.length() <= SchemaLimits.TEXT_BYTES_MAX,
+                "",
+                "as text, the schema has " + text.length() + " bytes, and the limit is " + SchemaLimits.TEXT_BYTES_MAX
+                        + "; move some of its types to referenced schemas");
+        return text;
+    }
+
+    /** The libraries report some bad input with unchecked exceptions. */
+    private static SchemaException refusal(String problem, Exception e) {
+        return e instanceof SchemaException refusal ? refusal : new SchemaException(problem + ": " + e.getMessage());
+    }
+
+    private static long declarationBytes(FileDescriptor file) {
+        return declarationBytes(file.toProto(), file.getPackage().length());
+    }
+
+    /** Each part of a descriptor is an object or two, and may hold its full name. */
+    private static long declarationBytes(Message part, int scopeChars) {
+        var name = part.getDescriptorForType().findFieldByName("name");
+        int chars =
+                scopeChars + (name == null ? 0 : part.getField(name).toString().length() + 1);
+        long bytes = 700 + chars + 300L * part.getUnknownFields().getSerializedSize();
+        for (Object value : part.getAllFields().values()) {
+            for (Object element : value instanceof List<?> list ? list : List.of(value)) {
+                bytes += element instanceof Message inner ? declarationBytes(inner, chars) : 16;
+            }
+        }
+        return bytes;
+    }
+
+    FileDescriptor file() {
+        return linked.file();
+    }
+
+    @Override
+    public SchemaFormat format() {
+        return SchemaFormat.PROTOBUF;
+    }
+
+    @Override
+    public List<Reference> references() {
+        return references;
+    }
+
+    @Override
+    public String text() {
+        return text;
+    }
+
+    @Override
+    public String serialized() {
+        FileDescriptorProto.Builder proto = file().toProto().toBuilder().setName("default");
+        proto.clearDependency().addAllDependency(linked.imports());
+        return Base64.getEncoder().encodeToString(proto.build().toByteArray());
+    }
+
+    @Override
+    public byte[] canonicalForm() {
+        return canonicalForm.clone();
+    }
+
+    @Override
+    public long heapBytes() {
+        return heapBytes;
+    }
+
+    @Override
+    public List<Incompatibility> checkReads(ParsedSchema writer) {
+        return Compatibility.check(file(), ((ProtobufSchema) writer).file());
+    }
+
+    @Override
+    public byte[] encode(String json, String messageName) {
+        Descriptor type = find(messageName);
+        List<Integer> indexes = new ArrayList<>();
+        for (Descriptor outer = type; outer != null; outer = outer.getContainingType()) {
+            indexes.add(0, outer.getIndex());
+        }
+        // The indexes follow their count, but those of the first message are written as the count 0.
+        if (!indexes.equals(List.of(0))) {
+            indexes.add(0, indexes.size());
+        }
+        try {
+            Message message = JsonEncoder.read(json, type, types);
+            int prefix = indexes.stream()
+                    .mapToInt(CodedOutputStream::computeSInt32SizeNoTag)
+                    .sum();
+            byte[] payload = new byte[prefix + message.getSerializedSize()];
+            CodedOutputStream out = CodedOutputStream.newInstance(payload);
+            for (int index : indexes) {
+                out.writeSInt32NoTag(index);
+            }
+            message.writeTo(out);
+            return payload;
+        } catch (IOException | RuntimeException e) {
+            throw refusal("the JSON is not a valid " + type.getFullName(), e);
+        }
+    }
+
+    private Descriptor find(String name) {
+        if (name.isEmpty()) {
+            return at(file().getMessageTypes(), 0);
+        }
+        List<Descriptor> messages = Linker.messages(file());
+        messages.removeIf(message -> message.getOptions().getMapEntry());
+        List<Descriptor> matches = new ArrayList<>();
+        for (Descriptor message : messages) {
+            if (message.getFullName().equals(name.startsWith(".") ? name.substring(1) : name)) {
+                return message;
+            } else if (message.getFullName().endsWith("." + name)) {
+                matches.add(message);
+            }
+        }
+        if (matches.size() != 1) {
+            throw new SchemaException("the schema has " + matches.size() + " messages named '" + name + "'; use one of "
+                    + (matches.isEmpty() ? messages : matches)
+                            .stream().limit(20).map(Descriptor::getFullName).toList());
+        }
+        return matches.get(0);
+    }
+
+    @Override
+    public byte[] decode(ByteBuffer payload, int bytesMax) {
+        try {
+            CodedInputStream in = CodedInputStream.newInstance(payload.slice());
+            int count = in.readSInt32();
+            if (count < 0 || count > SchemaLimits.DEPTH_MAX) {
+                throw new SchemaException("the record has " + count + " message indexes after its schema id");
+            }
+            Descriptor type = at(file().getMessageTypes(), count == 0 ? 0 : in.readSInt32());
+            for (int i = 1; i < count; i++) {
+                type = at(type.getNestedTypes(), in.readSInt32());
+            }
+            ByteBuffer message = payload.slice().position(in.getTotalBytesRead());
+            return JsonDecoder.write(message, type, types, bytesMax);
+        } catch (IOException | RuntimeException e) {
+            throw refusal("the record does not match its Protobuf schema", e);
+        }
+    }
+
+    private static Descriptor at(List<Descriptor> messages, int index) {
+        if (index < 0
+                || index >= messages.size()
+                || messages.get(index).getOptions().getMapEntry()) {
+            throw new SchemaException("the schema has no message at index " + index);
+        }
+        return messages.get(index);
     }
 }
