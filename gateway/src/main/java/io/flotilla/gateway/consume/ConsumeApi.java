@@ -2,6 +2,7 @@ package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.kv.WatchSession;
 import io.flotilla.gateway.queue.QueueApi;
@@ -26,11 +27,13 @@ import org.jspecify.annotations.Nullable;
 /** Opens Read, Consume, ReceiveStream and Watch streams. Thread-safe; never blocks. */
 public final class ConsumeApi {
     private final GatewayContext context;
+    private final JsonContext json;
     private final ConsumeMemory memory;
     private final AtomicInteger opened = new AtomicInteger();
 
-    public ConsumeApi(GatewayContext context) {
+    public ConsumeApi(GatewayContext context, JsonContext json) {
         this.context = context;
+        this.json = json;
         this.memory = ConsumeMemory.of(context.budget());
     }
 
@@ -59,14 +62,14 @@ public final class ConsumeApi {
             boolean keepalives,
             CallContext caller,
             ResponseSink<RecordsResponse<ReadResponse>> sink) {
-        ReadSession session = new ReadSession(context, memory, nextLoop(), caller, sink, request);
+        ReadSession session = new ReadSession(context, memory, nextLoop(), caller, sink, request, json);
         session.execute(() -> session.start(endOffsets, keepalives));
         return session;
     }
 
     public ConsumeSession<ConsumeRequest> consume(
             CallContext caller, ResponseSink<RecordsResponse<ConsumeResponse>> sink) {
-        GroupSession session = new GroupSession(context, memory, nextLoop(), caller, sink);
+        GroupSession session = new GroupSession(context, memory, nextLoop(), caller, sink, json);
         session.wake();
         return session;
     }

@@ -1,6 +1,7 @@
 package io.flotilla.gateway.consume;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.gateway.stream.ConsumeMemory;
@@ -13,6 +14,9 @@ import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.model.wire.RegionBytes;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.Header;
+import io.flotilla.proto.v1.ReadResponse;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +39,15 @@ final class Delivery {
     /** Headers that take more than this in the log are never decoded into objects. */
     private static final int DECODED_HEADERS_BYTES_MAX = 256 << 10;
 
+    /** Lower for a stream that decodes, which takes some 30 microseconds of the loop per kilobyte. */
+    private static final int DECODING_TARGET_BYTES_MAX = 128 << 10;
+
+    private static final ConsumedRecord TOO_MANY_HEADERS = ConsumedRecord.newBuilder()
+            .setDecodeError("a record with over " + DECODED_HEADERS_BYTES_MAX + " bytes of headers is not decoded")
+            .build();
+
     private final ConsumeMemory memory;
+    private final @Nullable FeedDecoder decoder;
     private final int recordsMax;
     private final int messageBytesMax;
     private final int targetBytes;
@@ -68,13 +80,20 @@ final class Delivery {
     /**
      * @param deliveredBytes the bytes that the client has read so far; more allow larger responses when memory is short
      */
-    Delivery(ConsumeMemory memory, int recordsMax, int messageBytesMax, long deliveredBytes) {
+    Delivery(
+            ConsumeMemory memory,
+            int recordsMax,
+            int messageBytesMax,
+            long deliveredBytes,
+            @Nullable FeedDecoder decoder) {
+        this.decoder = decoder;
         this.memory = memory;
         this.recordsMax = recordsMax;
         this.messageBytesMax = messageBytesMax;
         long allowance = Math.max(memory.budget().responseAllowance(), deliveredBytes / 4);
+        int targetBytesMax = decoder == null ? TARGET_BYTES_MAX : DECODING_TARGET_BYTES_MAX;
         this.targetBytes =
-                (int) Math.min(Math.min(messageBytesMax, TARGET_BYTES_MAX), Math.max(TARGET_BYTES_MIN, allowance));
+                (int) Math.min(Math.min(messageBytesMax, targetBytesMax), Math.max(TARGET_BYTES_MIN, allowance));
     }
 
     /**
@@ -86,6 +105,8 @@ final class Delivery {
         boolean manyHeaders = stored.overheadBytes() > DECODED_HEADERS_BYTES_MAX;
         if (manyHeaders && (bytes > 0 || !makeRoom(stored.sizeBytes()))) {
             return false; // before the headers are parsed
+        } else if (decoder != null && !manyHeaders) {
+            return decoder.addTo(this, partition, stored, epoch);
         }
         int messageBytes = writer.messageBytes(stored);
         int size = ConsumedRecordWriter.fieldBytes(messageBytes) + overheadBytes(partition);
@@ -97,7 +118,9 @@ final class Delivery {
             throw Limits.tooLarge("the record at offset " + offset + " of " + partition.name, size, messageBytesMax);
         }
         if (manyHeaders) {
-            encoded = EncodedRecord.of(writer, stored, messageBytes);
+            boolean marked = decoder != null && size + TOO_MANY_HEADERS.getSerializedSize() < messageBytesMax;
+            encoded = EncodedRecord.of(
+                    marked ? TOO_MANY_HEADERS : ConsumedRecord.getDefaultInstance(), writer, stored, messageBytes);
         } else if (recordCount == 0 && !makeRoom(size)) {
             return false;
         } else if (size > ResponseArrays.ARRAY_BYTES) {
@@ -114,8 +137,43 @@ final class Delivery {
         return true;
     }
 
+    /** As the other {@code add}, for a record that has passed the decoder. */
+    boolean add(PartitionPosition partition, ConsumedRecord record, int epoch) {
+        int fieldBytes = ConsumedRecordWriter.fieldBytes(record.getSerializedSize());
+        int size = fieldBytes + overheadBytes(partition);
+        long offset = record.getOffset();
+        if (bytes > 0 && bytes + size > targetBytes) {
+            return false;
+        } else if (size > messageBytesMax) {
+            throw Limits.tooLarge("the record at offset " + offset + " of " + partition.name, size, messageBytesMax);
+        } else if (recordCount == 0 && !makeRoom(size)) {
+            return false;
+        } else if (size > ResponseArrays.ARRAY_BYTES) {
+            large = record;
+        } else {
+            array = array == null ? memory.responses().take() : array;
+            try {
+                CodedOutputStream.newInstance(array, arrayBytes, fieldBytes)
+                        .writeMessage(ReadResponse.RECORDS_FIELD_NUMBER, record);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            arrayBytes += fieldBytes;
+        }
+        recordCount++;
+        bytes += size + (long) record.getHeadersCount() * HEADER_HEAP_BYTES;
+        advance(partition, offset, offset + 1, epoch);
+        return true;
+    }
+
+    /** The size of the partition's largest record that fits a response of its own. */
+    int recordBytesMax(PartitionPosition partition) {
+        int tagAndLengthBytes = 1 + CodedOutputStream.computeUInt32SizeNoTag(messageBytesMax);
+        return messageBytesMax - tagAndLengthBytes - PARTITION_OVERHEAD_BYTES - partition.tokenBytes;
+    }
+
     /** Shares the memory of the batch, because serializing the record would take up to 64 MiB that are not leased. */
-    private static ConsumedRecord decode(PartitionPosition partition, RecordReader stored) {
+    static ConsumedRecord decode(PartitionPosition partition, RecordReader stored) {
         ConsumedRecord.Builder record = ConsumedRecord.newBuilder()
                 .setTopic(partition.name.topic())
                 .setPartition(partition.name.partition())

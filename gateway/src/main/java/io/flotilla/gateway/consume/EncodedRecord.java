@@ -3,6 +3,7 @@ package io.flotilla.gateway.consume;
 import com.google.common.collect.AbstractIterator;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
@@ -13,6 +14,7 @@ import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.ReadResponse;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Arrays;
 import java.util.Iterator;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -40,13 +42,23 @@ public final class EncodedRecord {
 
     /** Copies the record, so that it does not keep its batch alive. */
     public static EncodedRecord of(ConsumedRecord record) {
-        return new EncodedRecord(record.toByteString());
+        byte[] array = new byte[record.getSerializedSize()];
+        CodedOutputStream output = CodedOutputStream.newInstance(array);
+        try {
+            record.toBuilder().clearHeaders().build().writeTo(output); // the JSON fields have higher numbers
+            for (Header header : record.getHeadersList()) {
+                output.writeMessage(HEADERS_FIELD, header);
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return new EncodedRecord(UnsafeByteOperations.unsafeWrap(array));
     }
 
-    /** Serializes the current record of {@code stored}. */
-    static EncodedRecord of(ConsumedRecordWriter writer, RecordReader stored, int messageBytes) {
-        byte[] array = new byte[messageBytes];
-        writer.writeMessage(stored, array, 0);
+    /** Serializes the current record of {@code stored}, with the fields of {@code extra}. */
+    static EncodedRecord of(ConsumedRecord extra, ConsumedRecordWriter writer, RecordReader stored, int messageBytes) {
+        byte[] array = Arrays.copyOf(extra.toByteArray(), extra.getSerializedSize() + messageBytes);
+        writer.writeMessage(stored, array, extra.getSerializedSize());
         return new EncodedRecord(UnsafeByteOperations.unsafeWrap(array));
     }
 

@@ -13,6 +13,7 @@ import io.flotilla.client.internal.group.PollDeadline;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.consume.Delivery.Range;
+import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.gateway.stream.LeaderCheck;
 import io.flotilla.gateway.stream.Limits;
@@ -88,18 +89,11 @@ final class GatewayMember implements RecordFeed.Listener {
     private boolean leaving;
     private @Nullable FlotillaError readFailure;
 
-    GatewayMember(AbstractSession<?> session, SubscribeSettings settings) {
+    GatewayMember(AbstractSession<?> session, SubscribeSettings settings, @Nullable JsonContext json) {
         GatewayContext context = session.context;
         this.session = session;
         this.settings = settings;
-        this.feed = new RecordFeed(
-                context,
-                session.memory,
-                session.caller,
-                session::execute,
-                settings.reset(),
-                settings.readCommitted(),
-                this);
+        this.feed = new RecordFeed(session, json, settings.reset(), settings.readCommitted(), this);
         this.window = new AckWindow(session.sink.memory(), this::onAcked);
         this.pacer = new DeliveryPacer(settings);
         this.leaders = new LeaderCheck(context, context.unreachable(), this::neededPartitions);

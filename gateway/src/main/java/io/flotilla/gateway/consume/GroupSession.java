@@ -3,6 +3,7 @@ package io.flotilla.gateway.consume;
 import io.flotilla.broker.coordinator.transaction.core.TransactionErrors;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.gateway.stream.ConsumeMemory;
 import io.flotilla.gateway.stream.ConsumeSession;
@@ -37,6 +38,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
 
     private static final int OBJECT_BYTES = 128;
 
+    private final JsonContext json;
     private final AtomicLong queuedBytes = new AtomicLong();
     private @Nullable GatewayMember member;
     private long subscriptionBytes;
@@ -59,8 +61,10 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             ConsumeMemory memory,
             ControlLoop loop,
             CallContext caller,
-            ResponseSink<RecordsResponse<ConsumeResponse>> sink) {
+            ResponseSink<RecordsResponse<ConsumeResponse>> sink,
+            JsonContext json) {
         super(context, memory, loop, caller, sink);
+        this.json = json;
         this.sentNanos = context.clock().nanos();
         this.deadlineNanos = sentNanos + Limits.TIMEOUT_NANOS;
     }
@@ -102,7 +106,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             subscriptionBytes = bytes;
             sink.memory().charge(bytes);
             deadlineNanos = now + Limits.TIMEOUT_NANOS;
-            member = new GatewayMember(this, settings);
+            member = new GatewayMember(this, settings, request.getSubscribe().getDecode() ? json : null);
             resolveAndJoin(member, settings.subscription().topics().iterator());
             return;
         }

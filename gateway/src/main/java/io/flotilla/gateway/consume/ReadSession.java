@@ -10,6 +10,7 @@ import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
 import io.flotilla.client.internal.fetch.OffsetLookup;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.gateway.stream.ConsumeMemory;
 import io.flotilla.gateway.stream.LeaderCheck;
@@ -41,6 +42,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final ReadRequest request;
+    private final JsonContext json;
     private final LeaderCheck leaders;
     private final Set<PartitionPosition> unfinished = new LinkedHashSet<>();
 
@@ -74,8 +76,10 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             ControlLoop loop,
             CallContext caller,
             ResponseSink<RecordsResponse<ReadResponse>> sink,
-            ReadRequest request) {
+            ReadRequest request,
+            JsonContext json) {
         super(context, memory, loop, caller, sink);
+        this.json = json;
         this.request = request;
         this.leaders = new LeaderCheck(context, context.unreachable(), this::neededPartitions);
     }
@@ -118,7 +122,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             throw Limits.invalid("offset is ambiguous because topic '" + topic.name() + "' has " + count
                     + " partitions; set partition, or use offsets");
         }
-        feed = new RecordFeed(context, memory, caller, this::execute, ResetPolicy.NONE, readCommitted, this);
+        feed = new RecordFeed(this, request.getDecode() ? json : null, ResetPolicy.NONE, readCommitted, this);
         addPartitions(topic, request.hasPartition() ? 1 : count, partition -> {
             int number = partition.name.partition();
             if (endOffsets != null) {

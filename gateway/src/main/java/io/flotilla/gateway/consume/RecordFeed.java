@@ -10,6 +10,8 @@ import io.flotilla.client.internal.fetch.OffsetLookup;
 import io.flotilla.client.internal.routing.MetadataFollower;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.json.JsonContext;
+import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.gateway.stream.ConsumeMemory;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.call.CallContext;
@@ -49,6 +51,7 @@ final class RecordFeed {
     private final BooleanSupplier controllerLost;
     private final Runnable wake;
     private final Listener listener;
+    private final @Nullable FeedDecoder decoder;
     private final BudgetedFetchTransport transport;
     private final OffsetLookup lookup;
     private final OffsetLookup uncommittedLookup;
@@ -97,16 +100,18 @@ final class RecordFeed {
         }
     }
 
-    /** @param loop advances the stream after each task */
+    /** @param json null unless the stream decodes its records */
     RecordFeed(
-            GatewayContext context,
-            ConsumeMemory memory,
-            CallContext caller,
-            Executor loop,
+            AbstractSession<?> session,
+            @Nullable JsonContext json,
             ResetPolicy reset,
             boolean readCommitted,
             Listener listener) {
-        this.memory = memory;
+        GatewayContext context = session.context;
+        CallContext caller = session.caller;
+        Executor loop = session::execute;
+        this.memory = session.memory;
+        this.decoder = json == null ? null : new FeedDecoder(session, json);
         this.controllerLost = context.controllerLost();
         this.wake = () -> loop.execute(() -> {});
         this.listener = listener;
@@ -184,7 +189,10 @@ final class RecordFeed {
 
     /** Takes the records for one response, which the caller must send before it returns to the loop. */
     Delivery poll(int recordsMax, int messageBytesMax) {
-        Delivery delivery = new Delivery(memory, recordsMax, messageBytesMax, deliveredBytes);
+        Delivery delivery = new Delivery(memory, recordsMax, messageBytesMax, deliveredBytes, decoder);
+        if (isWaitingForRegistry()) {
+            return delivery;
+        }
         for (FetchedBatches head = buffered.peek(); head != null; head = buffered.peek()) {
             try {
                 if (!head.drainTo(delivery)) {
@@ -203,6 +211,11 @@ final class RecordFeed {
             wake.run(); // other streams of the loop go first
         }
         return delivery;
+    }
+
+    /** Such a stream yields its memory, and fetches nothing, like one whose client is not reading. */
+    private boolean isWaitingForRegistry() {
+        return decoder != null && decoder.isWaitingForRegistry();
     }
 
     private void onDrained(FetchedBatches batches) {
@@ -225,7 +238,7 @@ final class RecordFeed {
      * @param blocked whether the stream cannot send records now
      */
     long advance(long now, boolean blocked) {
-        long wait = yieldMemory(now, blocked);
+        long wait = yieldMemory(now, blocked || isWaitingForRegistry());
         wait = Math.min(wait, fetcher.advance(now));
         wait = Math.min(wait, uncommittedLookup.advance(now));
         takeEvents(null);
@@ -310,6 +323,9 @@ final class RecordFeed {
 
     void close() {
         dropBuffered();
+        if (decoder != null) {
+            decoder.close();
+        }
         memory.fetches().unwatchContention(wake);
         memory.decompression().unwatchContention(wake);
         fetcher.close();

@@ -2,6 +2,7 @@ package io.flotilla.gateway.publish;
 
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -9,9 +10,12 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.PublishResponse;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
@@ -21,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Routes the requests of one call in order. That happens on the calling thread, unless a request has to wait: for
- * metadata, for another producer's requests to the same topic, or for an earlier waiting request. It is then held
- * serialized and routed on a loop. The mutable fields belong to the calling thread.
+ * metadata, for the encoding of its JSON, for another producer's requests to the same topic, or for an earlier waiting
+ * request. It is then held serialized and routed on a loop. The mutable fields belong to the calling thread.
  */
 final class OrderedSession implements PublishSession {
     private static final int TIMEOUT_MS_DEFAULT = 30_000;
@@ -40,6 +44,7 @@ final class OrderedSession implements PublishSession {
     private record TopicWrites(long producerId, CompletableFuture<Void> done) {}
 
     private final GatewayContext context;
+    private final JsonContext json;
     private final PublishRouter router;
     private final CallContext caller;
     private final int number;
@@ -52,8 +57,15 @@ final class OrderedSession implements PublishSession {
     private long requests;
 
     /** @param number distinguishes the sessions of this broker */
-    OrderedSession(GatewayContext context, PublishRouter router, CallContext caller, int number, Executor afterRead) {
+    OrderedSession(
+            GatewayContext context,
+            JsonContext json,
+            PublishRouter router,
+            CallContext caller,
+            int number,
+            Executor afterRead) {
         this.context = context;
+        this.json = json;
         this.router = router;
         this.caller = withMargin(caller, context.clock().nanos());
         this.number = number;
@@ -147,11 +159,12 @@ final class OrderedSession implements PublishSession {
                 admitted, token, topic(context, name, lookup), caller.principal(), number, pending, afterRead);
         CompletableFuture<Void> otherProducer =
                 register(name, token == null ? BatchLayout.NO_PRODUCER_ID : token.producerId(), pending);
-        if (allRouted.isDone() && lookup.isDone() && otherProducer.isDone()) {
+        if (allRouted.isDone() && lookup.isDone() && otherProducer.isDone() && !request.hasAnyJson()) {
             route.accept(request);
         } else {
             CompletableFuture<Void> ready = CompletableFuture.allOf(allRouted, lookup, otherProducer);
-            allRouted = new WaitingRequest(request, pending, route).routeAfter(ready);
+            var waiting = new WaitingRequest(request, pending, route);
+            allRouted = waiting.routeAfter(request.hasAnyJson() ? waiting.encodeAfter(ready, lookup, limited) : ready);
         }
     }
 
@@ -207,6 +220,34 @@ final class OrderedSession implements PublishSession {
             this.serialized = serialized;
             this.pending = pending;
             this.route = route;
+        }
+
+        /** Earlier requests are routed first: this one could otherwise hold the memory that they wait for. */
+        CompletableFuture<Void> encodeAfter(
+                CompletableFuture<Void> ready, CompletableFuture<TopicImage> lookup, CallContext limited) {
+            ControlLoop loop = context.loop(number);
+            return ready.exceptionally(reportedByTopic -> null)
+                    .thenComposeAsync(
+                            none -> {
+                                checkActive(pending, context.clock().nanos());
+                                RawPublishRequest request = Objects.requireNonNull(serialized);
+                                topic(context, request.topic(), lookup);
+                                return new JsonEncoder(json, List.of(request), false, limited)
+                                        .encode(pending.response());
+                            },
+                            loop)
+                    .handleAsync(
+                            (encoded, failure) -> {
+                                if (serialized != null && failure != null) {
+                                    serialized = null;
+                                    FlotillaError error = StatusErrors.ofFailure(failure);
+                                    pending.reject(FlotillaError.notApplied(error.code(), error.message()));
+                                } else if (serialized != null) {
+                                    serialized = encoded.get(0);
+                                }
+                                return null;
+                            },
+                            loop);
         }
 
         /** The result completes after {@code ready} even on a timeout, so that later requests keep their order. */

@@ -7,6 +7,7 @@ import io.flotilla.broker.request.api.transaction.TransactAttempts;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.gateway.consume.AckToken;
+import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -111,9 +112,9 @@ public final class PendingTransact {
         abort.cancel();
     }
 
-    void start(TransactRequest request) {
+    void start(TransactRequest request, JsonContext json) {
         var unused = CompletableFuture.completedFuture(request)
-                .thenCompose(this::resolveTopics)
+                .thenCompose(given -> resolveTopics(given, json))
                 .thenCompose(this::begin)
                 .whenComplete((result, failure) -> {
                     if (failure == null) {
@@ -128,7 +129,7 @@ public final class PendingTransact {
                 });
     }
 
-    private CompletableFuture<Plan> resolveTopics(TransactRequest request) {
+    private CompletableFuture<Plan> resolveTopics(TransactRequest request, JsonContext json) {
         PublishValidator.checkFields(request, context.image().get());
         List<CompletableFuture<TopicImage>> lookups = new ArrayList<>();
         for (TransactTopic topic : request.getTopicsList()) {
@@ -137,33 +138,58 @@ public final class PendingTransact {
                     .reduce(0, Math::max);
             lookups.add(context.topics().resolve(topic.getTopic(), highest, AclOperation.WRITE, caller));
         }
-        if (lookups.stream().allMatch(CompletableFuture::isDone)) {
-            return CompletableFuture.completedFuture(plan(request, lookups));
+        boolean hasJson = request.getTopicsList().stream()
+                .anyMatch(topic -> topic.getRecordsList().stream().anyMatch(JsonEncoder::hasJson));
+        if (hasJson) {
+            PublishValidator.checkJsonLevel(context.image().get());
+        } else if (lookups.stream().allMatch(CompletableFuture::isDone)) {
+            return CompletableFuture.completedFuture(plan(request, records(request, lookups), lookups));
         }
         ByteString serialized = request.toByteString(); // which is what the memory budget counts
         return retrier.call(
                         "the topics' metadata",
                         () -> CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
                                 .handle((none, reportedByPlan) -> serialized))
-                .thenApply(bytes -> {
-                    try {
-                        return plan(TransactRequest.parseFrom(bytes), lookups);
-                    } catch (InvalidProtocolBufferException e) {
-                        throw new IllegalStateException(e);
-                    }
+                .thenCompose(bytes -> {
+                    TransactRequest parsed = parse(bytes);
+                    List<RawPublishRequest> records = records(parsed, lookups);
+                    return hasJson
+                            ? new JsonEncoder(json, records, true, caller)
+                                    .encode(response)
+                                    .thenApply(encoded -> plan(parse(bytes), encoded, lookups))
+                            : CompletableFuture.completedFuture(plan(parsed, records, lookups));
                 });
     }
 
-    private Plan plan(TransactRequest request, List<CompletableFuture<TopicImage>> lookups) {
+    private static TransactRequest parse(ByteString serialized) {
+        try {
+            return TransactRequest.parseFrom(serialized);
+        } catch (InvalidProtocolBufferException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** The records of each topic. Throws if a topic does not exist, or the caller may not write to it. */
+    private List<RawPublishRequest> records(TransactRequest request, List<CompletableFuture<TopicImage>> lookups) {
+        List<RawPublishRequest> records = new ArrayList<>();
+        for (TransactTopic entry : request.getTopicsList()) {
+            TopicImage topic = OrderedSession.topic(context, entry.getTopic(), lookups.get(records.size()));
+            records.add(RawPublishRequest.of(PublishRequest.newBuilder()
+                    .setTopic(topic.name())
+                    .addAllRecords(entry.getRecordsList())
+                    .build()));
+        }
+        return records;
+    }
+
+    private Plan plan(
+            TransactRequest request, List<RawPublishRequest> byTopic, List<CompletableFuture<TopicImage>> lookups) {
         AckToken acks = request.getAckTokensCount() == 0 ? null : AckToken.merge(request.getAckTokensList());
         List<TopicWrite> writes = new ArrayList<>();
         for (int i = 0; i < lookups.size(); i++) {
-            TransactTopic entry = request.getTopics(i);
-            TopicImage topic = OrderedSession.topic(context, entry.getTopic(), lookups.get(i));
-            if (entry.getRecordsCount() > 0) {
-                var records = RawPublishRequest.of(PublishRequest.newBuilder()
-                        .addAllRecords(entry.getRecordsList())
-                        .build());
+            RawPublishRequest records = byTopic.get(i);
+            TopicImage topic = OrderedSession.topic(context, records.topic(), lookups.get(i));
+            if (records.recordCount() > 0) {
                 PublishValidator.checkDelays(records, context.image().get().featureLevel());
                 var pending = new PendingPublish(abort, i, false, caller.deadlineNanos());
                 try {

@@ -2,6 +2,7 @@ package io.flotilla.gateway.publish;
 
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -33,11 +34,13 @@ public final class PublishApi {
     static final int RECORD_BYTES_MIN = 2;
 
     private final GatewayContext context;
+    private final JsonContext json;
     private final PublishRouter router;
     private final PublishRouter redrives;
     private final AtomicInteger sessions = new AtomicInteger();
 
-    public PublishApi(GatewayContext context) {
+    public PublishApi(GatewayContext context, JsonContext json) {
+        this.json = json;
         this.context = context;
         this.router = new PublishRouter(context);
         this.redrives = new PublishRouter(context, Queues.REDRIVE_CLIENT_ID);
@@ -80,7 +83,7 @@ public final class PublishApi {
      *     they wake the loop once
      */
     public PublishSession open(CallContext caller, Executor afterRead) {
-        return new OrderedSession(context, router, caller, sessions.getAndIncrement(), afterRead);
+        return new OrderedSession(context, json, router, caller, sessions.getAndIncrement(), afterRead);
     }
 
     /** Publishes as the broker. Completes on a gateway loop, where the caller may take long to build a retry. */

@@ -34,6 +34,9 @@ public final class PublishValidator {
         }
         checkTimeout(request.timeoutMs());
         checkDelays(request, image.featureLevel());
+        if (request.hasAnyJson()) {
+            checkJsonLevel(image);
+        }
         if (request.producerToken().isEmpty() == request.hasSequence()) {
             throw invalid(
                     request.hasSequence()
@@ -102,6 +105,13 @@ public final class PublishValidator {
                 throw recordError(i, ErrorCode.INVALID_RECORD, defect.get());
             }
         }
+    }
+
+    static void checkJsonLevel(MetadataImage image) {
+        FeatureRange.check("value_json and key_json need", FeatureRange.SCHEMAS, image.featureLevel())
+                .ifPresent(error -> {
+                    throw error.exception();
+                });
     }
 
     private static void checkTimeout(int timeoutMs) {

@@ -1,13 +1,19 @@
 package io.flotilla.gateway.publish;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.client.internal.batch.Murmur2;
 import io.flotilla.model.record.payload.KafkaBatchBuilder;
 import io.flotilla.model.record.payload.RecordDelay;
 import io.flotilla.proto.v1.PublishRequest;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
@@ -32,6 +38,12 @@ public final class RawPublishRequest {
     private static final int PARTITION_TAG = 0x20;
     private static final int TIMESTAMP_TAG = 0x28;
     private static final int DELAY_TAG = 0x30;
+    private static final int VALUE_JSON_TAG = 0x3A;
+    private static final int SCHEMA_ID_TAG = 0x40;
+    private static final int MESSAGE_NAME_TAG = 0x4A;
+    private static final int KEY_JSON_TAG = 0x52;
+    private static final int KEY_SCHEMA_ID_TAG = 0x58;
+    private static final int KEY_MESSAGE_NAME_TAG = 0x62;
 
     // The columns of the index. FIELDS has a bit for each field that is present.
     private static final int FIELDS = 0;
@@ -64,6 +76,7 @@ public final class RawPublishRequest {
     private int recordsStart;
     private int recordsEnd;
     private boolean anyDelay;
+    private boolean anyJson;
 
     /** The first record with a malformed {@link RecordDelay} header, and its defect. */
     private int malformedDelayRecord = -1;
@@ -129,6 +142,39 @@ public final class RawPublishRequest {
                 all.put(first.bytes, first.recordsEnd, trailingBytes).array());
     }
 
+    /** This request with other records, each serialized as by generated code. */
+    RawPublishRequest withRecords(List<byte[]> records) {
+        int trailingBytes = bytes.length - recordsEnd;
+        int size = recordsStart + trailingBytes;
+        for (byte[] record : records) {
+            size += CodedOutputStream.computeByteArraySize(PublishRequest.RECORDS_FIELD_NUMBER, record);
+        }
+        byte[] all = new byte[size];
+        CodedOutputStream output = CodedOutputStream.newInstance(all);
+        try {
+            output.writeRawBytes(bytes, 0, recordsStart);
+            for (byte[] record : records) {
+                output.writeByteArray(PublishRequest.RECORDS_FIELD_NUMBER, record);
+            }
+            output.writeRawBytes(bytes, recordsEnd, trailingBytes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return new RawPublishRequest(all);
+    }
+
+    /** Views of the serialized records. */
+    List<ByteString> serializedRecords() {
+        List<ByteString> records = new ArrayList<>(recordCount);
+        input.seek(recordsStart);
+        while (records.size() < recordCount) {
+            input.tag();
+            int length = input.skipBytes();
+            records.add(UnsafeByteOperations.unsafeWrap(bytes, input.position() - length, length));
+        }
+        return records;
+    }
+
     private void readFields() {
         while (input.hasField(bytes.length)) {
             switch (input.tag()) {
@@ -189,7 +235,7 @@ public final class RawPublishRequest {
                 case PARTITION_TAG -> index[row + PARTITION] = input.int32();
                 case TIMESTAMP_TAG -> timestampsMs[record] = input.int64();
                 case DELAY_TAG -> delaysMs[record] = input.int64();
-                default -> input.require(false);
+                default -> skipJsonField(tag);
             }
         }
         index[row + FIELDS] = fields;
@@ -204,6 +250,17 @@ public final class RawPublishRequest {
                 + KafkaBatchBuilder.fieldBytes(index[row + VALUE_LENGTH])
                 + KafkaBatchBuilder.numberBytes(headers)
                 + headerBytes;
+    }
+
+    private void skipJsonField(int tag) {
+        anyJson = true;
+        switch (tag) {
+            case VALUE_JSON_TAG, KEY_JSON_TAG -> input.skipString();
+            // Generated code omits the default values.
+            case MESSAGE_NAME_TAG, KEY_MESSAGE_NAME_TAG -> input.require(input.skipString() > 0);
+            case SCHEMA_ID_TAG, KEY_SCHEMA_ID_TAG -> input.require(input.int32() != 0);
+            default -> input.require(false);
+        }
     }
 
     /** Copies a header to the batch, or checks it if there is none. Returns its size in a batch. */
@@ -337,6 +394,11 @@ public final class RawPublishRequest {
 
     long timestampMs(int record) {
         return timestampsMs[record];
+    }
+
+    /** Whether a record has a field for {@link JsonEncoder}, which must replace it before the request is routed. */
+    boolean hasAnyJson() {
+        return anyJson;
     }
 
     /** Whether a record has a delay_ms or a delay header. */

@@ -67,7 +67,8 @@ public final class RequestGroup {
         return request.recordCount() > 0
                 && request.producerToken().isEmpty()
                 && !request.hasSequence()
-                && !request.hasAnyDelay();
+                && !request.hasAnyDelay()
+                && !request.hasAnyJson();
     }
 
     /** Call it once; no request can be added afterwards. */

@@ -2,6 +2,7 @@ package io.flotilla.gateway.publish;
 
 import io.flotilla.broker.request.api.transaction.TransactAttempts;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.proto.v1.TransactRequest;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -9,11 +10,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 /** Commits records and acknowledgements in one transaction per call. Thread-safe; never blocks. */
 public final class TransactApi {
     private final GatewayContext context;
+    private final JsonContext json;
     private final TransactAttempts transactions;
     private final PublishRouter router;
     private final AtomicInteger calls = new AtomicInteger();
 
-    public TransactApi(GatewayContext context, TransactAttempts transactions) {
+    public TransactApi(GatewayContext context, JsonContext json, TransactAttempts transactions) {
+        this.json = json;
         this.context = context;
         this.transactions = transactions;
         this.router = new PublishRouter(context);
@@ -22,7 +25,7 @@ public final class TransactApi {
     /** Starts a call. It does not keep the parsed request, and reports every error through its response. */
     public PendingTransact transact(TransactRequest request, CallContext caller) {
         var pending = new PendingTransact(context, transactions, router, calls.getAndIncrement(), caller, request);
-        pending.start(request);
+        pending.start(request, json);
         return pending;
     }
 

@@ -9,6 +9,7 @@ import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.api.share.ShareWorkers;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.json.RecordDecoder;
 import io.flotilla.gateway.stream.Outages;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -78,6 +79,7 @@ final class PendingReceive {
     private final ReceiveRequest request;
     private final CallContext caller;
     private final Runnable checkGroup;
+    private final @Nullable RecordDecoder decoder;
     private final long waitEndNanos;
     private final long retryEndNanos;
     private final long partialRetryEndNanos;
@@ -94,6 +96,9 @@ final class PendingReceive {
 
     /** Whether the round is waiting for a leader that is not overdue. */
     private boolean asking;
+
+    /** Whether records have been received and are being decoded. No others are wanted then. */
+    private boolean decoding;
 
     /** They outlast the wake-up by one leader, so that this request hears of those by the others. */
     private final List<CompletableFuture<ShareResponse>> waits = new ArrayList<>();
@@ -131,6 +136,7 @@ final class PendingReceive {
      * @param slowUntilNanos shared by all requests: by broker id, until when a leader is asked last
      * @param rankings by topic; shared by the requests of a stream
      * @param checkGroup throws if the caller may no longer use the group
+     * @param decoder null unless the request asks for JSON
      */
     PendingReceive(
             GatewayContext context,
@@ -141,7 +147,9 @@ final class PendingReceive {
             Map<String, LeaderRanking> rankings,
             ReceiveRequest request,
             CallContext caller,
-            Runnable checkGroup) {
+            Runnable checkGroup,
+            @Nullable RecordDecoder decoder) {
+        this.decoder = decoder;
         this.context = context;
         this.loop = new CallLoop(loop, "a Receive request", this::fail);
         this.router = router;
@@ -227,7 +235,7 @@ final class PendingReceive {
     }
 
     private void tryNext() {
-        if (result.isDone() || asking) {
+        if (result.isDone() || asking || decoding) {
             return;
         }
         stopWaiting();
@@ -346,22 +354,42 @@ final class PendingReceive {
     }
 
     private void deliver(Target target, List<ReceivedRecord> records) {
-        if (!records.isEmpty()
-                && !result.complete(ReceiveResponse.newBuilder()
-                        .addAllRecords(records)
-                        .addAllWarnings(warnings)
-                        .build())) {
-            undo(target.leader().group(), records);
+        if (records.isEmpty()) {
+            return;
+        } else if (decoder == null || decoding || result.isDone()) {
+            respond(target, records, decoding ? List.of() : records);
+            return;
         }
+        decoding = true;
+        cancelWaits();
+        int bytesMax = (request.getMaxMessageBytes() == 0 ? MESSAGE_BYTES_DEFAULT : request.getMaxMessageBytes())
+                - response(List.of()).getSerializedSize();
+        var unused = new ReceiveDecoder(decoder, loop, context.budget(), records, bytesMax)
+                .start()
+                .whenComplete((decoded, failure) -> respond(target, records, failure == null ? decoded : records));
+    }
+
+    /** Responds with the leading records, unless the request has ended, and returns the others to their queue. */
+    private void respond(Target target, List<ReceivedRecord> locked, List<ReceivedRecord> leading) {
+        int sent = !leading.isEmpty() && result.complete(response(leading)) ? leading.size() : 0;
+        if (sent < locked.size()) {
+            undo(target.leader().group(), QueueApi.receipts(locked).subList(sent, locked.size()));
+        }
+    }
+
+    private ReceiveResponse response(List<ReceivedRecord> records) {
+        return ReceiveResponse.newBuilder()
+                .addAllRecords(records)
+                .addAllWarnings(warnings)
+                .build();
     }
 
     private boolean isLocal(int broker) {
         return context.image().get().brokers().internalEndpoint(broker).equals(Optional.of(context.self()));
     }
 
-    /** @param records all of one partition */
-    private void undo(String group, List<ReceivedRecord> records) {
-        List<Receipt> receipts = QueueApi.receipts(records);
+    /** @param receipts all of one partition */
+    private void undo(String group, List<Receipt> receipts) {
         PartitionId partition = receipts.get(0).partition();
         var undo = AcknowledgeRecords.newBuilder().setPartition(ShareGroups.message(partition));
         receipts.forEach(receipt ->

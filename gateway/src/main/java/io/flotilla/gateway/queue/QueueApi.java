@@ -12,6 +12,8 @@ import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
+import io.flotilla.gateway.json.JsonContext;
+import io.flotilla.gateway.json.RecordDecoder;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.gateway.stream.Outages;
 import io.flotilla.model.call.CallContext;
@@ -19,6 +21,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
@@ -47,6 +50,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Receives and acknowledges records of share groups through any broker. Both need READ on the group and the topics. An
@@ -66,6 +70,7 @@ public final class QueueApi {
     private static final String OTHER_GROUP = "the receipt belongs to another group; use the group that received it";
 
     private final GatewayContext context;
+    private final JsonContext json;
     private final Router<ShareRequest, ShareResponse> router;
     private final Authorizer authorizer;
     private final AtomicInteger calls = new AtomicInteger();
@@ -81,8 +86,13 @@ public final class QueueApi {
     private final Outages<Integer> outages = new Outages<>();
     private final ThrottledWarning misuse;
 
-    public QueueApi(GatewayContext context, Router<ShareRequest, ShareResponse> router, Authorizer authorizer) {
+    public QueueApi(
+            GatewayContext context,
+            JsonContext json,
+            Router<ShareRequest, ShareResponse> router,
+            Authorizer authorizer) {
         this.context = context;
+        this.json = json;
         this.router = router;
         this.authorizer = authorizer;
         this.misuse = new ThrottledWarning(QueueApi.class, context.clock());
@@ -103,22 +113,48 @@ public final class QueueApi {
                     .orElse(1);
             bytes += (long) PARTITION_BYTES * partitions;
         }
+        ControlLoop loop = nextLoop();
         return context.charged(
                 receives,
                 bytes,
                 "Receive requests may use 1/4",
-                () -> pending(request, new TreeMap<>(), nextLoop(), caller)
+                () -> pending(request, new TreeMap<>(), decoder(request, loop, caller), loop, caller)
                         .start(calls.getAndIncrement(), () -> warn(request, caller)));
     }
 
     /** As {@link #receive}, for a stream, which has {@link #check checked} the request and reserved its memory. */
     public CompletableFuture<ReceiveResponse> receiveForStream(
-            ReceiveRequest request, Map<String, LeaderRanking> rankings, ControlLoop loop, CallContext caller) {
-        return pending(request, rankings, loop, caller).start(calls.getAndIncrement(), List::of);
+            ReceiveRequest request,
+            Map<String, LeaderRanking> rankings,
+            @Nullable RecordDecoder decoder,
+            ControlLoop loop,
+            CallContext caller) {
+        return pending(request, rankings, decoder, loop, caller).start(calls.getAndIncrement(), List::of);
+    }
+
+    /** Null unless the request asks for JSON. Jobs wait for the registry for at most half of their lock. */
+    @Nullable
+    RecordDecoder decoder(ReceiveRequest request, ControlLoop loop, CallContext caller) {
+        if (!request.getDecode()) {
+            return null;
+        }
+        MetadataImage image = context.image().get();
+        int lockMs = request.getLockMs() > 0
+                ? request.getLockMs()
+                : groups(request).stream()
+                        .mapToInt(group -> image.shareGroupConfig(group).lockMs())
+                        .min()
+                        .orElseThrow();
+        return new RecordDecoder(
+                json, caller, context.clock(), loop, Math.min(RecordDecoder.REGISTRY_WAIT_MS, lockMs / 2));
     }
 
     private PendingReceive pending(
-            ReceiveRequest request, Map<String, LeaderRanking> rankings, ControlLoop loop, CallContext caller) {
+            ReceiveRequest request,
+            Map<String, LeaderRanking> rankings,
+            @Nullable RecordDecoder decoder,
+            ControlLoop loop,
+            CallContext caller) {
         return new PendingReceive(
                 context,
                 loop,
@@ -128,7 +164,8 @@ public final class QueueApi {
                 rankings,
                 request,
                 caller,
-                () -> checkGroups(request, caller));
+                () -> checkGroups(request, caller),
+                decoder);
     }
 
     /** Logs and returns the warnings about a request whose caller may read its topics. */

@@ -4,6 +4,7 @@ import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.json.RecordDecoder;
 import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.gateway.stream.ConsumeMemory;
 import io.flotilla.gateway.stream.ConsumeSession;
@@ -82,6 +83,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
 
     /** Lacks max_records. Null until the subscription arrives. */
     private @Nullable ReceiveRequest subscription;
+
+    /** Shared by the stream's requests, since it remembers failed look-ups. */
+    private @Nullable RecordDecoder decoder;
 
     private boolean reportsIdle;
 
@@ -174,6 +178,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 .setWaitMs(RECEIVE_WAIT_MS)
                 .setMaxMessageBytes(given.getMaxMessageBytes())
                 .setCompact(given.getCompact())
+                .setDecode(given.getDecode())
                 .build();
         queues.check(receive, caller);
         int groupLockMs =
@@ -185,6 +190,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         List<String> topics = QueueApi.topics(receive);
         reserveStateBytes((long) prefetch * RECEIPT_BYTES, topics);
         subscription = receive.toBuilder().setLockMs(lockMs).build();
+        decoder = queues.decoder(subscription, loop, caller);
         processingTimeoutMs = isRenewable(receive) ? processingTimeoutMs : Math.min(processingTimeoutMs, lockMs);
         int initial = given.getQueuesCount() > 1 ? Math.min(prefetch, PRIORITY_PREFETCH) : prefetch;
         window = new PrefetchWindow(
@@ -197,6 +203,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private void onTopicResolved(ReceiveRequest current) {
         if (--unresolvedTopics == 0) {
             unsentWarnings = queues.warn(current, caller);
+            if (current.getDecode() && !unsentWarnings.isEmpty()) {
+                send(ReceiveStreamResponse.newBuilder()); // JSON can fill a response, and leave no room for them
+            }
         }
     }
 
@@ -334,7 +343,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 && unresolvedTopics == 0) {
             int waitMs = window.limit().hasGrown() ? PrefetchLimit.PAUSE_MS : current.getWaitMs();
             receiving = queues.receiveForStream(
-                    current.toBuilder().setMaxRecords(room).setWaitMs(waitMs).build(), rankings, loop, caller);
+                    current.toBuilder().setMaxRecords(room).setWaitMs(waitMs).build(), rankings, decoder, loop, caller);
             var unused = receiving.whenComplete((response, error) -> execute(() -> {
                 receiving = null;
                 if (error == null) {

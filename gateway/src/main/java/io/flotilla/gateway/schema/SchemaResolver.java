@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * Finds registered schemas, and keeps the recently used ones parsed. An id never gets another schema, so an entry is
  * never stale. Futures fail with a FlotillaException. Thread-safe; never blocks.
  */
-public final class SchemaResolver {
+public final class SchemaResolver implements SchemaSource {
     private static final int PERMITS_MAX = 16;
 
     /** A heap estimate per entry, besides its schema. */
@@ -53,6 +53,7 @@ public final class SchemaResolver {
     }
 
     /** Completes at once if the schema is cached. Fails with SCHEMA_NOT_FOUND, or if the caller may not read it. */
+    @Override
     public CompletableFuture<ResolvedSchema> resolve(SchemaKey key, CallContext caller) {
         ResolvedSchema cached = cached(key, caller);
         return cached != null
@@ -61,6 +62,7 @@ public final class SchemaResolver {
     }
 
     /** Asks the coordinator each time, so that a version applies as soon as it is registered. */
+    @Override
     public CompletableFuture<ResolvedSchema> latest(String subject, CallContext caller) {
         var request = GetSchemaVersionRequest.newBuilder().setSubject(subject);
         return calls.retry(
@@ -68,6 +70,11 @@ public final class SchemaResolver {
                 call -> calls.send(SchemaStoreRequest.newBuilder().setVersion(request), call)
                         .thenCompose(
                                 found -> load(found.getVersion().getVersion().getId(), call)));
+    }
+
+    @Override
+    public boolean isCached(SchemaKey key, CallContext caller) {
+        return cached(key, caller) != null;
     }
 
     /** One attempt, for an id that the caller is known to be allowed to read. */

@@ -12,6 +12,7 @@ import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.ManualLoop;
 import io.flotilla.gateway.cluster.TopicResolver;
+import io.flotilla.gateway.json.FakeRegistry;
 import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.delta.MetadataChange;
@@ -105,7 +106,7 @@ class QueueRedriveTest {
         var shares = new ShareAdminApi(1, router, null, Authorizer.DISABLED);
         return new QueueRedrive(
                 new QueueCall(context, null, shares, "jobs", CallContext.internal("test")),
-                new QueueApi(context, router, Authorizer.DISABLED),
+                new QueueApi(context, new FakeRegistry().context(context.budget()), router, Authorizer.DISABLED),
                 null,
                 new MemoryPool(1 << 20, used -> {}),
                 null);

@@ -19,6 +19,7 @@ import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.ManualLoop;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.cluster.Transports;
+import io.flotilla.gateway.json.FakeRegistry;
 import io.flotilla.gateway.stream.ConsumeSession;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.gateway.stream.ResponseSink;
@@ -118,6 +119,8 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         }
     }
 
+    final FakeRegistry registry = new FakeRegistry();
+
     public ConsumeFixture() {
         createTopic(TOPIC_ID);
         TopicResolver topics = new TopicResolver(
@@ -140,7 +143,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
                 budget,
                 this,
                 () -> new UUID(0, 0));
-        api = new ConsumeApi(context);
+        api = new ConsumeApi(context, registry.context(budget));
     }
 
     void createTopic(TopicId id) {

@@ -14,6 +14,7 @@ import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.ManualLoop;
 import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.consume.ConsumeFixture;
+import io.flotilla.gateway.json.FakeRegistry;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.call.CallContext;
@@ -48,7 +49,8 @@ class WatchSessionTest {
             .build();
 
     private final ConsumeFixture gateway = new ConsumeFixture();
-    private final ConsumeApi streams = new ConsumeApi(gateway.context);
+    private final ConsumeApi streams =
+            new ConsumeApi(gateway.context, new FakeRegistry().context(gateway.context.budget()));
     private final KvApi kv = new KvApi(gateway.context, router(), Authorizer.DISABLED);
     private final List<String> failures = new ArrayList<>();
     private int delivered;

@@ -14,6 +14,7 @@ import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.ManualLoop;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.cluster.Transports;
+import io.flotilla.gateway.json.FakeRegistry;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -52,6 +53,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
     final CompletableFuture<Long> controllerRevision = new CompletableFuture<>();
     final MemoryBudget budget = new MemoryBudget(1 << 20, 10_000, this);
     final GatewayContext context;
+    final FakeRegistry registry = new FakeRegistry();
     final PublishApi api;
     int openStreams;
     long producerIds;
@@ -121,7 +123,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
                 budget,
                 this,
                 () -> new UUID(0, 0));
-        api = new PublishApi(context);
+        api = new PublishApi(context, registry.context(context.budget()));
     }
 
     /** Gives the topic one partition per leader, in a new leader epoch. */

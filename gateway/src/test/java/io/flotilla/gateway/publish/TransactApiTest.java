@@ -188,8 +188,9 @@ class TransactApiTest implements TransactAttempts {
                 .addTopics(TransactTopic.newBuilder()
                         .setTopic(PublishFixture.TOPIC)
                         .addAllRecords(Collections.nCopies(records, record)));
-        PendingTransact call =
-                new TransactApi(gateway.context, this).transact(request.build(), CallContext.internal("test"));
+        PendingTransact call = new TransactApi(
+                        gateway.context, gateway.registry.context(gateway.context.budget()), this)
+                .transact(request.build(), CallContext.internal("test"));
         gateway.pass(0);
         return call;
     }

@@ -13,6 +13,7 @@ import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.ManualLoop;
 import io.flotilla.gateway.cluster.TopicResolver;
+import io.flotilla.gateway.json.FakeRegistry;
 import io.flotilla.gateway.stream.ConsumeMemory;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
@@ -898,6 +899,7 @@ class QueueApiTest {
     private QueueApi api() {
         return new QueueApi(
                 context,
+                new FakeRegistry().context(context.budget()),
                 new Router<>(
                         null,
                         null,

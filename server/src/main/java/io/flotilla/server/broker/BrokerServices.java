@@ -41,6 +41,7 @@ import io.flotilla.gateway.admin.QueueAdminApi;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.consume.ConsumeApi;
+import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
@@ -132,12 +133,13 @@ final class BrokerServices {
         GatewayContext gateway = gateway(base, self, gatewayPath, engine, coordinator);
         this.schemas =
                 SchemaApi.create(gateway, base.schemaStore, base.security.authorizer(), base.ports.schemaWorkers());
-        this.publish = new PublishApi(gateway);
-        this.transact = new TransactApi(gateway, transactions);
-        this.consume = new ConsumeApi(gateway);
+        JsonContext json = JsonContext.of(schemas.resolver(), base.ports.schemaWorkers(), base.budget);
+        this.publish = new PublishApi(gateway, json);
+        this.transact = new TransactApi(gateway, json, transactions);
+        this.consume = new ConsumeApi(gateway, json);
         this.shares = new ShareEngine(base, coordinator, publish);
         this.admin = adminApi(base, remote);
-        this.queues = new QueueApi(gateway, shares.router, base.security.authorizer());
+        this.queues = new QueueApi(gateway, json, shares.router, base.security.authorizer());
 
         this.queueAdmin = new QueueAdminApi(gateway, admin, groups, shares.admin, queues, publish);
         this.kv = new KvApi(gateway, kvStore, base.security.authorizer());

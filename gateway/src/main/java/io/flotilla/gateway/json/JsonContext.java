@@ -1,0 +1,37 @@
+package io.flotilla.gateway.json;
+
+import io.flotilla.broker.loop.memory.MemoryPool;
+import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.gateway.schema.SchemaSource;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+
+/**
+ * What the conversions of one broker share. Thread-safe.
+ *
+ * @param workers run the conversions that could hold up a loop
+ * @param encoding a separate pool, since its leases can last until their records are replicated
+ */
+public record JsonContext(SchemaSource schemas, Executor workers, MemoryPool encoding, MemoryPool decoding) {
+    public static JsonContext of(SchemaSource schemas, Executor workers, MemoryBudget budget) {
+        return new JsonContext(
+                schemas,
+                workers,
+                new MemoryPool(budget.limitBytes() / 16, budget::addPooled),
+                new MemoryPool(budget.limitBytes() / 16, budget::addPooled));
+    }
+
+    /**
+     * Runs a conversion on a worker once the pool has granted its memory. If it succeeds, it must release the lease.
+     */
+    public <T> CompletableFuture<T> convert(MemoryPool pool, long bytes, Function<MemoryPool.Lease, T> conversion) {
+        var granted = new CompletableFuture<Boolean>();
+        MemoryPool.Lease lease = pool.acquire(bytes, () -> granted.complete(true));
+        return granted.thenApplyAsync(none -> conversion.apply(lease), workers).whenComplete((result, failure) -> {
+            if (failure != null) {
+                lease.release();
+            }
+        });
+    }
+}

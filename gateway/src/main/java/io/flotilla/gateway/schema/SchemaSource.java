@@ -1,0 +1,18 @@
+package io.flotilla.gateway.schema;
+
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.SchemaKey;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Finds the schemas that a caller may read. Futures are complete at once on a cache hit. They fail with a
+ * FlotillaException, at the latest at the caller's deadline. Thread-safe.
+ */
+public interface SchemaSource {
+    CompletableFuture<ResolvedSchema> resolve(SchemaKey key, CallContext caller);
+
+    CompletableFuture<ResolvedSchema> latest(String subject, CallContext caller);
+
+    /** Whether the schema can be resolved without its coordinator. */
+    boolean isCached(SchemaKey key, CallContext caller);
+}
