@@ -43,6 +43,7 @@ paths:
       summary: Read a page of records, or tail the topic
       description: "Give at most one of position, offset and timestamp_ms. To tail, send Accept: text/event-stream."
       parameters:
+        - {$ref: "#/components/parameters/decode"}
         - name: partition
           in: query
           description: The default is all partitions.
@@ -105,6 +106,7 @@ paths:
       summary: Find the cursors between which the newest records lie
       description: Merges the partitions by timestamp, taking each backwards from its end.
       parameters:
+        - {$ref: "#/components/parameters/decode"}
         - {name: partition, in: query, description: The default is all partitions., schema: {type: integer, minimum: 0}}
         - {name: end_cursor, in: query, description: The previous response's cursor; finds the next older records., schema: {type: string}}
         - {name: max_records, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 100}}
@@ -336,6 +338,7 @@ paths:
       operationId: receive
       summary: Take records from a work queue, and lock them
       parameters:
+        - {$ref: "#/components/parameters/decode"}
         - name: encoding
           in: query
           description: With base64, keys, values and header values are base64 instead of text.
@@ -373,6 +376,7 @@ paths:
       operationId: receiveJobs
       summary: Take jobs from the first of several queues that has any, and lock them
       parameters:
+        - {$ref: "#/components/parameters/decode"}
         - name: encoding
           in: query
           description: With base64, keys, values and header values are base64 instead of text.
@@ -1141,6 +1145,11 @@ components:
       in: query
       description: Fails with 412 unless the key has this mod_revision; 0 means that it does not exist.
       schema: {type: integer, format: int64}
+    decode:
+      name: decode
+      in: query
+      description: Converts the keys and values that name a registered schema to JSON.
+      schema: {type: boolean, default: false}
     valueEncoding:
       name: encoding
       in: query
@@ -1263,6 +1272,12 @@ components:
         partition: {type: integer, description: By default chosen from the key.}
         timestamp_ms: {type: integer, format: int64, description: By default the broker's time.}
         delay_ms: {type: integer, format: int64, description: Queues deliver the record this long after its append. At most 10 years.}
+        value_json: {description: "Instead of value: any JSON value but null, which the broker encodes with a registered schema."}
+        schema_id: {type: integer, description: The schema of value_json; by default the latest version of TOPIC-value. Required with producer_token and in a transaction.}
+        message_name: {type: string, description: Which message of a Protobuf schema value_json is; by default the first.}
+        key_json: {description: "Like value_json, for the key and the subject TOPIC-key."}
+        key_schema_id: {type: integer}
+        key_message_name: {type: string}
     Header:
       type: object
       additionalProperties: false
@@ -1333,6 +1348,11 @@ components:
         key_base64: {type: string, contentEncoding: base64, description: Replaces a key that is not text.}
         value: {type: [string, "null"]}
         value_base64: {type: string, contentEncoding: base64, description: Replaces a value that is not UTF-8 or is over 1 MiB with control characters.}
+        key_json: {description: "With decode, replaces a key that names a schema."}
+        key_schema_id: {type: integer}
+        value_json: {description: "With decode, replaces a value that names a schema."}
+        schema_id: {type: integer, description: "With decode, the id that the value names."}
+        decode_error: {type: string, description: Why a key or value that names a schema kept its bytes.}
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
     ReceiveRequest:
       type: object
@@ -1371,6 +1391,11 @@ components:
         key_base64: {type: string, contentEncoding: base64, description: Replaces a key that is not text.}
         value: {type: [string, "null"]}
         value_base64: {type: string, contentEncoding: base64, description: Replaces a value that is not text.}
+        key_json: {description: "With decode, replaces a key that names a schema."}
+        key_schema_id: {type: integer}
+        value_json: {description: "With decode, replaces a value that names a schema."}
+        schema_id: {type: integer, description: "With decode, the id that the value names."}
+        decode_error: {type: string, description: Why a key or value that names a schema kept its bytes.}
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
     AcknowledgeRequest:
       type: object

@@ -100,6 +100,10 @@ record ApiCall(
         return choice("encoding", "text", "base64").equals("base64");
     }
 
+    boolean decode() {
+        return choice("decode", "false", "true").equals("true");
+    }
+
     String choice(String name, String byDefault, String other) {
         String value = parameters.getOrDefault(name, byDefault);
         if (!value.equals(byDefault) && !value.equals(other)) {

@@ -3,6 +3,7 @@ package io.flotilla.server.http.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
@@ -10,9 +11,11 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.JsonEOFException;
 import com.google.common.base.Utf8;
 import com.google.protobuf.ByteString;
+import io.flotilla.schema.api.SchemaLimits;
 import io.flotilla.server.http.HttpException;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.io.StringWriter;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -24,7 +27,8 @@ import java.util.regex.Pattern;
 
 /**
  * Parses a JSON request body strictly. It follows the schema token by token and never skips a value, so nesting beyond
- * the schema's levels fails at its first bracket. A null field counts as absent. Used by one thread.
+ * the schema's levels fails at its first bracket, except in {@link #anyValue}. A null field counts as absent. Used by
+ * one thread.
  */
 final class BodyParser {
     private static final ByteString BOM = ByteString.copyFromUtf8("\uFEFF");
@@ -137,7 +141,31 @@ final class BodyParser {
 
     String text() throws IOException {
         expect(JsonToken.VALUE_STRING, "a string");
-        String text = json.getText();
+        return checkSurrogates(json.getText());
+    }
+
+    /** The current value as JSON text. Its numbers keep their digits, and its objects any duplicate keys. */
+    String anyValue() throws IOException {
+        var text = new StringWriter();
+        try (JsonGenerator copy = FACTORY.createGenerator(text)) {
+            int depth = 0;
+            do {
+                JsonToken token = json.currentToken();
+                depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
+                if (depth > SchemaLimits.DEPTH_MAX) {
+                    throw invalid(
+                            "the value is nested more than " + SchemaLimits.DEPTH_MAX + " levels deep; flatten it");
+                } else if (token.isNumeric()) {
+                    copy.writeNumber(json.getText());
+                } else {
+                    copy.copyCurrentEvent(json);
+                }
+            } while (depth > 0 && json.nextToken() != null);
+        }
+        return checkSurrogates(text.toString());
+    }
+
+    private String checkSurrogates(String text) {
         try {
             var unused = Utf8.encodedLength(text);
             return text;

@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.util.Base64;
 import java.util.Iterator;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,8 +57,12 @@ final class LargeRecordJson extends AbstractIterator<ByteString> {
         this.heldBytes = record.sizeBytes();
         this.steps = Iterators.concat(
                 step(json -> RecordJson.writeStart(json, fields, leading)),
-                bytes("key", fields.hasKey() ? fields.getKey() : null, base64),
-                bytes("value", fields.hasValue() ? fields.getValue() : null, base64),
+                fields.hasKeyJson()
+                        ? raw("key_json", fields.getKeyJsonBytes())
+                        : bytes("key", fields.hasKey() ? fields.getKey() : null, base64),
+                fields.hasValueJson()
+                        ? raw("value_json", fields.getValueJsonBytes())
+                        : bytes("value", fields.hasValue() ? fields.getValue() : null, base64),
                 step(json -> json.writeArrayFieldStart("headers")),
                 Iterators.concat(Iterators.transform(record.headers(), header -> header(header, base64))),
                 step(JsonGenerator::writeEndArray),
@@ -110,7 +115,25 @@ final class LargeRecordJson extends AbstractIterator<ByteString> {
     }
 
     private static Iterator<Json.Content> string(String field, ByteString bytes, boolean text) {
-        Iterator<Json.Content> chunks = new AbstractIterator<>() {
+        return Iterators.concat(
+                start(field, "\""),
+                chunks(bytes, text, chunk -> encode(chunk, text)),
+                step(json -> json.writeRaw('"')));
+    }
+
+    private static Iterator<Json.Content> raw(String field, ByteString json) {
+        return Iterators.concat(start(field, ""), chunks(json, true, ByteString::toStringUtf8));
+    }
+
+    private static Iterator<Json.Content> start(String field, String valueStart) {
+        return step(json -> {
+            json.writeFieldName(field);
+            json.writeRawValue(valueStart);
+        });
+    }
+
+    private static Iterator<Json.Content> chunks(ByteString bytes, boolean text, Function<ByteString, String> encoder) {
+        return new AbstractIterator<>() {
             private int start;
 
             @Override
@@ -121,16 +144,9 @@ final class LargeRecordJson extends AbstractIterator<ByteString> {
                 }
                 ByteString chunk = bytes.substring(start, end);
                 start = end;
-                return chunk.isEmpty() ? endOfData() : json -> json.writeRaw(encode(chunk, text));
+                return chunk.isEmpty() ? endOfData() : json -> json.writeRaw(encoder.apply(chunk));
             }
         };
-        return Iterators.concat(
-                step(json -> {
-                    json.writeFieldName(field);
-                    json.writeRawValue("\"");
-                }),
-                chunks,
-                step(json -> json.writeRaw('"')));
     }
 
     private static String encode(ByteString chunk, boolean text) {

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 /** Returns the cursors between which a topic's newest records lie. Each step runs after the previous one has ended. */
 final class NewestRoute {
     static final List<String> PARAMETERS =
-            List.of("partition", "end_cursor", "max_records", "max_bytes", "isolation_level");
+            List.of("partition", "end_cursor", "max_records", "max_bytes", "decode", "isolation_level");
 
     private static final int BYTES_DEFAULT = 1 << 20;
     private static final int BYTES_MAX = 32 << 20;
@@ -61,7 +61,7 @@ final class NewestRoute {
 
     static void find(ApiCall call) {
         NewestRoute route = new NewestRoute(call);
-        call.exchange().every(TIMEOUT_MS, route::onTimeout);
+        call.exchange().every(TIMEOUT_MS + ReadRoute.registryWaitMs(route.request), route::onTimeout);
         ReadRoute.withTopic(call, route.request, topic -> route.start(topic.id()));
     }
 

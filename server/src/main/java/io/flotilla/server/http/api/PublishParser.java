@@ -30,8 +30,21 @@ final class PublishParser {
     private static final List<String> REQUEST_FIELDS = List.of("records", "producer_token", "sequence", "timeout_ms");
     private static final List<String> TRANSACTION_FIELDS =
             List.of("transactional_id", "sequence", "topics", "ack_tokens", "timeout_ms");
-    private static final List<String> RECORD_FIELDS =
-            List.of("key", "value", "key_base64", "value_base64", "headers", "partition", "timestamp_ms", "delay_ms");
+    private static final List<String> RECORD_FIELDS = List.of(
+            "key",
+            "value",
+            "key_base64",
+            "value_base64",
+            "headers",
+            "partition",
+            "timestamp_ms",
+            "delay_ms",
+            "key_json",
+            "value_json",
+            "key_schema_id",
+            "schema_id",
+            "key_message_name",
+            "message_name");
     private static final List<String> HEADER_FIELDS = List.of("key", "value", "value_base64");
 
     private final BodyParser parser;
@@ -129,6 +142,12 @@ final class PublishParser {
                 switch (name) {
                     case "key", "key_base64" -> record.setKey(bytes(name, record.hasKey()));
                     case "value", "value_base64" -> record.setValue(bytes(name, record.hasValue()));
+                    case "key_json" -> record.setKeyJson(parser.anyValue());
+                    case "value_json" -> record.setValueJson(parser.anyValue());
+                    case "key_schema_id" -> record.setKeySchemaId((int) parser.integer(Integer.MAX_VALUE));
+                    case "schema_id" -> record.setSchemaId((int) parser.integer(Integer.MAX_VALUE));
+                    case "key_message_name" -> record.setKeyMessageName(parser.text());
+                    case "message_name" -> record.setMessageName(parser.text());
                     case "headers" -> headers(record);
                     case "partition" -> record.setPartition((int) parser.integer(Integer.MAX_VALUE));
                     case "delay_ms" -> record.setDelayMs(parser.integer(RecordDelay.MS_MAX));

@@ -25,6 +25,8 @@ import java.util.stream.Collectors;
 
 /** Receives and acknowledges the records of share groups. */
 final class QueueRoutes {
+    static final List<String> PARAMETERS = List.of("encoding", "decode");
+
     private static final String RECEIVE_EXAMPLE = "{\"topics\":[\"jobs\"],\"wait_ms\":20000}";
     private static final String JOBS_EXAMPLE = "{\"queues\":[\"high\",\"low\"],\"wait_ms\":20000}";
     private static final String ACK_EXAMPLE = "{\"receipt\":\"...\",\"type\":\"ACCEPT\"}";
@@ -44,6 +46,7 @@ final class QueueRoutes {
 
     static void receive(ApiCall call, LongRequests longRequests) {
         boolean base64 = call.base64();
+        boolean decode = call.decode();
         PublishRoutes.requireUncompressed(call);
         call.exchange()
                 .readBody(
@@ -63,6 +66,7 @@ final class QueueRoutes {
                                             .queues()
                                             .receive(
                                                     request.setGroup(call.resource())
+                                                            .setDecode(decode)
                                                             .build(),
                                                     call.caller());
                                     call.exchange().onFinished(() -> pending.cancel(false));

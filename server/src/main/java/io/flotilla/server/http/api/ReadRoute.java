@@ -1,5 +1,6 @@
 package io.flotilla.server.http.api;
 
+import io.flotilla.gateway.json.RecordDecoder;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.error.ErrorCode;
@@ -33,6 +34,7 @@ final class ReadRoute {
             "contains",
             "max_records",
             "encoding",
+            "decode",
             "isolation_level");
 
     private static final int PAGE_RECORDS_DEFAULT = 100;
@@ -79,7 +81,7 @@ final class ReadRoute {
                         search == null ? request : request.clearMaxRecords(),
                         end == null ? null : end.offsets(),
                         sink);
-                exchange.every(PAGE_TIMEOUT_MS, () -> sink.fail(timedOut()));
+                exchange.every(PAGE_TIMEOUT_MS + registryWaitMs(request), () -> sink.fail(timedOut()));
             }
         });
     }
@@ -116,6 +118,11 @@ final class ReadRoute {
         return session;
     }
 
+    /** Extends a timeout, so that records whose schema is unavailable are returned with an error. */
+    static long registryWaitMs(ReadRequest.Builder request) {
+        return request.getDecode() ? RecordDecoder.REGISTRY_WAIT_MS : 0;
+    }
+
     static FlotillaError timedOut() {
         return FlotillaError.notApplied(
                 ErrorCode.REQUEST_TIMED_OUT,
@@ -140,6 +147,7 @@ final class ReadRoute {
                 .setTopic(call.resource())
                 .setPosition(latest ? Position.POSITION_LATEST : Position.POSITION_EARLIEST)
                 .setStopAtEnd(!tail)
+                .setDecode(call.decode())
                 .setMaxRecords(tail ? 0 : PAGE_RECORDS_DEFAULT)
                 .setMaxMessageBytes(Integer.MAX_VALUE);
         call.number("partition", 0, Integer.MAX_VALUE).ifPresent(partition -> request.setPartition((int) partition));

@@ -33,8 +33,18 @@ final class RecordJson {
     static void write(JsonGenerator json, ConsumedRecord record, Json.Content leading, boolean base64)
             throws IOException {
         writeStart(json, record, leading);
-        writeBytes(json, "key", record.hasKey() ? record.getKey() : null, base64);
-        writeBytes(json, "value", record.hasValue() ? record.getValue() : null, base64);
+        if (record.hasKeyJson()) {
+            json.writeFieldName("key_json");
+            json.writeRawValue(record.getKeyJson());
+        } else {
+            writeBytes(json, "key", record.hasKey() ? record.getKey() : null, base64);
+        }
+        if (record.hasValueJson()) {
+            json.writeFieldName("value_json");
+            json.writeRawValue(record.getValueJson());
+        } else {
+            writeBytes(json, "value", record.hasValue() ? record.getValue() : null, base64);
+        }
         json.writeArrayFieldStart("headers");
         for (Header header : record.getHeadersList()) {
             json.writeStartObject();
@@ -52,6 +62,15 @@ final class RecordJson {
         json.writeNumberField("partition", record.getPartition());
         json.writeNumberField("offset", record.getOffset());
         json.writeNumberField("timestamp_ms", record.getTimestampMs());
+        if (record.getKeySchemaId() != 0) {
+            json.writeNumberField("key_schema_id", record.getKeySchemaId());
+        }
+        if (record.getSchemaId() != 0) {
+            json.writeNumberField("schema_id", record.getSchemaId());
+        }
+        if (!record.getDecodeError().isEmpty()) {
+            json.writeStringField("decode_error", record.getDecodeError());
+        }
     }
 
     static void writeBytes(JsonGenerator json, String field, @Nullable ByteString bytes, boolean base64)

@@ -78,6 +78,8 @@ final class RecordSearch {
     private boolean matches(ConsumedRecord record) {
         return contains(record.getKey())
                 || contains(record.getValue())
+                || contains(record.getKeyJsonBytes())
+                || contains(record.getValueJsonBytes())
                 || record.getHeadersList().stream()
                         .anyMatch(header -> contains(header.getKeyBytes()) || contains(header.getValue()));
     }
