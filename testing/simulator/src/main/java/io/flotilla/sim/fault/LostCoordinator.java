@@ -6,6 +6,7 @@ import io.flotilla.sim.group.Groups;
 import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.net.Links;
 import io.flotilla.sim.node.Node;
+import io.flotilla.sim.schema.SimulatedSchemas;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -21,6 +22,7 @@ record LostCoordinator(String kind, String topic) implements Fault {
             new LostCoordinator("transaction-coordinator-lost", InternalTopics.TRANSACTION_STATE);
 
     static final Fault OF_KV = new LostCoordinator("kv-leader-lost", InternalTopics.KV);
+    static final Fault OF_SCHEMAS = new LostCoordinator("schema-coordinator-lost", InternalTopics.SCHEMAS);
     static final Fault OF_MANIFESTS = new LostCoordinator("manifest-coordinator-lost", InternalTopics.REMOTE);
 
     @Override
@@ -51,8 +53,8 @@ record LostCoordinator(String kind, String topic) implements Fault {
 
     private static void cutOff(FaultContext context, Node node, List<Node> others) {
         long nanos = context.between(9_000, 13_000);
-        IntStream members =
-                Arrays.stream(context.clients()).filter(host -> Groups.isMember(host) || SimulatedKv.isWriter(host));
+        IntStream members = Arrays.stream(context.clients())
+                .filter(host -> Groups.isMember(host) || SimulatedKv.isWriter(host) || SimulatedSchemas.isWriter(host));
         IntStream.concat(others.stream().mapToInt(Node::id), members).forEach(host -> {
             LinkCut.cut(context, node.id(), host, nanos);
             LinkCut.cut(context, host, node.id(), nanos);

@@ -99,6 +99,13 @@ public final class Swarm {
             new Independent(
                     new LatePeerCalls("init-calls-late", LateCalls.Method.FORWARD), "late init calls", 1, 8_000));
 
+    /** Only in runs with the schema registry. */
+    private static final List<Independent> OF_SCHEMAS = List.of(
+            new Independent(LostCoordinator.OF_SCHEMAS, "lost schema coordinators", 1, 30_000),
+            new Independent(new ElectedPreferred(), "moved schema coordinators", 2, 10_000),
+            new Independent(
+                    new LatePeerCalls("schema-calls-late", LateCalls.Method.SCHEMA), "late schema calls", 1, 12_000));
+
     /** Only in runs with remote storage. */
     private static final List<Independent> OF_REMOTE = List.of(
             new Independent(BucketFault.UNRELIABLE, "unreliable bucket", 1, 8_000),
@@ -131,6 +138,7 @@ public final class Swarm {
         TRANSACTIONS,
         QUEUES,
         KV,
+        SCHEMAS,
         REMOTE
     }
 
@@ -174,7 +182,7 @@ public final class Swarm {
     public static List<String> kinds() {
         return Stream.concat(
                         ALL.stream(),
-                        Stream.of(INDEPENDENT, TRANSACTIONAL, OF_QUEUES, OF_KV, OF_REMOTE)
+                        Stream.of(INDEPENDENT, TRANSACTIONAL, OF_QUEUES, OF_KV, OF_SCHEMAS, OF_REMOTE)
                                 .flatMap(List::stream)
                                 .map(Independent::fault))
                 .map(Fault::kind)
@@ -195,6 +203,7 @@ public final class Swarm {
             case TRANSACTIONS -> TRANSACTIONAL;
             case QUEUES -> OF_QUEUES;
             case KV -> OF_KV;
+            case SCHEMAS -> OF_SCHEMAS;
             case REMOTE -> OF_REMOTE;
         };
         return Stream.concat(draw(world, INDEPENDENT, focus == Focus.NONE ? 1 : 2), draw(world, focused, 1));

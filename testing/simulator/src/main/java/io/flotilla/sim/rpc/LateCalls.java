@@ -5,6 +5,7 @@ import io.flotilla.proto.internal.v1.ControllerServiceGrpc;
 import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
 import io.flotilla.proto.internal.v1.KvStoreServiceGrpc;
 import io.flotilla.proto.internal.v1.ManifestServiceGrpc;
+import io.flotilla.proto.internal.v1.SchemaStoreServiceGrpc;
 import io.flotilla.proto.internal.v1.ShareServiceGrpc;
 import io.flotilla.proto.internal.v1.TransactionCoordinationServiceGrpc;
 import io.flotilla.sim.world.OsProcess;
@@ -46,6 +47,7 @@ public final class LateCalls {
         COORDINATE(CoordinationServiceGrpc.getCoordinateMethod()),
         SHARE(ShareServiceGrpc.getShareMethod()),
         KV(KvStoreServiceGrpc.getKvMethod()),
+        SCHEMA(SchemaStoreServiceGrpc.getSchemaStoreMethod()),
         MANIFEST(ManifestServiceGrpc.getManifestMethod()),
         CHECKPOINT(CheckpointServiceGrpc.getCheckpointStepMethod());
 

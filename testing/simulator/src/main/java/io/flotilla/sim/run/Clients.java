@@ -13,6 +13,7 @@ import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.remote.RemoteChecker;
 import io.flotilla.sim.remote.RemoteLoad;
+import io.flotilla.sim.schema.SimulatedSchemas;
 import io.flotilla.sim.transaction.Transactions;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,6 +38,7 @@ final class Clients {
     private final Optional<SimulatedKv> kv;
     private final Optional<MirrorLoad> mirror;
     private Optional<RemoteLoad> remote = Optional.empty();
+    private Optional<SimulatedSchemas> schemas = Optional.empty();
     private int hosts;
 
     /** @param groups empty in a run without consumer groups */
@@ -93,6 +95,18 @@ final class Clients {
         return remote;
     }
 
+    /** Adds the clients of the schema registry. */
+    SimulatedSchemas addSchemas(Cluster cluster, Operator operator) {
+        writers.forEach(SimulatedProducer::slowDown);
+        var load = new SimulatedSchemas(context, cluster, operator);
+        schemas = Optional.of(load);
+        return load;
+    }
+
+    Optional<SimulatedSchemas> schemas() {
+        return schemas;
+    }
+
     private int nextHost() {
         return HOST + hosts++;
     }
@@ -110,6 +124,7 @@ final class Clients {
                         transactions.stream().flatMapToInt(Transactions::hosts),
                         queues.stream().flatMapToInt(Queues::hosts),
                         kv.stream().flatMapToInt(SimulatedKv::hosts),
+                        schemas.stream().flatMapToInt(SimulatedSchemas::hosts),
                         mirror.stream().flatMapToInt(MirrorLoad::hosts))
                 .flatMapToInt(some -> some)
                 .toArray();

@@ -17,6 +17,7 @@ import io.flotilla.sim.node.NodeWiring;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.remote.RemoteChecker;
 import io.flotilla.sim.remote.RemoteLoad;
+import io.flotilla.sim.schema.SimulatedSchemas;
 import io.flotilla.sim.transaction.Transactions;
 import io.flotilla.sim.upgrade.Upgrade;
 import io.flotilla.sim.world.World;
@@ -95,6 +96,7 @@ final class Convergence {
         await("Acknowledged", FINAL_RECORDS_NANOS_MAX, clients::unacknowledged);
         clients.queues().ifPresent(this::await);
         clients.kv().ifPresent(this::await);
+        clients.schemas().ifPresent(this::await);
         await("Liveness", RESPONSE_NANOS_MAX, () -> clients.inFlight().or(() -> liveness.missing(cluster)));
     }
 
@@ -150,6 +152,17 @@ final class Convergence {
         passUntil.accept(cluster.nowNanos() + QUIET_NANOS);
         await("KvLeaseEnds", SERVICE_NANOS_MAX, () -> kv.unexpired().filter(missing -> isAvailable()));
         kv.checkHistory(isAvailable());
+    }
+
+    /** Unless a partition is allowed to be offline, the registry must accept schemas. */
+    private void await(SimulatedSchemas schemas) {
+        long sinceNanos = cluster.nowNanos();
+        await(
+                "SchemasAvailable",
+                SERVICE_NANOS_MAX,
+                () -> schemas.unwritten(sinceNanos).filter(missing -> isAvailable()));
+        schemas.kill();
+        passUntil.accept(cluster.nowNanos() + QUIET_NANOS);
     }
 
     /** The mirror must catch up with its idle source, and its topic must accept writes after the promotion. */

@@ -14,7 +14,8 @@ public enum Family {
     MIRROR(4_000_000),
     REMOTE(5_000_000),
     /** The plain workloads, on nodes whose files differ. */
-    SETTINGS(6_000_000);
+    SETTINGS(6_000_000),
+    SCHEMAS(7_000_000);
 
     private static final long SEEDS = 1_000_000;
 

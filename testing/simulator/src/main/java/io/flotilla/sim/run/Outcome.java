@@ -4,6 +4,7 @@ import io.flotilla.sim.check.Violation;
 import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.remote.RemoteChecker;
+import io.flotilla.sim.schema.SimulatedSchemas;
 import io.flotilla.sim.settings.SameOnEveryNode;
 import io.flotilla.sim.settings.StoredOnAgreement;
 import io.flotilla.sim.transaction.Transactions;
@@ -39,6 +40,7 @@ public record Outcome(
     private static final long TRANSACTIONS_MIN = 20;
     private static final long ACCEPTED_MIN = 200;
     private static final long COPIED_MIN = 50;
+    private static final long VERSIONS_MIN = 30;
     private static final int FAULT_KINDS_MIN = 3;
 
     public Outcome {
@@ -76,6 +78,7 @@ public record Outcome(
                     case MIRROR ->
                         Map.of(MirrorLoad.COPIED, COPIED_MIN, MirrorLoad.OFFSETS_COPIED, 1L, MirrorLoad.VERIFIED, 1L);
                     case REMOTE -> Map.of("remote: objects committed", 1L);
+                    case SCHEMAS -> Map.of(SimulatedSchemas.VERSIONS, VERSIONS_MIN, "logs compacted", 1L);
                     case SETTINGS -> Map.of(StoredOnAgreement.CHANGES, 1L, SameOnEveryNode.AGAINST_FILE, 1L);
                 });
         Workload workload = Workload.of(seed);

@@ -179,6 +179,9 @@ public final class Simulation {
         }
         clients.mirror().ifPresent(load -> predicates.addAll(load.invariants()));
         clients.kv().ifPresent(kv -> predicates.add(0, kv));
+        if (workload.schemas()) {
+            predicates.add(clients.addSchemas(cluster, operator));
+        }
         if (workload.remote()) {
             RemoteLoad load = clients.addRemote(cluster, operator);
             RemoteChecker checker = load.checker();
@@ -329,6 +332,7 @@ public final class Simulation {
         clients.transactions().ifPresent(transactions -> transactions.count(counts::set));
         clients.queues().ifPresent(queues -> queues.count(counts::set));
         clients.kv().ifPresent(kv -> kv.count(counts::set));
+        clients.schemas().ifPresent(schemas -> schemas.count(counts::set));
         clients.mirror().ifPresent(mirror -> mirror.count(counts::set));
         clients.remote().ifPresent(remote -> remote.checker().count(counts::set));
         counts.set("partitions given up", cluster.budget().suspensions());
@@ -421,6 +425,7 @@ public final class Simulation {
         clients.gateway().ifPresent(convergence::disconnect);
         clients.queues().ifPresent(killed -> convergence.awaitRelease());
         clients.kv().ifPresent(killed -> convergence.awaitRelease());
+        clients.schemas().ifPresent(killed -> convergence.awaitRelease());
     }
 
     // ---- time ----------------------------------------------------------------------------------------------------

@@ -25,6 +25,7 @@ import java.util.Random;
  * @param kv whether it has clients of the key-value store
  * @param mirror whether it mirrors a topic of another cluster
  * @param remote whether it has an object store, and tiers its topics
+ * @param schemas whether it has clients of the schema registry
  * @param internalPartitions of each internal topic
  */
 public record Workload(
@@ -38,6 +39,7 @@ public record Workload(
         boolean kv,
         boolean mirror,
         boolean remote,
+        boolean schemas,
         int internalPartitions) {
     /** One in this many runs without groups has a compacted topic. More of those with transactions do. */
     private static final int COMPACTED_ONE_IN = 3;
@@ -60,14 +62,17 @@ public record Workload(
                     false,
                     false,
                     false,
+                    false,
                     1 + groups.nextInt(2));
         } else if (family == Family.KV) {
-            return new Workload(false, false, false, false, false, false, false, true, false, false, 1);
+            return new Workload(false, false, false, false, false, false, false, true, false, false, false, 1);
         } else if (family == Family.MIRROR) {
-            return new Workload(false, false, false, false, false, false, false, false, true, false, 1);
+            return new Workload(false, false, false, false, false, false, false, false, true, false, false, 1);
+        } else if (family == Family.SCHEMAS) {
+            return new Workload(false, false, false, false, false, false, false, false, false, false, true, 1);
         } else if (family == Family.JOBS) {
             return new Workload(
-                    false, false, false, false, false, true, true, false, false, false, 1 + groups.nextInt(2));
+                    false, false, false, false, false, true, true, false, false, false, false, 1 + groups.nextInt(2));
         }
         boolean grouped = groups.nextBoolean();
         boolean compacted = !grouped && world.random("compacted").nextInt(COMPACTED_ONE_IN) == 0;
@@ -87,6 +92,7 @@ public record Workload(
                 false,
                 false,
                 false,
+                false,
                 1 + groups.nextInt(2));
     }
 
@@ -94,7 +100,8 @@ public record Workload(
         boolean transactional = random.nextInt(3) > 0;
         boolean grouped = !transactional && random.nextBoolean();
         boolean compacted = !grouped && random.nextBoolean();
-        return new Workload(grouped, compacted, false, grouped, transactional, false, false, false, false, true, 1);
+        return new Workload(
+                grouped, compacted, false, grouped, transactional, false, false, false, false, true, false, 1);
     }
 
     static boolean isRemote(long seed) {
@@ -107,12 +114,14 @@ public record Workload(
 
     /** Whether many small batches make each check expensive, so that the run is shorter and its producer slower. */
     boolean isDense() {
-        return queues || kv || mirror || remote;
+        return queues || kv || mirror || remote || schemas;
     }
 
     Swarm.Focus focus() {
         if (kv) {
             return Swarm.Focus.KV;
+        } else if (schemas) {
+            return Swarm.Focus.SCHEMAS;
         } else if (remote) {
             return Swarm.Focus.REMOTE;
         }
@@ -121,7 +130,7 @@ public record Workload(
 
     NodeSettings applyTo(NodeSettings settings) {
         NodeSettings coordinating = internalTopics() > 0 ? settings.withGroups(internalPartitions) : settings;
-        NodeSettings cleaning = compacted || jobs ? coordinating.withCleaning() : coordinating;
+        NodeSettings cleaning = compacted || jobs || schemas ? coordinating.withCleaning() : coordinating;
         if (isDense()
                 && !remote) { // each acknowledgement or change is a batch, and the checks take longer with every file
             // A compacted log must still roll, or the cleaner has nothing to do.
@@ -137,12 +146,12 @@ public record Workload(
     }
 
     int internalTopics() {
-        return transactional || kv ? 2 : grouped || stale || queues || mirror ? 1 : 0;
+        return transactional || kv ? 2 : grouped || stale || queues || mirror || schemas ? 1 : 0;
     }
 
     /** Draws the topics. Transactions get at least two partitions. */
     List<TopicPlan> topics(long seed, Random random, int nodes) {
-        if (jobs || mirror) {
+        if (jobs || mirror || schemas) {
             return List.of(new TopicPlan("topic0", 1, 3, 2, Durability.SYNCED));
         }
         List<TopicPlan> drawn = TopicPlan.drawn(random, nodes);

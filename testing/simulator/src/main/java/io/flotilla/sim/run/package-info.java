@@ -30,6 +30,9 @@
  * <p>Seeds from 6,000,000 ({@code --settings}) have the ordinary loads, and a {@code FileEditor} gives each node its
  * own cluster keys. {@code sim.settings} has their invariants.
  *
+ * <p>Seeds from 7,000,000 ({@code --schemas}) use the schema registry while its log is compacted. {@code sim.schema}
+ * has their invariants.
+ *
  * <p>One seed in four of every kind ({@code --upgrades}) starts at a released feature level, and raises it during the
  * faults. {@code sim.upgrade} has their invariants. In every eighth seed, the brokers set {@code compression.type}.
  *

@@ -6,6 +6,7 @@ import io.flotilla.model.error.Outcome;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.KvServiceGrpc;
 import io.flotilla.proto.v1.QueuesServiceGrpc;
+import io.flotilla.proto.v1.SchemaServiceGrpc;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.TransactionServiceGrpc;
 import io.flotilla.sim.check.ClusterView;
@@ -55,6 +56,7 @@ public final class LevelEnforced implements Predicate, CallObserver {
             case TransactionServiceGrpc.SERVICE_NAME -> 10;
             case KvServiceGrpc.SERVICE_NAME -> 12;
             case QueuesServiceGrpc.SERVICE_NAME -> 15;
+            case SchemaServiceGrpc.SERVICE_NAME -> 17;
             case StreamServiceGrpc.SERVICE_NAME ->
                 switch (method) {
                     case "Transact" -> 10;

@@ -19,6 +19,7 @@ import io.flotilla.proto.internal.v1.GroupRecordValue;
 import io.flotilla.proto.internal.v1.KvRecord;
 import io.flotilla.proto.internal.v1.ManifestKey;
 import io.flotilla.proto.internal.v1.ManifestValue;
+import io.flotilla.proto.internal.v1.SchemaRecord;
 import io.flotilla.proto.internal.v1.TransactionalIdValue;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.EventChanges;
@@ -77,6 +78,7 @@ public final class NoEarlyFormat implements Predicate {
                     "ShareProgress.client_writes",
                     "ShareProgress.scan_settings",
                     "ShareProgress.untouched_offset" -> 16;
+            case "SchemaRecord.schema", "SchemaRecord.subject" -> 17;
             default -> 0;
         };
     }
@@ -108,6 +110,7 @@ public final class NoEarlyFormat implements Predicate {
             require(topic.name().equals(InternalTopics.TRANSACTION_STATE) ? 10 : 0, topic.name(), where);
             require(topic.name().equals(InternalTopics.KV) ? 12 : 0, topic.name(), where);
             require(topic.name().equals(InternalTopics.REMOTE) ? 15 : 0, topic.name(), where);
+            require(topic.name().equals(InternalTopics.SCHEMAS) ? 17 : 0, topic.name(), where);
             for (String key : topic.configs().keySet()) {
                 TopicConfigKey.named(key).ifPresent(known -> require(known.featureLevel(), key, where));
             }
@@ -164,6 +167,7 @@ public final class NoEarlyFormat implements Predicate {
                 case InternalTopics.TRANSACTION_STATE -> List.of(TransactionalIdValue.parseFrom(value));
                 case InternalTopics.KV -> List.of(KvRecord.parseFrom(value));
                 case InternalTopics.REMOTE -> List.of(ManifestKey.parseFrom(key), ManifestValue.parseFrom(value));
+                case InternalTopics.SCHEMAS -> List.of(SchemaRecord.parseFrom(value));
                 default -> throw new IllegalArgumentException("no decoder for the records of " + topic);
             };
         } catch (InvalidProtocolBufferException e) {

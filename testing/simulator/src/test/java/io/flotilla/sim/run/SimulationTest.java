@@ -3,6 +3,7 @@ package io.flotilla.sim.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.sim.kv.SimulatedKv;
+import io.flotilla.sim.schema.SimulatedSchemas;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -133,6 +134,15 @@ class SimulationTest {
         assertThat(outcome.failure()).isEmpty();
         assertThat(outcome.counts().get(SimulatedKv.TRANSACTIONS)).isPositive();
         assertThat(run(Family.KV.seed(2))).isEqualTo(outcome);
+    }
+
+    @Test
+    void theSchemaRegistryIsLinearizableAndDeterministic() {
+        Outcome outcome = run(Family.SCHEMAS.seed(1));
+
+        assertThat(outcome.failure()).isEmpty();
+        assertThat(outcome.counts().get(SimulatedSchemas.VERSIONS)).isPositive();
+        assertThat(run(outcome.seed())).isEqualTo(outcome);
     }
 
     @Test

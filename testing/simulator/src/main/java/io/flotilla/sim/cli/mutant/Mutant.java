@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  *
  * <p>A mutant shows that an invariant can fail; a bug that no invariant sees gets only a regression test. A mutant's
  * test is in the module of the first hunk, or in the simulator's. The workloads are compaction, gateway, groups, jobs,
- * kv, mirror, queues, remote, settings, stale-coordinator and transactions.
+ * kv, mirror, queues, remote, schemas, settings, stale-coordinator and transactions.
  *
  * @param bug describes the bug
  * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
@@ -45,6 +45,7 @@ record Mutant(
             "mirror",
             "queues",
             "remote",
+            "schemas",
             "settings",
             "stale-coordinator",
             "transactions");
@@ -168,6 +169,7 @@ record Mutant(
             case "mirror" -> all.map(Family.MIRROR::seed);
             case "queues" -> all.map(Family.QUEUES::seed);
             case "remote" -> all.map(Family.REMOTE::seed);
+            case "schemas" -> all.map(Family.SCHEMAS::seed);
             case "settings" -> all.map(Family.SETTINGS::seed);
             case "stale-coordinator" -> all.filter(seed -> Workload.of(seed).stale());
             case "transactions" -> all.filter(seed -> Workload.of(seed).transactional());

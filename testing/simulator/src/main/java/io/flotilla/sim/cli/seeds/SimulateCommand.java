@@ -30,7 +30,7 @@ import picocli.CommandLine.Spec;
 public final class SimulateCommand implements Callable<Integer> {
     private static final int TWICE_ONE_IN = 100;
     private static final long NANOS_PER_MINUTE = 60_000_000_000L;
-    private static final String FEATURES = "--queues, --kv, --jobs, --mirror, --remote and --settings";
+    private static final String FEATURES = "--queues, --kv, --jobs, --mirror, --remote, --settings and --schemas";
 
     private final LongFunction<Outcome> simulation;
     private final Clock clock = new SystemClock();
@@ -86,6 +86,9 @@ public final class SimulateCommand implements Callable<Integer> {
 
     @Option(names = "--settings", description = "run the seeds whose nodes' files differ, which are those from 6000000")
     private boolean settings;
+
+    @Option(names = "--schemas", description = "run the seeds with the schema registry, which are those from 7000000")
+    private boolean schemas;
 
     @Option(names = "--features", paramLabel = "N", description = "run plain seeds, and then N each of " + FEATURES)
     private int featureSeeds;
@@ -149,6 +152,7 @@ public final class SimulateCommand implements Callable<Integer> {
             case MIRROR -> mirror;
             case REMOTE -> remote;
             case SETTINGS -> settings;
+            case SCHEMAS -> schemas;
         };
     }
 

@@ -37,6 +37,7 @@ class SimulateCommandTest {
                     "queues: accepted",
                     "queues: jobs acknowledged",
                     "remote: objects committed",
+                    "schemas: versions added",
                     "settings: responses that differ from the node's file",
                     "settings: stored values changed",
                     "transactions: committed",
@@ -48,7 +49,9 @@ class SimulateCommandTest {
     @Test
     void featuresRunEveryFamilyWhateverTheFirstSeed() {
         assertThat(run("--seeds 1 --features 1 --from 2000007")).isZero();
-        assertThat(ran).containsExactly(7L, 1_000_007L, 2_000_007L, 3_000_007L, 4_000_007L, 5_000_007L, 6_000_007L);
+        assertThat(ran)
+                .containsExactly(
+                        7L, 1_000_007L, 2_000_007L, 3_000_007L, 4_000_007L, 5_000_007L, 6_000_007L, 7_000_007L);
     }
 
     @ParameterizedTest
@@ -58,7 +61,8 @@ class SimulateCommandTest {
         "--from 999999 --mirror, 4999999, 4000000",
         "--from 71999999 --remote, 5999999, 5000000",
         "--from 999999 --settings, 6999999, 6000000",
-        "--from 7999999, 7999999, 8000000"
+        "--from 999999 --schemas, 7999999, 7000000",
+        "--from 8999999, 8999999, 9000000"
     })
     void seedsStayInTheirFamily(String options, long first, long second) {
         assertThat(run("--seeds 2 " + options)).isZero();
@@ -75,6 +79,7 @@ class SimulateCommandTest {
         "--seeds 1 --features 1, mirror: batches copied",
         "--seeds 1 --remote, remote: objects committed",
         "--seeds 1 --settings, settings: stored values changed",
+        "--seeds 1 --schemas, schemas: versions added",
         "--seeds 20, transactions: committed",
         "--seeds 20, groups: commits acknowledged",
         "--seeds 20, groups: commits and stubs' confirmations",
