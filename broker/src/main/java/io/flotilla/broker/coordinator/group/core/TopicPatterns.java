@@ -6,6 +6,7 @@ import io.flotilla.broker.coordinator.group.core.request.Subscription;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.text.PatternSize;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SortedSet;

@@ -1,4 +1,4 @@
-package io.flotilla.broker.coordinator.group.core;
+package io.flotilla.model.text;
 
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -7,7 +7,7 @@ import java.util.Deque;
  * Estimates the size of a regular expression with its repetitions expanded, which is what RE2 compiles:
  * {@code ((x{999}){999}){999}} would exhaust the heap. The estimate for an invalid pattern is arbitrary. Single use.
  */
-final class PatternSize {
+public final class PatternSize {
     /**
      * Operators, anchors and groups weigh more than literals: RE2/J recurses through instructions that consume no
      * input, and about 5,000 in a row overflow the stack.
@@ -31,15 +31,17 @@ final class PatternSize {
     }
 
     /** Whether the estimated size exceeds {@code limit}, where a literal character counts as 1. */
-    static boolean exceeds(String regex, long limit) {
+    public static boolean exceeds(String regex, long limit) {
+        return estimate(regex, limit) > limit;
+    }
+
+    /** The estimated size. Counting stops once it exceeds {@code limit}. */
+    public static long estimate(String regex, long limit) {
         PatternSize pattern = new PatternSize(regex);
-        while (pattern.at < regex.length()) {
+        while (pattern.at < regex.length() && pattern.size + pattern.outerSum <= limit) {
             pattern.step();
-            if (pattern.size + pattern.outerSum > limit) {
-                return true;
-            }
         }
-        return false;
+        return pattern.size + pattern.outerSum;
     }
 
     private void step() {
