@@ -12,6 +12,7 @@
   <description>Parses and compares Avro, Protobuf and JSON schemas, and converts their records to and from JSON.</description>
 
   <dependencies>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-model</artifactId></dependency>
     <dependency><groupId>org.apache.avro</groupId><artifactId>avro</artifactId></dependency>
     <dependency><groupId>com.squareup.wire</groupId><artifactId>wire-schema-jvm</artifactId></dependency>
     <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-java</artifactId></dependency>

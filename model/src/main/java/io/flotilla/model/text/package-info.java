@@ -1,4 +1,4 @@
-/** Suggestions for mistyped names in error messages. Knows no other package. */
+/** Suggestions for mistyped names, and the size of regular expressions. Knows no other package. */
 @NullMarked
 package io.flotilla.model.text;
 

@@ -1,15 +1,100 @@
 package io.flotilla.schema.json;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
 import io.flotilla.schema.api.Reference;
 import io.flotilla.schema.api.SchemaException;
+import io.flotilla.schema.api.SchemaFormat;
+import io.flotilla.schema.api.SchemaLimits;
+import io.flotilla.schema.text.CanonicalJson;
+import io.flotilla.schema.text.JsonReader;
+import java.nio.ByteBuffer;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Parses a schema of this format. */
-public final class JsonSchema {
-    private JsonSchema() {}
+/** A parsed JSON Schema, of draft 4 to 2020-12. Immutable and thread-safe. */
+public final class JsonSchema implements ParsedSchema {
+    private final List<Reference> references;
+    private final String text;
+    private final byte[] canonicalForm;
+    private final Target root;
+    private final long heapBytes;
+
+    private JsonSchema(String source, List<Reference> references) {
+        JsonNode tree = JsonReader.readSchema(source);
+        this.references = List.copyOf(references);
+        this.text = JsonReader.minify(source);
+        this.canonicalForm = CanonicalJson.bytes(tree);
+        Normalizer normalizer = new Normalizer(new RefResolver(tree, references));
+        this.root = normalizer.normalize(tree);
+        this.heapBytes = 4_096 + 4L * text.length() + canonicalForm.length + normalizer.heapBytes();
+    }
 
     public static ParsedSchema parse(String text, List<Reference> references) {
-        throw new SchemaException("this format is not available");
+        return new JsonSchema(text, references);
+    }
+
+    @Override
+    public SchemaFormat format() {
+        return SchemaFormat.JSON;
+    }
+
+    @Override
+    public List<Reference> references() {
+        return references;
+    }
+
+    @Override
+    public String text() {
+        return text;
+    }
+
+    @Override
+    public byte[] canonicalForm() {
+        return canonicalForm.clone();
+    }
+
+    /** Includes the parts of the references that this schema uses, because it has its own copy of them. */
+    @Override
+    public long heapBytes() {
+        return heapBytes;
+    }
+
+    @Override
+    public List<Incompatibility> checkReads(ParsedSchema writer) {
+        return JsonCompatibility.check(root, ((JsonSchema) writer).root);
+    }
+
+    @Override
+    public byte[] encode(String json, String messageName) {
+        Validation.check(root, JsonReader.readValue(json));
+        return JsonReader.minify(json).getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Does not validate: a record that violates its schema is still JSON, and its reader wants to see it. */
+    @Override
+    public byte[] decode(ByteBuffer payload, int bytesMax) {
+        checkLength(payload.remaining(), SchemaLimits.JSON_BYTES_MAX);
+        String json;
+        try {
+            json = StandardCharsets.UTF_8
+                    .newDecoder()
+                    .decode(payload.duplicate())
+                    .toString();
+        } catch (CharacterCodingException e) {
+            throw new SchemaException("the record is not valid UTF-8");
+        }
+        JsonReader.readValue(json);
+        byte[] line = JsonReader.minify(json).getBytes(StandardCharsets.UTF_8);
+        checkLength(line.length, bytesMax);
+        return line;
+    }
+
+    private static void checkLength(int bytes, int bytesMax) {
+        if (bytes > bytesMax) {
+            throw new SchemaException("the JSON has " + bytes + " bytes, and the limit is " + bytesMax);
+        }
     }
 }
