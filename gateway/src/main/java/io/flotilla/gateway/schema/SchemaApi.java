@@ -47,6 +47,7 @@ import io.flotilla.proto.v1.SchemaType;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
 import io.flotilla.proto.v1.SubjectMode;
+import io.flotilla.proto.v1.SubjectSettings;
 import io.flotilla.schema.api.SchemaLimits;
 import java.util.List;
 import java.util.Locale;
@@ -126,7 +127,11 @@ public final class SchemaApi {
                         .build());
             }
             Subject subject = found.getDescription().getSubject();
-            Compatibility level = found.getDescription().getEffective().getCompatibility();
+            SubjectSettings settings = found.getDescription().getEffective();
+            // In another mode the coordinator refuses the change, and its reason is the one to report.
+            Compatibility level = settings.getMode() == SubjectMode.SUBJECT_MODE_READWRITE
+                    ? settings.getCompatibility()
+                    : Compatibility.COMPATIBILITY_NONE;
             return checker.compare(candidate.parsed(), SchemaChecker.toCompare(subject, level), level, caller)
                     .thenCompose(conflicts -> {
                         if (!conflicts.isEmpty()) {
