@@ -27,8 +27,8 @@ public final class RegistryException extends RuntimeException {
             "(?i:https?://[^/?]*)?/(subjects|schemas|compatibility|config|mode|contexts|associations)([/?]|$)");
     private static final Pattern VERSION_PATH = Pattern.compile("/subjects/[^/?]+/versions/");
 
-    private final int code;
-    private final int status;
+    final int code;
+    final int status;
     private final transient Map<String, String> headers;
 
     /** @param code an HTTP status, with or without two more digits */
@@ -76,7 +76,7 @@ public final class RegistryException extends RuntimeException {
         };
     }
 
-    /** Every client retries 503, and most of them 429. They take 409 for an incompatible schema. */
+    /** Every client retries 500 and 503, and most of them 429. They take 409 for an incompatible schema. */
     private static RegistryException ofStatus(HttpException failure) {
         ErrorCode cause = failure.error().code();
         String message = failure.error().message();
