@@ -23,8 +23,7 @@ final class FeedDecoder {
             PartitionPosition partition, long offset, int epoch, CompletableFuture<ConsumedRecord> decoded) {}
 
     FeedDecoder(AbstractSession<?> session, JsonContext json) {
-        this.decoder = new RecordDecoder(
-                json, session.caller, session.context.clock(), session::execute, RecordDecoder.REGISTRY_WAIT_MS);
+        this.decoder = new RecordDecoder(json, session.caller, session.context.clock(), session::execute);
         this.memory = session.sink.memory();
     }
 

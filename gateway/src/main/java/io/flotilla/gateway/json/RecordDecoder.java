@@ -19,7 +19,6 @@ import java.util.Objects;
 import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RecordDecoder {
     /** How long a record waits for the registry before it is delivered with an error; longer than a failover. */
-    public static final long REGISTRY_WAIT_MS = 15_000;
+    public static final long REGISTRY_WAIT_MS = StreamSchemas.WAIT_MS;
 
     /** The most that is converted on the loop: a record, and the JSON of its key or value. */
     private static final int INLINE_RECORD_BYTES_MAX = 16 << 10;
@@ -82,10 +81,9 @@ public final class RecordDecoder {
 
     private record Resolved(Part part, Lookup lookup) {}
 
-    /** @param waitMs at most {@link #REGISTRY_WAIT_MS} */
-    public RecordDecoder(JsonContext json, CallContext caller, Clock clock, Executor loop, long waitMs) {
+    public RecordDecoder(JsonContext json, CallContext caller, Clock clock, Executor loop) {
         this.json = json;
-        this.schemas = new StreamSchemas(json.schemas(), caller, clock, loop, TimeUnit.MILLISECONDS.toNanos(waitMs));
+        this.schemas = new StreamSchemas(json.schemas(), caller, clock, loop);
         this.loop = loop;
     }
 

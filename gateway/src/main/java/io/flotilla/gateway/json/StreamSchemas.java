@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * be unavailable, so it bounds both the number of failed look-ups and the time spent waiting. Confined to the loop.
  */
 final class StreamSchemas {
+    static final long WAIT_MS = 15_000;
+
     /** How long failures, and the existence of subjects, are remembered. */
     private static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -32,7 +34,6 @@ final class StreamSchemas {
     private final CallContext caller;
     private final Clock clock;
     private final Executor loop;
-    private final long waitNanos;
     private final Map<String, Misses> missesBySubject = new HashMap<>();
     private long windowStartNanos;
     private boolean waiting;
@@ -50,12 +51,20 @@ final class StreamSchemas {
 
     private record Misses(boolean subjectExists, Map<SchemaKey, Lookup> failures) {}
 
-    StreamSchemas(SchemaSource source, CallContext caller, Clock clock, Executor loop, long waitNanos) {
+    StreamSchemas(SchemaSource source, CallContext caller, Clock clock, Executor loop) {
         this.source = source;
-        this.caller = caller;
+        // The end of the call must not look like an outage, which would mark good records.
+        this.caller = new CallContext(
+                caller.principal(),
+                caller.clientId(),
+                caller.host(),
+                caller.listener(),
+                Long.MAX_VALUE,
+                caller.traceId(),
+                caller.clientListener(),
+                caller.source());
         this.clock = clock;
         this.loop = loop;
-        this.waitNanos = waitNanos;
     }
 
     boolean isWaiting() {
@@ -71,7 +80,7 @@ final class StreamSchemas {
         }
         Misses misses = missesBySubject.get(subject);
         Lookup failed = misses == null ? null : misses.failures().get(key);
-        CallContext limited = caller.until(nowNanos + waitNanos);
+        CallContext limited = caller.until(nowNanos + TimeUnit.MILLISECONDS.toNanos(WAIT_MS));
         if (failed != null) {
             return CompletableFuture.completedFuture(failed);
         } else if (outage != null && !source.isCached(key, caller)) {

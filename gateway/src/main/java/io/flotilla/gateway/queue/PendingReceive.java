@@ -45,6 +45,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -358,15 +359,44 @@ final class PendingReceive {
             return;
         } else if (decoder == null || decoding || result.isDone()) {
             respond(target, records, decoding ? List.of() : records);
-            return;
+        } else {
+            decode(target, records, decoder);
         }
+    }
+
+    /** If the registry takes half of their lock, returns the records, and takes new ones once that wait is over. */
+    private void decode(Target target, List<ReceivedRecord> records, RecordDecoder with) {
         decoding = true;
         cancelWaits();
         int bytesMax = (request.getMaxMessageBytes() == 0 ? MESSAGE_BYTES_DEFAULT : request.getMaxMessageBytes())
                 - response(List.of()).getSerializedSize();
-        var unused = new ReceiveDecoder(decoder, loop, context.budget(), records, bytesMax)
+        int lockMs = request.getLockMs() > 0
+                ? request.getLockMs()
+                : context.image()
+                        .get()
+                        .shareGroupConfig(target.leader().group())
+                        .lockMs();
+        var returned = new AtomicBoolean();
+        ControlLoop.Timer timer = loop.after(TimeUnit.MILLISECONDS.toNanos(lockMs) / 2, () -> {
+            if (with.isWaiting()) {
+                returned.set(true);
+                respond(target, records, List.of());
+            }
+        });
+        var unused = new ReceiveDecoder(with, loop, context.budget(), records, bytesMax)
                 .start()
-                .whenComplete((decoded, failure) -> respond(target, records, failure == null ? decoded : records));
+                .whenComplete((decoded, failure) -> {
+                    timer.cancel();
+                    if (returned.get()) {
+                        decoding = false;
+                        loop.execute(() -> startRound(OptionalInt.of(target.broker())));
+                    } else if (failure == null) {
+                        respond(target, records, decoded);
+                    } else {
+                        fail(StatusErrors.ofFailure(failure));
+                        respond(target, records, List.of());
+                    }
+                });
     }
 
     /** Responds with the leading records, unless the request has ended, and returns the others to their queue. */

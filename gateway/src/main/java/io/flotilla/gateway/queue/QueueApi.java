@@ -21,7 +21,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
-import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
@@ -132,21 +131,10 @@ public final class QueueApi {
         return pending(request, rankings, decoder, loop, caller).start(calls.getAndIncrement(), List::of);
     }
 
-    /** Null unless the request asks for JSON. Jobs wait for the registry for at most half of their lock. */
+    /** Null unless the request asks for JSON. */
     @Nullable
     RecordDecoder decoder(ReceiveRequest request, ControlLoop loop, CallContext caller) {
-        if (!request.getDecode()) {
-            return null;
-        }
-        MetadataImage image = context.image().get();
-        int lockMs = request.getLockMs() > 0
-                ? request.getLockMs()
-                : groups(request).stream()
-                        .mapToInt(group -> image.shareGroupConfig(group).lockMs())
-                        .min()
-                        .orElseThrow();
-        return new RecordDecoder(
-                json, caller, context.clock(), loop, Math.min(RecordDecoder.REGISTRY_WAIT_MS, lockMs / 2));
+        return request.getDecode() ? new RecordDecoder(json, caller, context.clock(), loop) : null;
     }
 
     private PendingReceive pending(

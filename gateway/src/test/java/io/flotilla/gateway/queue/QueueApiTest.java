@@ -3,6 +3,7 @@ package io.flotilla.gateway.queue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.Receipt;
@@ -74,6 +75,7 @@ class QueueApiTest {
     private MetadataImage image = MetadataImage.EMPTY;
     private final InFlightCalls calls = new InFlightCalls(() -> image);
     private List<Integer> unreachable = List.of();
+    private final FakeRegistry registry = new FakeRegistry();
     private final GatewayContext context = context();
     private final QueueApi api = api();
 
@@ -84,6 +86,7 @@ class QueueApiTest {
         int requests;
         int undone;
         final List<String> reasons = new ArrayList<>();
+        ByteString value = ByteString.EMPTY;
         boolean askedForCompact;
         boolean frozen;
         boolean offline;
@@ -149,6 +152,7 @@ class QueueApiTest {
                                 .encode())
                         .getRecordBuilder()
                         .setOffset(records)
+                        .setValue(value)
                         .setPartition(id);
             }
             return response.build();
@@ -183,6 +187,31 @@ class QueueApiTest {
         leaders.get(0).thawWith(1);
         loop.pass(0);
         assertThat(leaders.get(1).undone).isEqualTo(1);
+    }
+
+    @Test
+    void jobThatWaitsForItsSchemaIsReturnedBeforeItsLockExpiresAndAnotherIsTakenLater() {
+        registry.register("jobs-value", 1, "\"int\"");
+        CompletableFuture<Boolean> available = registry.pause();
+        leaders.get(1).records = 5;
+        leaders.get(1).value = ByteString.copyFrom(new byte[] {0, 0, 0, 0, 1, 14});
+        var request = ReceiveRequest.newBuilder()
+                .setGroup("workers")
+                .addTopics("jobs")
+                .setLockMs(2_000);
+
+        var received = api.receive(request.setDecode(true).build(), CALLER);
+        loop.pass(1_100);
+        assertThat(leaders.get(1).undone).isEqualTo(1);
+        loop.pass(5_000);
+        assertThat(leaders.get(1).records).isEqualTo(4);
+        available.complete(true);
+        loop.pass(0);
+
+        assertThat(received.getNow(null).getRecords(0).getRecord().getValueJson())
+                .isEqualTo("7");
+        assertThat(leaders.get(1).undone).isEqualTo(1);
+        assertThat(budget.usedBytes()).isZero();
     }
 
     @Test
@@ -899,7 +928,7 @@ class QueueApiTest {
     private QueueApi api() {
         return new QueueApi(
                 context,
-                new FakeRegistry().context(context.budget()),
+                registry.context(context.budget()),
                 new Router<>(
                         null,
                         null,
