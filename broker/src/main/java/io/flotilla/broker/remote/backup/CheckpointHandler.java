@@ -37,6 +37,9 @@ public final class CheckpointHandler implements MetadataListener {
 
     private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** The internal topics that are marked before and after all other topics. */
+    private static final Set<String> MARKED_APART = Set.of(InternalTopics.TRANSACTION_STATE, InternalTopics.SCHEMAS);
+
     private final CheckpointPorts ports;
     private final ControlLoop loop;
     private final LogSaver saver;
@@ -180,15 +183,16 @@ public final class CheckpointHandler implements MetadataListener {
             case CHECKPOINT_PHASE_PREPARE -> prepare(request, image);
             case CHECKPOINT_PHASE_PARK -> park(round(), image);
             case CHECKPOINT_PHASE_MARK_STATE ->
-                round().mark(led(
-                        image, name -> image.isInternalTopic(name) && !name.equals(InternalTopics.TRANSACTION_STATE)));
+                round().mark(led(image, name -> image.isInternalTopic(name) && !MARKED_APART.contains(name)));
             case CHECKPOINT_PHASE_MARK_RECORDS -> markRecords(round(), images.get(request.getRevision()));
             case CHECKPOINT_PHASE_RESUME -> {
                 round().resume();
                 if (!resume()) {
                     throw CheckpointRound.failure("the marks took over " + PARK_MS + " ms");
                 }
-                yield CompletableFuture.completedFuture(true);
+                // After every broker has marked its records, which therefore name no later schema.
+                yield round().mark(
+                                led(image, name -> image.isInternalTopic(name) && name.equals(InternalTopics.SCHEMAS)));
             }
             case CHECKPOINT_PHASE_UPLOAD -> upload(round());
             case CHECKPOINT_PHASE_ABANDON -> {

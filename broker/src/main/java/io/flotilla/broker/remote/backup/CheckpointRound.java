@@ -126,9 +126,11 @@ final class CheckpointRound {
     private void validate(MetadataImage before) {
         requireSameParticipants();
         for (InternalTopic internal : InternalTopic.ALL) {
+            // Records that are marked after the metadata is saved can name the schemas of a topic that it lacks.
+            MetadataImage after = internal.equals(InternalTopic.SCHEMAS) ? image : saved;
             if (!internal.in(before)
                     .map(TopicImage::id)
-                    .equals(internal.in(saved).map(TopicImage::id))) {
+                    .equals(internal.in(after).map(TopicImage::id))) {
                 throw failure("topic " + internal.name() + " was created or deleted");
             }
         }

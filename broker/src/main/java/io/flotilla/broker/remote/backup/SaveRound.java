@@ -32,7 +32,8 @@ import java.util.stream.Stream;
 
 /**
  * One broker's part of a checkpoint. Call {@link #prepare}, {@link #park}, {@link #mark} once for each partition,
- * {@link #resume} and {@link #upload}, each after the one before has succeeded. Thread-safe; no method blocks.
+ * {@link #resume} and {@link #upload}, each after the one before has succeeded. A mark that needs no parking may follow
+ * the resume. Thread-safe; no method blocks.
  */
 public final class SaveRound {
     /** Bounds how long a round that gets no further request keeps deleted segments open. */

@@ -16,8 +16,10 @@ import io.flotilla.broker.remote.store.ObjectKeys;
 import io.flotilla.broker.remote.store.ObjectStore;
 import io.flotilla.broker.remote.store.RemotePorts;
 import io.flotilla.broker.remote.store.RemoteSettings;
+import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;
@@ -40,6 +42,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
 /** Runs the leader's side against scripted brokers, which save no logs. */
@@ -120,6 +123,59 @@ class CheckpointSchedulerTest implements Clock {
     void internalTopicThatIsCreatedDuringTheMarksAbandonsTheRound() {
         onceDuring.put(CHECKPOINT_PHASE_MARK_STATE, () -> create(InternalTopics.KV));
         assertRetriedAfter(InternalTopics.KV + " was created");
+    }
+
+    @Test
+    void registryThatIsCreatedWhileTheRecordsAreMarkedAbandonsTheRound() {
+        image = image.withFeatureLevel(FeatureRange.SCHEMAS);
+        onceDuring.put(CHECKPOINT_PHASE_MARK_RECORDS, () -> create(InternalTopics.SCHEMAS));
+        assertRetriedAfter(InternalTopics.SCHEMAS + " was created");
+    }
+
+    @Test
+    void brokerMarksTheRegistryInThePhaseAfterTheRecords() {
+        image = image.withFeatureLevel(FeatureRange.SCHEMAS);
+        create(InternalTopics.SCHEMAS);
+        create(InternalTopics.KV);
+        List<String> found = new ArrayList<>();
+        CheckpointPorts ports = ports(2, MINUTE);
+        Function<PartitionId, Optional<Partition>> partitions = id -> {
+            found.add(image.topics().withId(id.topic()).orElseThrow().name());
+            return Optional.empty();
+        };
+        var handler = new CheckpointHandler(
+                ports,
+                loop,
+                new LogSaver(ports.remote(), partitions, this, UUID::randomUUID),
+                new NoTransactions(),
+                null);
+        var request = CheckpointStepRequest.newBuilder()
+                .setGeneration(KEYS.generation())
+                .setRevision(image.revision());
+        Function<CheckpointPhase, List<String>> step = phase -> {
+            found.clear();
+            var unused = handler.handle(request.setPhase(phase).build());
+            loop.run();
+            return found;
+        };
+        assertThat(step.apply(CHECKPOINT_PHASE_PREPARE)).contains(InternalTopics.SCHEMAS);
+        assertThat(step.apply(CHECKPOINT_PHASE_PARK)).contains(InternalTopics.SCHEMAS);
+
+        assertThat(step.apply(CHECKPOINT_PHASE_MARK_STATE)).containsExactly(InternalTopics.KV);
+        assertThat(step.apply(CHECKPOINT_PHASE_MARK_RECORDS)).containsExactly("orders");
+        assertThat(step.apply(CheckpointPhase.CHECKPOINT_PHASE_RESUME)).containsExactly(InternalTopics.SCHEMAS);
+    }
+
+    private static final class NoTransactions implements CheckpointHandler.Transactions {
+        @Override
+        public CompletableFuture<?> parkCommits(long nanos) {
+            return CompletableFuture.completedFuture(true);
+        }
+
+        @Override
+        public boolean resumeCommits() {
+            return true;
+        }
     }
 
     @Test
