@@ -3,7 +3,6 @@ package io.flotilla.broker.storage;
 import io.flotilla.broker.storage.segment.LogView;
 import io.flotilla.broker.storage.segment.SegmentExtent;
 import io.flotilla.model.call.CallContext;
-import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.Queues;
 import java.util.List;
@@ -180,16 +179,11 @@ public final class ShareRetention {
      * accepted.
      */
     public boolean isFullFor(CallContext caller) {
-        return rejectsProducers() && (!isRedrive(caller) || sizeBytes() - bytesMax >= bytesMax / 4);
+        return rejectsProducers() && (!Queues.isRedrive(caller) || sizeBytes() - bytesMax >= bytesMax / 4);
     }
 
     public boolean rejectsProducers() {
         return isFull() && !log.followsSource();
-    }
-
-    private static boolean isRedrive(CallContext caller) {
-        return caller.listener().equals(BrokerRegistration.INTERNAL_LISTENER)
-                && caller.clientId().equals(Queues.REDRIVE_CLIENT_ID);
     }
 
     /** Whether the cleaner may remove finished records that follow an unfinished one. Objects are never cleaned. */

@@ -14,6 +14,7 @@ import io.flotilla.broker.replication.partition.context.PartitionServices;
 import io.flotilla.broker.replication.partition.context.PartitionSettings;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.context.RejectedProducers;
+import io.flotilla.broker.replication.partition.context.SchemaIdChecker;
 import io.flotilla.broker.replication.partition.context.Validators;
 import io.flotilla.broker.replication.partition.replication.ReplicaSessionIds;
 import io.flotilla.broker.request.api.TopicReference;
@@ -262,6 +263,7 @@ class LocalFetchTransportTest implements FetchTransport.StreamListener, LastCont
                 readers,
                 disk,
                 new Validators(disk),
+                SchemaIdChecker.ACCEPT_ALL,
                 null,
                 leader -> {});
         var partition = new Partition(

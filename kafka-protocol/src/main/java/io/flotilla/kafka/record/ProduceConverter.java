@@ -5,6 +5,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.SchemaValidation;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
@@ -73,30 +74,38 @@ public final class ProduceConverter {
                 : Codec.NONE.id();
     }
 
+    /** For a topic without schema validation. */
+    public KafkaBatchValidator.@Nullable Valid validate(ByteBuffer records, int featureLevel) {
+        return validate(records, featureLevel, SchemaValidation.NONE);
+    }
+
     /**
      * Validates the records of one partition, and may correct their header in place.
      *
+     * @param schemas selects the schema ids that the result has
      * @return null unless they can be stored as they are at this feature level; {@link #convert} then accepts or
      *     rejects them
      * @throws FlotillaException MESSAGE_TOO_LARGE, NOT_APPLIED
      */
-    public KafkaBatchValidator.@Nullable Valid validate(ByteBuffer records, int featureLevel) {
+    public KafkaBatchValidator.@Nullable Valid validate(
+            ByteBuffer records, int featureLevel, SchemaValidation schemas) {
         if (!mayValidate(records, featureLevel)) {
             return null;
         }
         if (!isCompressed(records)) { // not pooled: every event loop runs this, and would add a buffer to the pool
             try (var validator = new KafkaBatchValidator(batchBytesMax)) {
-                return counted(records, validator.validate(records));
+                return counted(records, validator.validate(records, schemas.newIds()));
             }
         }
         KafkaBatchValidator.Result result = records.remaining() > 2 * DecompressionLimit.SMALL_BYTES_MAX
                 ? KafkaBatchValidator.Rejected.TOO_LARGE
-                : VALIDATORS.validate(records);
+                : VALIDATORS.validate(records, schemas.newIds());
         if (result == KafkaBatchValidator.Rejected.TOO_LARGE) {
             result = DecompressionLimit.run(
                     UNCOMPRESSED_BYTES_MAX,
                     () -> validateLarge(
                             records,
+                            schemas,
                             records.remaining() > UNCOMPRESSED_BYTES_MAX / 2 ? batchBytesMax : UNCOMPRESSED_BYTES_MAX));
         }
         return counted(records, result);
@@ -107,9 +116,10 @@ public final class ProduceConverter {
      *
      * @return null also if the batch is too large to validate on an event loop
      */
-    public KafkaBatchValidator.@Nullable Valid validateIfSmall(ByteBuffer records, int featureLevel) {
+    public KafkaBatchValidator.@Nullable Valid validateIfSmall(
+            ByteBuffer records, int featureLevel, SchemaValidation schemas) {
         return records.remaining() <= ON_LOOP_COMPRESSED_BYTES_MAX && mayValidate(records, featureLevel)
-                ? counted(records, ON_LOOP_VALIDATORS.validate(records))
+                ? counted(records, ON_LOOP_VALIDATORS.validate(records, schemas.newIds()))
                 : null;
     }
 
@@ -128,9 +138,9 @@ public final class ProduceConverter {
     }
 
     /** The buffer is allocated whole, so the largest is tried last. */
-    private KafkaBatchValidator.Result validateLarge(ByteBuffer records, int bufferBytes) {
+    private KafkaBatchValidator.Result validateLarge(ByteBuffer records, SchemaValidation schemas, int bufferBytes) {
         try (var validator = new KafkaBatchValidator(bufferBytes)) {
-            KafkaBatchValidator.Result result = validator.validate(records);
+            KafkaBatchValidator.Result result = validator.validate(records, schemas.newIds());
             if (!(result instanceof KafkaBatchValidator.Valid)) {
                 decompressedBytes += bufferBytes;
             }
@@ -141,7 +151,7 @@ public final class ProduceConverter {
         if (bufferBytes == batchBytesMax) {
             throw batchTooLarge();
         }
-        return validateLarge(records, batchBytesMax);
+        return validateLarge(records, schemas, batchBytesMax);
     }
 
     private boolean isOverRequestLimit() {

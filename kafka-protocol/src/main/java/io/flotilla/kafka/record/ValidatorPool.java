@@ -1,10 +1,12 @@
 package io.flotilla.kafka.record;
 
 import io.flotilla.model.record.payload.KafkaBatchValidator;
+import io.flotilla.model.record.payload.SchemaIdScan;
 import java.nio.ByteBuffer;
 import java.util.Deque;
 import java.util.concurrent.ConcurrentLinkedDeque;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reuses validators with their buffers and zstd contexts. Grows to the peak number of concurrent callers, and never
@@ -20,8 +22,8 @@ final class ValidatorPool {
         this.uncompressedBytesMax = uncompressedBytesMax;
     }
 
-    KafkaBatchValidator.Result validate(ByteBuffer batch) {
-        return apply(validator -> validator.validate(batch));
+    KafkaBatchValidator.Result validate(ByteBuffer batch, @Nullable SchemaIdScan schemaIds) {
+        return apply(validator -> validator.validate(batch, schemaIds));
     }
 
     KafkaBatchValidator.Result apply(Function<KafkaBatchValidator, KafkaBatchValidator.Result> validation) {

@@ -8,6 +8,7 @@ import com.google.common.collect.Lists;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.SchemaValidation;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.payload.BatchRewrite;
@@ -158,7 +159,8 @@ class RecordConversionTest {
 
         assertThat(new ProduceConverter(true).validate(batch, FeatureRange.KAFKA_BATCHES - 1))
                 .isNull();
-        assertThat(new ProduceConverter(true).validateIfSmall(batch, FeatureRange.KAFKA_BATCHES - 1))
+        assertThat(new ProduceConverter(true)
+                        .validateIfSmall(batch, FeatureRange.KAFKA_BATCHES - 1, SchemaValidation.NONE))
                 .isNull();
         assertThat(store(batch).isKafkaEncoded()).isFalse();
         assertThat(new ProduceConverter(true).validate(batch, FeatureRange.KAFKA_BATCHES))
@@ -171,9 +173,9 @@ class RecordConversionTest {
         var converter = new ProduceConverter(true);
         ByteBuffer expands = batch(codec, new SimpleRecord(1, null, new byte[300_000]));
 
-        assertThat(converter.validateIfSmall(batch(codec, RECORDS), FeatureRange.KAFKA_BATCHES))
+        assertThat(converter.validateIfSmall(batch(codec, RECORDS), FeatureRange.KAFKA_BATCHES, SchemaValidation.NONE))
                 .isNotNull();
-        assertThat(converter.validateIfSmall(expands, FeatureRange.KAFKA_BATCHES))
+        assertThat(converter.validateIfSmall(expands, FeatureRange.KAFKA_BATCHES, SchemaValidation.NONE))
                 .isNull();
         assertThat(converter.validate(expands, FeatureRange.KAFKA_BATCHES)).isNotNull();
     }

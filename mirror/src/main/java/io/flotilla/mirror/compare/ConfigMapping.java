@@ -73,6 +73,7 @@ public final class ConfigMapping {
                 if (required.contains(key) || !entry.isDefault()) {
                     String value = key.validValues().type().normalize(entry.value());
                     TopicConfigKey.validate(image.featureLevel(), key.key(), value, configs)
+                            .or(() -> otherStrategy(key, value, source))
                             .ifPresentOrElse(
                                     problem -> findings.difference(
                                             required.contains(key) || TIMESTAMP_BOUNDS.contains(key)
@@ -95,6 +96,15 @@ public final class ConfigMapping {
             }
         }
         return configs;
+    }
+
+    /** With another subject name strategy, validation would reject the producers that the source accepts. */
+    private static Optional<String> otherStrategy(TopicConfigKey key, String value, Config source) {
+        Optional<TopicConfigKey> strategy = key.subjectNameStrategy().filter(any -> Boolean.parseBoolean(value));
+        return strategy.map(known -> source.get(known.key()))
+                .filter(entry -> entry.value() != null
+                        && !strategy.get().validValues().contains(entry.value().strip()))
+                .map(entry -> key.key() + " supports only TopicNameStrategy here, not " + entry.value());
     }
 
     private static @Nullable String localValue(String topic, @Nullable TopicConfigKey key, MetadataImage image) {

@@ -63,6 +63,23 @@ class ConfigMappingTest {
                 .doesNotContainKey("message.timestamp.before.max.ms");
     }
 
+    @ParameterizedTest
+    @CsvSource({"TopicNameStrategy, true, 0", "RecordNameStrategy, , 1"})
+    void schemaValidationIsCopiedOnlyWithItsStrategy(String strategy, String expected, int reported) {
+        String key = "confluent.value.schema.validation";
+        String name = "io.confluent.kafka.serializers.subject." + strategy;
+        var source = new Config(List.of(
+                config(key, "true", ConfigSource.DYNAMIC_TOPIC_CONFIG).get(key),
+                new ConfigEntry("confluent.value.subject.name.strategy", name)));
+        var image = MetadataImage.EMPTY.withFeatureLevel(FeatureRange.SCHEMAS);
+
+        assertThat(ConfigMapping.topic("orders", source, image, findings).get(key))
+                .isEqualTo(expected);
+        assertThat(findings.list())
+                .hasSize(reported)
+                .allMatch(finding -> finding.getProblem().contains(name));
+    }
+
     @Test
     void deadLetterTopicMustBeMirrored() {
         Config config = config("errors.deadletterqueue.topic.name", "dead", ConfigSource.DYNAMIC_GROUP_CONFIG);

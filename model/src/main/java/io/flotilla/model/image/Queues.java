@@ -1,5 +1,6 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.call.CallContext;
 import java.util.List;
 import java.util.Map;
 
@@ -13,6 +14,11 @@ public final class Queues {
     private static final String DEAD_LETTER_SUFFIX = ".dlq";
 
     private Queues() {}
+
+    public static boolean isRedrive(CallContext caller) {
+        return caller.listener().equals(BrokerRegistration.INTERNAL_LISTENER)
+                && caller.clientId().equals(REDRIVE_CLIENT_ID);
+    }
 
     public static boolean isQueue(TopicImage topic) {
         return !topic.name().endsWith(DEAD_LETTER_SUFFIX)

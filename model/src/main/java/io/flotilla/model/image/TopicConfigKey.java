@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The topic configs: {@code durability}, {@code add.replicas.on.uncordon}, {@code backup.enable}, and all of Kafka
+ * The topic configs: Flotilla's own, such as {@code durability}, Confluent's for schema validation, and all of Kafka
  * 4.4's. Some of those are stored but have no effect.
  */
 @SuppressWarnings("ImmutableEnumChecker") // the predicates of ValidValues are stateless
@@ -60,6 +60,8 @@ public enum TopicConfigKey {
             ints(1, LogSettings.RECORD_BYTES_UNLIMITED),
             FeatureRange.KAFKA_CONFIGS),
     INTERNAL_SEGMENT_BYTES("internal.segment.bytes", "", intsFrom(Integer.MIN_VALUE), FeatureRange.KAFKA_CONFIGS),
+    KEY_SCHEMA_VALIDATION("confluent.key.schema.validation", "false", BOOLEAN, FeatureRange.SCHEMAS),
+    VALUE_SCHEMA_VALIDATION("confluent.value.schema.validation", "false", BOOLEAN, FeatureRange.SCHEMAS),
     // The following keys have no effect.
     FLUSH_MESSAGES("flush.messages", Values.UNLIMITED, longsFrom(1), FeatureRange.KAFKA_PARITY),
     FLUSH_MS("flush.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.KAFKA_PARITY),
@@ -76,6 +78,16 @@ public enum TopicConfigKey {
     /** Kafka 4.0 removed this key and the next, but older definitions of topics have them. */
     MESSAGE_FORMAT_VERSION("message.format.version", "", ValidValues.ANY_TEXT, FeatureRange.KAFKA_CONFIGS),
     MESSAGE_DOWNCONVERSION_ENABLE("message.downconversion.enable", "", BOOLEAN, FeatureRange.KAFKA_CONFIGS),
+    KEY_SUBJECT_NAME_STRATEGY(
+            "confluent.key.subject.name.strategy",
+            SchemaValidation.TOPIC_NAME_STRATEGY,
+            Values.STRATEGIES,
+            FeatureRange.SCHEMAS),
+    VALUE_SUBJECT_NAME_STRATEGY(
+            "confluent.value.subject.name.strategy",
+            SchemaValidation.TOPIC_NAME_STRATEGY,
+            Values.STRATEGIES,
+            FeatureRange.SCHEMAS),
     // The keys of tiering.
     REMOTE_STORAGE_ENABLE("remote.storage.enable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
     REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
@@ -125,7 +137,21 @@ public enum TopicConfigKey {
     public boolean isHidden() {
         return this == INTERNAL_SEGMENT_BYTES
                 || this == MESSAGE_FORMAT_VERSION
-                || this == MESSAGE_DOWNCONVERSION_ENABLE;
+                || this == MESSAGE_DOWNCONVERSION_ENABLE
+                || isSubjectNameStrategy();
+    }
+
+    /** For a key of schema validation, the key that chooses its subject. */
+    public Optional<TopicConfigKey> subjectNameStrategy() {
+        return switch (this) {
+            case KEY_SCHEMA_VALIDATION -> Optional.of(KEY_SUBJECT_NAME_STRATEGY);
+            case VALUE_SCHEMA_VALIDATION -> Optional.of(VALUE_SUBJECT_NAME_STRATEGY);
+            default -> Optional.empty();
+        };
+    }
+
+    private boolean isSubjectNameStrategy() {
+        return this == KEY_SUBJECT_NAME_STRATEGY || this == VALUE_SUBJECT_NAME_STRATEGY;
     }
 
     /** Whether this is {@code remote.storage.enable}, or has an effect only with it. */
@@ -173,7 +199,11 @@ public enum TopicConfigKey {
     private Optional<String> validateValue(int level, String value, Map<String, String> configs) {
         Optional<String> invalid = validValues.validate(key, value);
         if (invalid.isPresent()) {
-            return invalid;
+            return isSubjectNameStrategy()
+                    ? Optional.of(invalid.get() + ". Producers can use any strategy on a topic without schema"
+                            + " validation; leave out this config and "
+                            + key.replace("subject.name.strategy", "schema.validation"))
+                    : invalid;
         }
         if (requestsFsync(value) && !DURABILITY.valueIn(configs).equals(Durability.SYNCED.configValue())) {
             return Optional.of(key + "=" + value + " is not supported with durability=replicated; create the topic"
@@ -228,6 +258,7 @@ public enum TopicConfigKey {
                 "a list of up to " + Queues.RETAINING_GROUPS_MAX + " group ids",
                 Queues::isValidGroupList);
         static final ValidValues CODECS = oneOf("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd");
+        static final ValidValues STRATEGIES = oneOf(SchemaValidation.TOPIC_NAME_STRATEGY, "TopicNameStrategy");
         static final ValidValues GZIP_LEVELS = new ValidValues(
                 ConfigType.INT,
                 "between 1 and 9, or -1",

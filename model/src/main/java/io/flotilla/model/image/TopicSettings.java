@@ -16,7 +16,8 @@ public record TopicSettings(
         int minInsyncReplicas,
         int maxMessageBytes,
         boolean uncleanLeaderElection,
-        LogSettings log) {
+        LogSettings log,
+        SchemaValidation schemas) {
     /** Shared by the topics that have no configs. */
     private static final TopicSettings DEFAULTS = read(Map.of(), false);
 
@@ -36,7 +37,8 @@ public record TopicSettings(
                 Integer.parseInt(TopicConfigKey.MIN_INSYNC_REPLICAS.valueIn(configs)),
                 Integer.parseInt(TopicConfigKey.MAX_MESSAGE_BYTES.valueIn(configs)),
                 Boolean.parseBoolean(TopicConfigKey.UNCLEAN_LEADER_ELECTION_ENABLE.valueIn(configs)),
-                LogSettings.of(configs, mirrored));
+                LogSettings.of(configs, mirrored),
+                SchemaValidation.of(configs));
     }
 
     /** The effective min ISR: the config, capped by the replication factor. */
@@ -47,11 +49,16 @@ public record TopicSettings(
     /** Applies {@link MetadataImage#batchBytesMax}. */
     public TopicSettings cappedBy(MetadataImage image) {
         return new TopicSettings(
-                durability, minInsyncReplicas, image.capBatchBytes(maxMessageBytes), uncleanLeaderElection, log);
+                durability,
+                minInsyncReplicas,
+                image.capBatchBytes(maxMessageBytes),
+                uncleanLeaderElection,
+                log,
+                schemas);
     }
 
     /** A copy that allows unclean elections, for an operator's request. */
     public TopicSettings allowingUncleanElection() {
-        return new TopicSettings(durability, minInsyncReplicas, maxMessageBytes, true, log);
+        return new TopicSettings(durability, minInsyncReplicas, maxMessageBytes, true, log, schemas);
     }
 }

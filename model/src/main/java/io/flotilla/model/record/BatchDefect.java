@@ -19,6 +19,8 @@ public record BatchDefect(Kind kind, String message) {
         BAD_CRC,
         /** The payload does not decompress, or its records do not match the header. */
         BAD_RECORDS,
+        /** The broker cannot check the batch at present, and the producer should retry. */
+        UNVERIFIED,
         /** The broker failed to validate or recompress the batch, which may be valid. */
         INTERNAL_ERROR
     }

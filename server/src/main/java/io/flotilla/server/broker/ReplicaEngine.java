@@ -23,6 +23,8 @@ import io.flotilla.broker.replication.replica.ReplicaChanges;
 import io.flotilla.broker.replication.replica.ReplicaManager;
 import io.flotilla.broker.replication.replica.ReplicaRegistry;
 import io.flotilla.broker.request.api.data.StreamLimits;
+import io.flotilla.broker.request.api.schema.SchemaIdValidator;
+import io.flotilla.broker.request.api.schema.SubjectIdCache;
 import io.flotilla.broker.request.rpc.replication.GrpcFailureProbe;
 import io.flotilla.broker.request.rpc.replication.ReplicaStreams;
 import io.flotilla.model.id.PartitionId;
@@ -105,6 +107,7 @@ final class ReplicaEngine {
                 base.ports.readers(),
                 base.ports.logFiles(),
                 base.ports.validators(),
+                new SchemaIdValidator(new SubjectIdCache(base.schemaStore::idsOf, base.ports.lookups(), base.clock)),
                 transactions,
                 leader -> base.tiering.accept(leader));
     }

@@ -61,6 +61,8 @@ final class ConfigsScript extends KafkaScript {
                                 "add.replicas.on.uncordon",
                                 "backup.enable",
                                 "trash.retention.ms",
+                                "confluent.key.schema.validation",
+                                "confluent.value.schema.validation",
                                 "message.timestamp.difference.max.ms",
                                 "retention.share.groups",
                                 "partition.max.bytes",

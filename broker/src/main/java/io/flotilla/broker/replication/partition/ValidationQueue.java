@@ -7,13 +7,17 @@ import io.flotilla.broker.replication.partition.request.AppendCallback;
 import io.flotilla.broker.replication.partition.request.AppendRequest;
 import io.flotilla.broker.replication.partition.request.ForwardingAppendCallback;
 import io.flotilla.broker.storage.segment.DecompressionLimit;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchLayout;
+import io.flotilla.model.record.BatchRegion;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.compress.CodecLevel;
 import io.flotilla.model.record.payload.BatchValidator;
 import io.flotilla.model.record.payload.KafkaBatchValidator;
 import io.flotilla.model.record.payload.Recompression;
+import io.flotilla.model.record.payload.SchemaIdScan;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -26,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Keeps a partition's appends in arrival order while compressed and large requests are validated off the loop. Other
  * requests are validated on the loop, where that is cheaper than a thread hand-off. The Kafka-encoded batches of Kafka
- * clients arrive validated. Batches without the topic's codec are recompressed in the same step. Loop thread only.
+ * clients arrive validated. Batches without the topic's codec are recompressed in the same step. A request also keeps
+ * its place while its schema ids are checked. Loop thread only.
  */
 final class ValidationQueue {
     private static final int ON_LOOP_BYTES_MAX = 1 << 20;
@@ -125,6 +130,12 @@ final class ValidationQueue {
         }
     }
 
+    /** Coordinators, dead letters and redrives are exempt: a rejection would stall records that are already stored. */
+    private @Nullable SchemaIdScan newSchemaIds(CallContext caller) {
+        SchemaIdScan ids = context.topicConfig().schemas().newIds();
+        return ids == null || caller.principal().equals(CallContext.INTERNAL) || Queues.isRedrive(caller) ? null : ids;
+    }
+
     private Compressors compressors() {
         return context.services().validators().compressors();
     }
@@ -149,6 +160,12 @@ final class ValidationQueue {
         private final List<Runnable> afterwards = new ArrayList<>();
         private boolean ready;
 
+        /** Null unless the request's schema ids are checked. Written like the result. */
+        private final @Nullable SchemaIdScan schemaIds;
+
+        /** The batch arrived validated, but without the ids that the topic's config now asks for. */
+        private final boolean rescan;
+
         /** Null unless a batch needs recompression. */
         private final @Nullable CodecLevel target;
 
@@ -170,10 +187,16 @@ final class ValidationQueue {
                     ? 0
                     : Recompression.resultBytesMax(request.batches(), codec.codec(), storedBytesMax());
             this.target = recompressedBytesMax == 0 ? null : codec;
+            SchemaIdScan fresh = newSchemaIds(request.context());
+            SchemaIdScan scanned = fresh == null || valid == null ? null : valid.schemaIds();
+            boolean reusable =
+                    scanned != null && context.topicConfig().schemas().matches(scanned);
+            this.schemaIds = reusable ? scanned : fresh;
+            this.rescan = valid != null && fresh != null && !reusable;
             if (valid == null) {
                 this.cost = BatchValidator.cost(request.batches(), storedBytesMax());
             } else {
-                this.cost = target == null && valid.uncompressedSize() <= recordBytesMax
+                this.cost = target == null && !rescan && valid.uncompressedSize() <= recordBytesMax
                         ? NO_COST
                         : BatchValidator.cost(request.batches(), Integer.MAX_VALUE);
                 this.result = new BatchValidator.Valid(
@@ -191,12 +214,13 @@ final class ValidationQueue {
                 startRecompression(tooSlow ? CodecLevel.of(target.codec()) : target);
                 return;
             }
-            ready = !cost.decompresses() && cost.bytes() <= ON_LOOP_BYTES_MAX;
-            if (!ready) {
+            if (!rescan && !cost.decompresses() && cost.bytes() <= ON_LOOP_BYTES_MAX) {
+                checkSchemaIds();
+            } else {
                 context.services().validators().forCost(cost.bytes()).execute(() -> {
                     runOffLoop(() -> DecompressionLimit.run(
-                            cost.decompresses() ? cost.bytes() : 0, () -> limitRecords(validate())));
-                    context.execute(this::onReady);
+                            cost.decompresses() ? cost.bytes() : 0, () -> readAgain(validate())));
+                    context.execute(this::onValidated);
                 });
             }
         }
@@ -204,17 +228,18 @@ final class ValidationQueue {
         private void startRecompression(CodecLevel codec) {
             if (codec.isFast()
                     && codec.equals(loadedCodec)
+                    && !rescan
                     && !cost.decompresses()
                     && cost.bytes() <= COMPRESSED_ON_LOOP_BYTES_MAX) {
                 result = guarded(() -> recompress(codec));
-                ready = true;
+                checkSchemaIds();
                 return;
             }
             long bytes = Recompression.workingBytesMax(request.batches(), codec)
                     + RECOMPRESSION_COPIES * recompressedBytesMax;
             Runnable onDone = () -> context.execute(() -> {
                 loadedCodec = reservedBytes > 0 ? codec : loadedCodec;
-                onReady();
+                onValidated();
             });
             compressors()
                     .submit(new Compressors.Task(context.id().topic(), bytes, () -> recompressOffLoop(codec), onDone));
@@ -222,7 +247,7 @@ final class ValidationQueue {
 
         private long recompressOffLoop(CodecLevel codec) {
             runOffLoop(() -> {
-                BatchValidator.Result outcome = limitRecords(recompress(codec));
+                BatchValidator.Result outcome = readAgain(recompress(codec));
                 reservedBytes = outcome instanceof BatchValidator.Valid valid
                         ? valid.batches().remaining()
                         : 0;
@@ -231,11 +256,18 @@ final class ValidationQueue {
             return reservedBytes;
         }
 
-        /** Applies max.decompressed.message.bytes. A request with a compressed batch is always checked off the loop. */
-        private BatchValidator.Result limitRecords(BatchValidator.Result checked) {
-            return checked instanceof BatchValidator.Valid valid && valid.unlessDuplicate() == null
-                    ? valid.with(valid.batches(), BatchValidator.checkRecordSizes(request.batches(), recordBytesMax))
-                    : checked;
+        /**
+         * Rescans, and applies max.decompressed.message.bytes. A request with a compressed batch is always checked off
+         * the loop.
+         */
+        private BatchValidator.Result readAgain(BatchValidator.Result checked) {
+            if (!(checked instanceof BatchValidator.Valid valid) || valid.unlessDuplicate() != null) {
+                return checked;
+            }
+            if (rescan && schemaIds != null) {
+                BatchRegion.of(request.batches()).forEach(schemaIds::addAll);
+            }
+            return valid.with(valid.batches(), BatchValidator.checkRecordSizes(request.batches(), recordBytesMax));
         }
 
         private void runOffLoop(Supplier<BatchValidator.Result> validation) {
@@ -244,9 +276,35 @@ final class ValidationQueue {
             }
         }
 
-        private void onReady() {
-            ready = true;
+        private void onValidated() {
+            checkSchemaIds();
             advance();
+        }
+
+        /** Makes the entry ready, now or later. The retry of a stored batch succeeds whatever the outcome. */
+        private void checkSchemaIds() {
+            ready = true;
+            if (schemaIds == null || request.context().expired(context.nowNanos())) {
+                return;
+            }
+            result = guarded(this::validate);
+            if (!(result instanceof BatchValidator.Valid valid) || valid.unlessDuplicate() != null) {
+                return;
+            }
+            var check = context.services().schemas().check(context.topic(), schemaIds);
+            Runnable apply = () -> {
+                result = guarded(() -> valid.with(valid.batches(), check.join().orElse(null)));
+                ready = true;
+            };
+            if (check.isDone()) {
+                apply.run();
+            } else {
+                ready = false;
+                var unused = check.whenComplete((defect, failure) -> context.execute(() -> {
+                    apply.run();
+                    advance();
+                }));
+            }
         }
 
         private BatchValidator.Result validate() {
@@ -256,7 +314,8 @@ final class ValidationQueue {
             }
             return result != null
                     ? result
-                    : BatchValidator.validate(request.batches(), storedBytesMax(), request.isFromGateway());
+                    : BatchValidator.validate(
+                            request.batches(), storedBytesMax(), request.isFromGateway(), null, schemaIds);
         }
 
         /**
@@ -270,8 +329,8 @@ final class ValidationQueue {
                 var recompression =
                         new Recompression(codec, checked == null ? storedBytesMax() : batchBytesMax, compressor);
                 if (checked == null) {
-                    checked =
-                            BatchValidator.validate(batches, storedBytesMax(), request.isFromGateway(), recompression);
+                    checked = BatchValidator.validate(
+                            batches, storedBytesMax(), request.isFromGateway(), recompression, schemaIds);
                 } else {
                     recompression.add(BatchView.at(batches, batches.position()), null);
                 }

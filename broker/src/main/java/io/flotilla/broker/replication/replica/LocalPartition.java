@@ -99,7 +99,13 @@ public record LocalPartition(
 
     PartitionTopicConfig bounds() {
         return new PartitionTopicConfig(
-                settings.durability(), settings.maxMessageBytes(), settings.log(), compression, mirrored, tiering);
+                settings.durability(),
+                settings.maxMessageBytes(),
+                settings.log(),
+                compression,
+                mirrored,
+                tiering,
+                settings.schemas());
     }
 
     /** Whether a leader election may still rely on the broker's log. */

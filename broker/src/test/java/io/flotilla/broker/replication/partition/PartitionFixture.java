@@ -15,6 +15,7 @@ import io.flotilla.broker.replication.partition.context.PartitionSettings;
 import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.context.RejectedProducers;
+import io.flotilla.broker.replication.partition.context.SchemaIdChecker;
 import io.flotilla.broker.replication.partition.context.TieredLeader;
 import io.flotilla.broker.replication.partition.context.Validators;
 import io.flotilla.broker.replication.partition.follower.FollowerAssignment;
@@ -91,6 +92,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
     final Flusher flusher;
     final DirectorySpace space;
     Consumer<TieredLeader> tiering = leader -> {};
+    SchemaIdChecker schemas = SchemaIdChecker.ACCEPT_ALL;
     long generation;
     private final ArrayDeque<Runnable> syncs = new ArrayDeque<>();
     private final ArrayDeque<Runnable> logFiles = new ArrayDeque<>();
@@ -126,6 +128,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 readers,
                 logFiles::add,
                 new Validators(validations::add, largeValidations::add, compressors),
+                (topic, ids) -> schemas.check(topic, ids),
                 transactions,
                 leader -> tiering.accept(leader));
         PartitionConfig config = new PartitionConfig(

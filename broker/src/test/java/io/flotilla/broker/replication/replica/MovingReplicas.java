@@ -19,6 +19,7 @@ import io.flotilla.broker.replication.partition.context.PartitionListener;
 import io.flotilla.broker.replication.partition.context.PartitionServices;
 import io.flotilla.broker.replication.partition.context.PartitionSettings;
 import io.flotilla.broker.replication.partition.context.RejectedProducers;
+import io.flotilla.broker.replication.partition.context.SchemaIdChecker;
 import io.flotilla.broker.replication.partition.context.Validators;
 import io.flotilla.broker.replication.partition.replication.ReplicaSessionIds;
 import io.flotilla.broker.replication.partition.request.Acks;
@@ -138,6 +139,7 @@ final class MovingReplicas {
                     new LogReaders(Runnable::run, loop),
                     tasks::add,
                     new Validators(Runnable::run),
+                    SchemaIdChecker.ACCEPT_ALL,
                     new RecordingTransactionClient(),
                     leader -> {});
         }

@@ -26,6 +26,7 @@ import io.flotilla.broker.replication.partition.context.PartitionSettings;
 import io.flotilla.broker.replication.partition.context.PartitionStatus;
 import io.flotilla.broker.replication.partition.context.PartitionStatus.Role;
 import io.flotilla.broker.replication.partition.context.RejectedProducers;
+import io.flotilla.broker.replication.partition.context.SchemaIdChecker;
 import io.flotilla.broker.replication.partition.context.Validators;
 import io.flotilla.broker.replication.partition.replication.ReplicaSessionIds;
 import io.flotilla.broker.replication.partition.request.Acks;
@@ -164,6 +165,7 @@ class ReplicaManagerTest {
                     new LogReaders(Runnable::run, loop),
                     diskTasks::add,
                     new Validators(Runnable::run),
+                    SchemaIdChecker.ACCEPT_ALL,
                     new RecordingTransactionClient(),
                     leader -> {});
         }

@@ -19,6 +19,7 @@ import io.flotilla.broker.replication.partition.context.PartitionServices;
 import io.flotilla.broker.replication.partition.context.PartitionSettings;
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
 import io.flotilla.broker.replication.partition.context.RejectedProducers;
+import io.flotilla.broker.replication.partition.context.SchemaIdChecker;
 import io.flotilla.broker.replication.partition.context.Validators;
 import io.flotilla.broker.replication.partition.replication.ReplicaSessionIds;
 import io.flotilla.broker.replication.partition.request.RecordingTransactionClient;
@@ -168,6 +169,7 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 logReaders,
                 flushing,
                 new Validators(Runnable::run),
+                SchemaIdChecker.ACCEPT_ALL,
                 new RecordingTransactionClient(),
                 leader -> {});
     }

@@ -19,6 +19,8 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.SchemaValidation;
+import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.KafkaBatch;
 import io.flotilla.model.record.payload.KafkaBatchValidator;
@@ -90,9 +92,10 @@ public final class ProduceHandler {
             TopicRef reference = request.version() >= TOPIC_ID_VERSION
                     ? TopicIds.reference(topic.topicId())
                     : TopicRef.newBuilder().setName(topic.name()).build();
+            SchemaValidation schemas = schemaValidation(topic, request.version());
             response.responses().add(results);
             for (PartitionProduceData partition : topic.partitionData()) {
-                var append = new Append(reference, partition, request.version(), caller, invalidRecords);
+                var append = new Append(reference, schemas, partition, request.version(), caller, invalidRecords);
                 results.partitionResponses().add(append.result);
                 appends.add(append);
             }
@@ -135,7 +138,7 @@ public final class ProduceHandler {
             KafkaBatchValidator.Valid valid = null;
             if (ProduceConverter.isCompressed(append.records)) {
                 if (loopDecompressedBytes < ON_LOOP_BYTES_MAX) {
-                    valid = converter.validateIfSmall(append.records, featureLevel());
+                    valid = converter.validateIfSmall(append.records, featureLevel(), append.schemas);
                 }
                 if (valid == null) {
                     return;
@@ -152,6 +155,14 @@ public final class ProduceHandler {
             appends.element().submit(body, converter, null);
             appends.remove();
         }
+    }
+
+    /** Saves the leader a second pass over the records, which it makes if it knows another config. */
+    private SchemaValidation schemaValidation(TopicProduceData topic, short version) {
+        TopicsImage topics = context.image().topics();
+        return (version >= TOPIC_ID_VERSION ? topics.withId(TopicIds.of(topic.topicId())) : topics.named(topic.name()))
+                .map(found -> SchemaValidation.of(found.configs()))
+                .orElse(SchemaValidation.NONE);
     }
 
     private int featureLevel() {
@@ -211,6 +222,7 @@ public final class ProduceHandler {
     /** The batch of one partition. Its futures publish the result to other threads. */
     private final class Append implements AppendCallback {
         private final TopicRef topic;
+        private final SchemaValidation schemas;
         private final short version;
         private final CallContext caller;
         private final InvalidRecords invalidRecords;
@@ -234,11 +246,13 @@ public final class ProduceHandler {
 
         Append(
                 TopicRef topic,
+                SchemaValidation schemas,
                 PartitionProduceData partition,
                 short version,
                 CallContext caller,
                 InvalidRecords invalidRecords) {
             this.topic = topic;
+            this.schemas = schemas;
             this.invalidRecords = invalidRecords;
             this.version = version;
             this.caller = caller;
@@ -263,7 +277,7 @@ public final class ProduceHandler {
                 if (version < TOPIC_ID_VERSION && topic.getName().isEmpty()) {
                     throw context.emptyTopicName(caller, AclOperation.WRITE).exception();
                 }
-                valid = validated != null ? validated : converter.validate(records, featureLevel());
+                valid = validated != null ? validated : converter.validate(records, featureLevel(), schemas);
                 batch = valid == null ? converter.convert(records) : wrap(valid);
             } catch (FlotillaException e) {
                 onConsumed();

@@ -31,6 +31,7 @@ public final class BatchValidator {
     private final int batchBytesMax;
     private final ByteBuffer request;
     private final @Nullable Recompression recompression;
+    private final @Nullable SchemaIdScan schemaIds;
     private final List<ByteBuffer> parts = new ArrayList<>();
 
     /** {@link #parts} holds the request's batches up to this position, original or re-encoded. */
@@ -42,8 +43,13 @@ public final class BatchValidator {
     private int firstKeyless = -1;
     private boolean delayed;
 
-    private BatchValidator(ByteBuffer request, int batchBytesMax, @Nullable Recompression recompression) {
+    private BatchValidator(
+            ByteBuffer request,
+            int batchBytesMax,
+            @Nullable Recompression recompression,
+            @Nullable SchemaIdScan schemaIds) {
         this.recompression = recompression;
+        this.schemaIds = schemaIds;
         this.request = request;
         this.batchBytesMax = batchBytesMax;
         this.replacedTo = request.position();
@@ -115,18 +121,25 @@ public final class BatchValidator {
 
     /** @param fromGateway also accepts uncompressed Kafka-encoded entries, as {@code KafkaBatch.wrap} returns them */
     public static Result validate(ByteBuffer batches, int batchBytesMax, boolean fromGateway) {
-        return validate(batches, batchBytesMax, fromGateway, null);
+        return validate(batches, batchBytesMax, fromGateway, null, null);
     }
 
-    /** @param recompression gets each valid batch while its records are decompressed */
+    /**
+     * @param recompression gets each valid batch while its records are decompressed
+     * @param schemaIds collects the ids of the records
+     */
     public static Result validate(
-            ByteBuffer batches, int batchBytesMax, boolean fromGateway, @Nullable Recompression recompression) {
+            ByteBuffer batches,
+            int batchBytesMax,
+            boolean fromGateway,
+            @Nullable Recompression recompression,
+            @Nullable SchemaIdScan schemaIds) {
         BatchDefect defect = fromGateway ? BatchCheck.publishedRegion(batches) : BatchCheck.producedRegion(batches);
         if (defect == null) {
             defect = checkSizes(batches, batchBytesMax);
         }
         return defect == null
-                ? new BatchValidator(batches, batchBytesMax, recompression).checkPayloads()
+                ? new BatchValidator(batches, batchBytesMax, recompression, schemaIds).checkPayloads()
                 : new Invalid(defect);
     }
 
@@ -190,15 +203,15 @@ public final class BatchValidator {
     private void checkPayload(BatchView batch) {
         if (batch.isKafkaEncoded()) {
             KafkaBatchValidator.Valid records = batch.codec() == Codec.NONE
-                    ? KafkaBatchValidator.scanEntry(batch)
-                    : KafkaBatchValidator.validateEntry(batch);
+                    ? KafkaBatchValidator.scanEntry(batch, schemaIds)
+                    : KafkaBatchValidator.validateEntry(batch, schemaIds);
             include(records.minTimestampMs(), records.maxTimestampMs(), records.firstKeyless(), records.delayed());
             recompress(batch, null);
             return;
         }
         var payload =
                 batch.codec() == Codec.NONE ? new Decompression.Result(batch.payload(), true) : Decompression.of(batch);
-        var scan = RecordScan.of(batch, payload.records());
+        var scan = RecordScan.of(batch, payload.records(), schemaIds);
         include(scan.minTimestampMs(), scan.maxTimestampMs(), scan.firstKeyless(), scan.isDelayed());
         if (batch.maxTimestampMs() != scan.maxTimestampMs()) {
             BatchPatch.maxTimestamp(batch, scan.maxTimestampMs());

@@ -117,7 +117,7 @@ public final class KafkaBatchBuilder {
         ByteBuffer batch = BatchView.at(builder.build(), 0).payload();
         ByteBuffer records = batch.slice(KafkaBatch.HEADER_BYTES, batch.limit() - KafkaBatch.HEADER_BYTES);
         if (!builder.isRegular()
-                || KafkaBatchValidator.scan(batch, records, KafkaBatchValidator.PROTOBUF_BYTES_MAX) == null) {
+                || KafkaBatchValidator.scan(batch, records, KafkaBatchValidator.PROTOBUF_BYTES_MAX, null) == null) {
             return null;
         }
         batch.putLong(KafkaBatch.PRODUCER_ID, source.producerId())

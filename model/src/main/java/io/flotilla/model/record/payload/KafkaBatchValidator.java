@@ -33,10 +33,21 @@ public final class KafkaBatchValidator implements AutoCloseable {
      * The batch may be passed to {@link KafkaBatch#wrap}. The other fields are those of {@link BatchValidator.Valid}.
      *
      * @param uncompressedSize bytes of the records after decompression
+     * @param schemaIds the collector that was passed, with the ids of the records
      */
     public record Valid(
-            int uncompressedSize, long minTimestampMs, long maxTimestampMs, int firstKeyless, boolean delayed)
-            implements Result {}
+            int uncompressedSize,
+            long minTimestampMs,
+            long maxTimestampMs,
+            int firstKeyless,
+            boolean delayed,
+            @Nullable SchemaIdScan schemaIds)
+            implements Result {
+        public Valid(
+                int uncompressedSize, long minTimestampMs, long maxTimestampMs, int firstKeyless, boolean delayed) {
+            this(uncompressedSize, minTimestampMs, maxTimestampMs, firstKeyless, delayed, null);
+        }
+    }
 
     /** The batch cannot be stored without conversion. */
     public enum Rejected implements Result {
@@ -60,8 +71,13 @@ public final class KafkaBatchValidator implements AutoCloseable {
      * its max timestamp in place and clears every attribute except the codec and the transactional bit.
      */
     public Result validate(ByteBuffer bytes) {
+        return validate(bytes, null);
+    }
+
+    /** @param schemaIds collects the ids of the records; discard it if the batch is {@link Rejected#IRREGULAR} */
+    public Result validate(ByteBuffer bytes, @Nullable SchemaIdScan schemaIds) {
         ByteBuffer batch = bytes.slice();
-        Result result = hasRegularHeader(batch) ? validateRecords(batch) : Rejected.IRREGULAR;
+        Result result = hasRegularHeader(batch) ? validateRecords(batch, schemaIds) : Rejected.IRREGULAR;
         if (result instanceof Valid valid) {
             int attributes =
                     batch.getShort(KafkaBatch.ATTRIBUTES) & (BatchLayout.CODEC_MASK | BatchLayout.TRANSACTIONAL);
@@ -76,6 +92,10 @@ public final class KafkaBatchValidator implements AutoCloseable {
 
     /** Validates only the records of a non-empty batch, whose offsets may have gaps. Changes nothing. */
     public Result validateRecords(ByteBuffer batch) {
+        return validateRecords(batch, null);
+    }
+
+    private Result validateRecords(ByteBuffer batch, @Nullable SchemaIdScan schemaIds) {
         Codec codec = Codec.withId(batch.getShort(KafkaBatch.ATTRIBUTES) & BatchLayout.CODEC_MASK);
         if (codec == null || batch.limit() > protobufBytesMax) {
             return Rejected.IRREGULAR;
@@ -88,17 +108,18 @@ public final class KafkaBatchValidator implements AutoCloseable {
             }
             records = decompressor.output(size);
         }
-        Valid valid = scan(batch, records, protobufBytesMax);
+        Valid valid = scan(batch, records, protobufBytesMax, schemaIds);
         return valid == null ? Rejected.IRREGULAR : valid;
     }
 
     /** Scans an uncompressed entry whose headers are valid. Throws CorruptBatchException instead of correcting it. */
-    static Valid scanEntry(BatchView entry) {
+    static Valid scanEntry(BatchView entry, @Nullable SchemaIdScan schemaIds) {
         ByteBuffer batch = entry.payload();
         Valid valid = scan(
                 batch,
                 batch.slice(KafkaBatch.HEADER_BYTES, batch.limit() - KafkaBatch.HEADER_BYTES),
-                PROTOBUF_BYTES_MAX);
+                PROTOBUF_BYTES_MAX,
+                schemaIds);
         if (valid == null || valid.maxTimestampMs() != entry.maxTimestampMs()) {
             throw new CorruptBatchException(new BatchDefect(
                     BatchDefect.Kind.BAD_RECORDS,
@@ -111,10 +132,10 @@ public final class KafkaBatchValidator implements AutoCloseable {
      * Validates a gRPC producer's compressed entry, whose headers are valid, and corrects its max timestamp. Throws
      * CorruptBatchException where a Kafka producer's batch would be converted.
      */
-    static Valid validateEntry(BatchView entry) {
+    static Valid validateEntry(BatchView entry, @Nullable SchemaIdScan schemaIds) {
         // One spare byte lets a decoder reach the end of its frame.
         try (var validator = new KafkaBatchValidator(Math.min(entry.uncompressedSize(), PROTOBUF_BYTES_MAX) + 1)) {
-            if (validator.validate(entry.payload()) instanceof Valid valid
+            if (validator.validate(entry.payload(), schemaIds) instanceof Valid valid
                     && valid.uncompressedSize() == entry.uncompressedSize()) {
                 if (valid.maxTimestampMs() != entry.maxTimestampMs()) {
                     BatchPatch.maxTimestamp(entry, valid.maxTimestampMs());
@@ -127,8 +148,9 @@ public final class KafkaBatchValidator implements AutoCloseable {
                 + PROTOBUF_BYTES_MAX + " bytes of records; send a RecordSet");
     }
 
-    static @Nullable Valid scan(ByteBuffer batch, ByteBuffer records, int protobufBytesMax) {
-        var scan = new KafkaRecordScan(records, batch.getLong(KafkaBatch.BASE_TIMESTAMP_MS));
+    static @Nullable Valid scan(
+            ByteBuffer batch, ByteBuffer records, int protobufBytesMax, @Nullable SchemaIdScan schemaIds) {
+        var scan = new KafkaRecordScan(records, batch.getLong(KafkaBatch.BASE_TIMESTAMP_MS), schemaIds);
         return scan.isRegular(batch.getInt(KafkaBatch.RECORD_COUNT), batch.getInt(KafkaBatch.LAST_OFFSET_DELTA))
                         && scan.protobufBytesMax() <= protobufBytesMax
                 ? scan.summary()

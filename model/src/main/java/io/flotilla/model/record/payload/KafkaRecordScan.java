@@ -23,6 +23,7 @@ final class KafkaRecordScan {
 
     private final ByteBuffer bytes;
     private final long baseTimestampMs;
+    private final @Nullable SchemaIdScan schemaIds;
     private @Nullable Utf8Check utf8;
     private int position;
     private long offsetDelta = -1;
@@ -33,8 +34,9 @@ final class KafkaRecordScan {
     private boolean delayed;
 
     /** @param bytes the records, from position 0 to the limit */
-    KafkaRecordScan(ByteBuffer bytes, long baseTimestampMs) {
+    KafkaRecordScan(ByteBuffer bytes, long baseTimestampMs, @Nullable SchemaIdScan schemaIds) {
         this.bytes = bytes;
+        this.schemaIds = schemaIds;
         this.baseTimestampMs = baseTimestampMs;
     }
 
@@ -58,7 +60,8 @@ final class KafkaRecordScan {
     }
 
     KafkaBatchValidator.Valid summary() {
-        return new KafkaBatchValidator.Valid(bytes.limit(), minTimestampMs, maxTimestampMs, firstKeyless, delayed);
+        return new KafkaBatchValidator.Valid(
+                bytes.limit(), minTimestampMs, maxTimestampMs, firstKeyless, delayed, schemaIds);
     }
 
     private boolean record(int index) {
@@ -75,8 +78,17 @@ final class KafkaRecordScan {
             return false;
         }
         long keyLength = varint();
-        if (!skip(keyLength) || !skip(varint()) || !headers(varint()) || position != end) {
+        int key = position;
+        if (!skip(keyLength)) {
             return false;
+        }
+        long valueLength = varint();
+        int value = position;
+        if (!skip(valueLength) || !headers(varint()) || position != end) {
+            return false;
+        }
+        if (schemaIds != null) {
+            schemaIds.onRecord(bytes, key, (int) keyLength, value, (int) valueLength);
         }
         maxTimestampMs = Math.max(maxTimestampMs, timestampMs);
         if (timestampMs != BatchRewrite.NO_TIMESTAMP) {
@@ -109,10 +121,14 @@ final class KafkaRecordScan {
 
     /** A malformed delay makes the batch irregular, so that {@link RecordScan} rejects it after its conversion. */
     private boolean headerValue(int keyStart) {
+        int keyLength = position - keyStart;
         boolean isDelay = RecordDelay.isKey(bytes, keyStart, position);
         delayed |= isDelay;
         long length = varint();
         int start = position;
+        if (schemaIds != null) {
+            schemaIds.onHeader(bytes, keyStart, keyLength, start, (int) length);
+        }
         return skip(length) && (!isDelay || RecordDelay.parse(bytes, start, position) != RecordDelay.NONE);
     }
 

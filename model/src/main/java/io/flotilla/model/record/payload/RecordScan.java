@@ -19,6 +19,7 @@ final class RecordScan {
     private final ByteBuffer bytes;
     private final ProtoCursor cursor;
     private final long baseTimestampMs;
+    private final @Nullable SchemaIdScan schemaIds;
     private @Nullable Utf8Check utf8;
     private int count;
     private long minTimestampMs = Long.MAX_VALUE;
@@ -26,8 +27,9 @@ final class RecordScan {
     private int firstKeyless = -1;
     private boolean delayed;
 
-    private RecordScan(ByteBuffer bytes, long baseTimestampMs) {
+    private RecordScan(ByteBuffer bytes, long baseTimestampMs, @Nullable SchemaIdScan schemaIds) {
         this.bytes = bytes;
+        this.schemaIds = schemaIds;
         this.cursor = new ProtoCursor(bytes, 0, 0);
         this.baseTimestampMs = baseTimestampMs;
     }
@@ -37,8 +39,8 @@ final class RecordScan {
      *
      * @throws CorruptBatchException BAD_RECORDS, naming the first invalid record
      */
-    static RecordScan of(BatchView batch, ByteBuffer records) {
-        var scan = new RecordScan(records, batch.baseTimestampMs());
+    static RecordScan of(BatchView batch, ByteBuffer records, @Nullable SchemaIdScan schemaIds) {
+        var scan = new RecordScan(records, batch.baseTimestampMs(), schemaIds);
         try {
             scan.records(0, records.limit());
         } catch (CorruptBatchException e) {
@@ -98,15 +100,21 @@ final class RecordScan {
             timestampDelta = shortVarint(at + 1);
             at += 1 + width(timestampDelta);
         }
+        int key = at;
         boolean hasKey = at < end && bytes.get(at) == ProtobufRecordReader.KEY_TAG;
         if (hasKey) {
             at = endOfField(at);
         }
+        int value = at;
         if (at < end && bytes.get(at) == ProtobufRecordReader.VALUE_TAG) {
             at = endOfField(at);
         }
         if (timestampDelta == UNUSUAL || value(offsetDelta) != count || (at != end && !usualHeaders(at, end))) {
             return UNUSUAL;
+        }
+        if (schemaIds != null) {
+            schemaIds.onRecord(
+                    bytes, startOfValue(key), lengthOf(key, value), startOfValue(value), lengthOf(value, at));
         }
         accept(value(timestampDelta), hasKey);
         return end;
@@ -129,9 +137,17 @@ final class RecordScan {
             if (at < end && (bytes.get(at) != ProtobufRecordReader.HEADER_VALUE_TAG || endOfField(at) != end)) {
                 return false;
             }
+            if (schemaIds != null) {
+                schemaIds.onHeader(bytes, keyStart, at - keyStart, startOfValue(at), lengthOf(at, end));
+            }
             at = end;
         }
         return at == limit;
+    }
+
+    /** The length of the value of the field in this range; -1 if the range is empty. */
+    private int lengthOf(int tagPosition, int end) {
+        return tagPosition == end ? -1 : end - startOfValue(tagPosition);
     }
 
     private int startOfValue(int tagPosition) {
@@ -178,14 +194,23 @@ final class RecordScan {
         cursor.move(cursor.position(), end);
         long offsetDelta = 0;
         long timestampDelta = 0;
-        boolean hasKey = false;
+        int key = 0;
+        int keyLength = -1;
+        int value = 0;
+        int valueLength = -1;
         while (cursor.hasMore()) {
             int tag = tag();
-            hasKey |= tag == ProtobufRecordReader.KEY_TAG;
             switch (tag) {
                 case ProtobufRecordReader.OFFSET_DELTA_TAG -> offsetDelta = varint();
                 case ProtobufRecordReader.TIMESTAMP_DELTA_TAG -> timestampDelta = varint();
-                case ProtobufRecordReader.KEY_TAG, ProtobufRecordReader.VALUE_TAG -> cursor.advance(length());
+                case ProtobufRecordReader.KEY_TAG -> {
+                    keyLength = length();
+                    key = cursor.advance(keyLength);
+                }
+                case ProtobufRecordReader.VALUE_TAG -> {
+                    valueLength = length();
+                    value = cursor.advance(valueLength);
+                }
                 case ProtobufRecordReader.HEADERS_TAG -> header(length(), end);
                 default -> skipUnknown(tag, ProtobufRecordReader.HEADERS_TAG);
             }
@@ -194,22 +219,26 @@ final class RecordScan {
             throw CorruptBatchException.records("offset_delta is " + offsetDelta + ", expected " + count
                     + "; number the records of a batch from 0");
         }
-        accept(timestampDelta, hasKey);
+        if (schemaIds != null) {
+            schemaIds.onRecord(bytes, key, keyLength, value, valueLength);
+        }
+        accept(timestampDelta, keyLength >= 0);
         return end;
     }
 
     private void header(int length, int recordEnd) {
         cursor.move(cursor.position(), cursor.position() + length);
-        boolean isDelay = false;
+        int keyStart = 0;
+        int keyLength = 0;
         int valueStart = 0;
-        int valueLength = 0;
+        int valueLength = -1;
         while (cursor.hasMore()) {
             int tag = tag();
             switch (tag) {
                 case ProtobufRecordReader.HEADER_KEY_TAG -> {
-                    int keyStart = cursor.advance(length());
+                    keyLength = length();
+                    keyStart = cursor.advance(keyLength);
                     checkUtf8(keyStart, cursor.position());
-                    isDelay = RecordDelay.isKey(bytes, keyStart, cursor.position());
                 }
                 case ProtobufRecordReader.HEADER_VALUE_TAG -> {
                     valueLength = length();
@@ -218,11 +247,15 @@ final class RecordScan {
                 default -> skipUnknown(tag, ProtobufRecordReader.HEADER_VALUE_TAG);
             }
         }
-        if (isDelay) {
+        if (schemaIds != null) {
+            schemaIds.onHeader(bytes, keyStart, keyLength, valueStart, valueLength);
+        }
+        if (RecordDelay.isKey(bytes, keyStart, keyStart + keyLength)) {
             delayed = true;
-            RecordDelay.validate(bytes.slice(valueStart, valueLength)).ifPresent(defect -> {
-                throw CorruptBatchException.records(defect);
-            });
+            RecordDelay.validate(bytes.slice(valueStart, Math.max(0, valueLength)))
+                    .ifPresent(defect -> {
+                        throw CorruptBatchException.records(defect);
+                    });
         }
         cursor.move(cursor.position(), recordEnd);
     }

@@ -74,7 +74,7 @@ class RecompressionTest {
     private Recompression recompress(ByteBuffer request, Codec codec) {
         var recompression = new Recompression(CodecLevel.of(codec), 1 << 20, compressor);
         long bytesMax = Recompression.resultBytesMax(request, codec, 1 << 20);
-        assertThat(BatchValidator.validate(request, 1 << 20, false, recompression))
+        assertThat(BatchValidator.validate(request, 1 << 20, false, recompression, null))
                 .isInstanceOf(BatchValidator.Valid.class);
         assertThat((long) recompression.batches().remaining())
                 .isLessThanOrEqualTo(Math.max(bytesMax, request.remaining()));

@@ -121,6 +121,11 @@ public final class SchemaCore {
                                         : subject.toBuilder().clearMirror().build())
                         .setEffective(effective(subject)));
         unrestricted.match(subject.getName(), request.getHash()).ifPresent(found::setMatch);
+        if (request.getWithGuids()) {
+            Subjects.live(subject)
+                    .forEach(version ->
+                            found.addGuids(state.schema(version.getId()).getGuid()));
+        }
         return found.build();
     }
 

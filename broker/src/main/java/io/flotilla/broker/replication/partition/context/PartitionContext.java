@@ -33,6 +33,7 @@ public final class PartitionContext {
     private static final long FULL_WARNING_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private final PartitionId id;
+    private final String topic;
     private volatile PartitionLog log;
     private Flusher flusher;
     private volatile DirectorySpace space;
@@ -66,6 +67,7 @@ public final class PartitionContext {
             LongConsumer corruptionCheck,
             LogWriter writer) {
         this.id = config.id();
+        this.topic = config.topic();
         this.log = config.log();
         this.flusher = config.flusher();
         this.space = config.space();
@@ -88,6 +90,10 @@ public final class PartitionContext {
 
     public PartitionId id() {
         return id;
+    }
+
+    public String topic() {
+        return topic;
     }
 
     /** Any thread. */

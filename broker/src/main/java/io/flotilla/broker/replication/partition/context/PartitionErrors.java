@@ -188,10 +188,12 @@ public final class PartitionErrors {
             case TRUNCATED, NOT_CANONICAL, MALFORMED, BAD_CRC -> ErrorCode.CORRUPT_MESSAGE;
             case TOO_LARGE -> ErrorCode.MESSAGE_TOO_LARGE;
             case BAD_FIELD, BAD_RECORDS -> ErrorCode.INVALID_RECORD;
+            case UNVERIFIED -> ErrorCode.NOT_ENOUGH_REPLICAS; // which every Kafka client retries
             case INTERNAL_ERROR -> ErrorCode.UNKNOWN_SERVER_ERROR;
             case UNKNOWN_CODEC -> ErrorCode.UNSUPPORTED_COMPRESSION_TYPE;
         };
-        return notApplied(code, defect.message());
+        FlotillaError error = notApplied(code, defect.message());
+        return defect.kind() == BatchDefect.Kind.UNVERIFIED ? error.withRetryAfterMs(SHORT_BACKOFF_MS) : error;
     }
 
     /** The error for a failed producer sequence check. The result must be a rejection. */

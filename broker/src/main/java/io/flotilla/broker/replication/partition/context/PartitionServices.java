@@ -35,5 +35,6 @@ public record PartitionServices(
         LogReaders readers,
         Executor logFiles,
         Validators validators,
+        SchemaIdChecker schemas,
         TransactionClient transactions,
         Consumer<TieredLeader> tiering) {}

@@ -2,6 +2,7 @@ package io.flotilla.broker.replication.partition.context;
 
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.LogSettings;
+import io.flotilla.model.image.SchemaValidation;
 import io.flotilla.model.record.compress.CodecLevel;
 import org.jspecify.annotations.Nullable;
 
@@ -21,7 +22,18 @@ public record PartitionTopicConfig(
         LogSettings log,
         @Nullable CodecLevel compression,
         boolean mirrored,
-        @Nullable TieringConfig tiering) {
+        @Nullable TieringConfig tiering,
+        SchemaValidation schemas) {
+    public PartitionTopicConfig(
+            Durability durability,
+            int maxMessageBytes,
+            LogSettings log,
+            @Nullable CodecLevel compression,
+            boolean mirrored,
+            @Nullable TieringConfig tiering) {
+        this(durability, maxMessageBytes, log, compression, mirrored, tiering, SchemaValidation.NONE);
+    }
+
     public PartitionTopicConfig(
             Durability durability, int maxMessageBytes, LogSettings log, @Nullable CodecLevel compression) {
         this(durability, maxMessageBytes, log, compression, false, null);

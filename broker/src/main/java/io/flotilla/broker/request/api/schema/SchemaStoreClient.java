@@ -2,11 +2,18 @@ package io.flotilla.broker.request.api.schema;
 
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.schema.core.SchemaCore;
+import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.FoundSubject;
+import io.flotilla.proto.internal.v1.ReadSubject;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.internal.v1.SchemaStoreResponse;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -27,6 +34,19 @@ public record SchemaStoreClient(
             throw new FlotillaError(
                             error.code(), error.message(), error.outcome(), Optional.empty(), error.retryAfterMs())
                     .exception();
+        });
+    }
+
+    /** The ids and GUIDs of the subject's versions that are not deleted. */
+    public CompletableFuture<Set<SchemaKey>> idsOf(String subject) {
+        var read = ReadSubject.newBuilder().setSubject(subject).setWithGuids(true);
+        return call(SchemaStoreRequest.newBuilder().setRead(read)).thenApply(response -> {
+            FoundSubject found = response.getRead();
+            Set<SchemaKey> ids = new HashSet<>();
+            Subjects.live(found.getDescription().getSubject())
+                    .forEach(version -> ids.add(SchemaKey.of(version.getId())));
+            found.getGuidsList().forEach(guid -> ids.add(SchemaKey.of(UUID.fromString(guid))));
+            return ids;
         });
     }
 
