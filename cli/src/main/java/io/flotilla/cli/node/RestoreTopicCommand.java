@@ -55,6 +55,9 @@ final class RestoreTopicCommand implements Callable<Integer> {
     @Option(names = "--skip-group", paramLabel = "GROUP", description = "restore nothing of this group")
     private Set<String> skippedGroups = new TreeSet<>();
 
+    @Option(names = "--skip-schemas", description = "import none of the schemas that the records need")
+    private boolean skipsSchemas;
+
     @Override
     public Integer call() throws IOException, ConfigException, CommandFailure, InterruptedException {
         NodeConfig config = bucket.load();
@@ -74,7 +77,8 @@ final class RestoreTopicCommand implements Callable<Integer> {
                             as == null ? topic : as,
                             Optional.ofNullable(bucket.checkpoint),
                             configs,
-                            skippedGroups));
+                            skippedGroups,
+                            skipsSchemas));
         }
         return 0;
     }

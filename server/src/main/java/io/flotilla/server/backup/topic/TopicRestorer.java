@@ -55,13 +55,15 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
      * @param checkpoint as for {@link BucketBackup#select}; empty for the newest that has the topic
      * @param configs replace those in the checkpoint
      * @param skippedGroups get no state
+     * @param skipsSchemas whether no schema is imported
      */
     public record Request(
             String topic,
             String as,
             Optional<String> checkpoint,
             Map<String, String> configs,
-            Set<String> skippedGroups) {
+            Set<String> skippedGroups,
+            boolean skipsSchemas) {
         boolean keepsName() {
             return topic.equals(as);
         }
@@ -346,6 +348,7 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                     partitions,
                     begin.clone().setValidateOnly(true).build());
         }
+        restoreSchemas(request, topic.checkpoint(), partitions);
         ByteString id = admin.restores().begin(begin.build()).getTopicId();
         if (resumed && !request.configs().isEmpty()) {
             List<ConfigChange> changes = request.configs().entrySet().stream()
@@ -364,6 +367,15 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                         ? " Its replication factor is " + placed + " instead of " + replicas + ", for lack of brokers."
                         : ""));
         return id;
+    }
+
+    /** Runs before the topic is created, so that no consumer sees a record without its schema. */
+    private void restoreSchemas(Request request, Loaded saved, List<SavedPartition> partitions) throws IOException {
+        Optional<TopicImage> registry = InternalTopic.SCHEMAS.in(saved.image());
+        if (registry.isPresent() && !request.skipsSchemas()) {
+            var schemas = new SavedSchemas(new SavedTopic(bucket, saved, registry.get(), false));
+            new SchemaRestore(admin, schemas, request, notes).run(partitions);
+        }
     }
 
     /** Throws if the restored topic would have fewer records than the operator expects, now or once it is complete. */
@@ -414,7 +426,7 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
     private void restoreDeadLetters(Request queue, Loaded saved, Set<String> skippedGroups)
             throws IOException, InterruptedException {
         String name = Queues.deadLetters(queue.topic());
-        var request = new Request(name, name, queue.checkpoint(), Map.of(), skippedGroups);
+        var request = new Request(name, name, queue.checkpoint(), Map.of(), skippedGroups, queue.skipsSchemas());
         if (saved.image().topics().named(name).filter(Queues::isDeadLetterTopic).isPresent()) {
             Optional<Topic> existing = admin.restores().describe(name);
             if (existing.isEmpty()) {

@@ -174,7 +174,7 @@ final class TopicRestoreFixture implements AutoCloseable {
                     });
             new TopicRestorer(
                             BucketBackup.open(observed, Optional.empty()), cluster.admin(), new SystemClock(), observer)
-                    .run(new TopicRestorer.Request(topic, topic, Optional.empty(), Map.of(), Set.of()));
+                    .run(new TopicRestorer.Request(topic, topic, Optional.empty(), Map.of(), Set.of(), false));
         }
     }
 
