@@ -4,6 +4,7 @@ import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Progress;
+import io.flotilla.cli.common.Report;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConsumerGroupDescription;
@@ -223,12 +224,12 @@ public final class ConsumerGroupsCommand implements Callable<Integer> {
                 }
             }
         }
-        GroupReport report = report(admin, found);
+        Report report = report(admin, found);
         output.print(out(), report::table, report::json);
         return code;
     }
 
-    private GroupReport report(Admin admin, List<ConsumerGroupDescription> found) {
+    private Report report(Admin admin, List<ConsumerGroupDescription> found) {
         if (members) {
             return new GroupMembersReport(found, verbose);
         }

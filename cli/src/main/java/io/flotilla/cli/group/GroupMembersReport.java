@@ -1,5 +1,6 @@
 package io.flotilla.cli.group;
 
+import io.flotilla.cli.common.Report;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.ConsumerGroupDescription;
 import io.flotilla.client.GroupMemberDescription;
@@ -11,7 +12,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The members of groups and their assignments. */
-record GroupMembersReport(List<ConsumerGroupDescription> groups, boolean verbose) implements GroupReport {
+record GroupMembersReport(List<ConsumerGroupDescription> groups, boolean verbose) implements Report {
     @Override
     public Table table() {
         Table table = verbose

@@ -1,5 +1,6 @@
 package io.flotilla.cli.group;
 
+import io.flotilla.cli.common.Report;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
 import io.flotilla.client.CommittedOffset;
@@ -18,7 +19,7 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** The committed offset, lag and owner of each partition of some groups. */
-final class GroupOffsetsReport implements GroupReport {
+final class GroupOffsetsReport implements Report {
     private static final double MS_PER_SECOND = 1e3;
 
     private final List<Row> rows;

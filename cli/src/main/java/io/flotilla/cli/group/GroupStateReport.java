@@ -1,5 +1,6 @@
 package io.flotilla.cli.group;
 
+import io.flotilla.cli.common.Report;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.ConsumerGroupDescription;
 import java.util.LinkedHashMap;
@@ -7,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 
 /** The coordinator and state of each group. */
-record GroupStateReport(List<ConsumerGroupDescription> groups, boolean verbose) implements GroupReport {
+record GroupStateReport(List<ConsumerGroupDescription> groups, boolean verbose) implements Report {
     @Override
     public Table table() {
         Table table = verbose

@@ -5,6 +5,7 @@ import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.CostOfChange;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Progress;
+import io.flotilla.cli.common.RowsReport;
 import io.flotilla.client.Admin;
 import io.flotilla.client.CancelResult;
 import io.flotilla.client.ConfigChange;

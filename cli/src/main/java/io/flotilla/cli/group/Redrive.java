@@ -4,6 +4,7 @@ import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.PartitionChoice;
 import io.flotilla.cli.common.Progress;
+import io.flotilla.cli.common.RowsReport;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigEntry;
 import io.flotilla.client.ConfigResource;

@@ -5,6 +5,8 @@ import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Progress;
+import io.flotilla.cli.common.Report;
+import io.flotilla.cli.common.RowsReport;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ShareGroupDescription;
 import io.flotilla.client.ShareGroupListings;
@@ -340,7 +342,7 @@ public final class ShareGroupsCommand implements Callable<Integer> {
         return error.code() + ": " + error.message();
     }
 
-    private void print(GroupReport report) throws IOException {
+    private void print(Report report) throws IOException {
         output.print(spec.commandLine().getOut(), report::table, report::json);
     }
 

@@ -1,7 +1,6 @@
-package io.flotilla.cli.group;
+package io.flotilla.cli.common;
 
 import com.google.common.base.CaseFormat;
-import io.flotilla.cli.common.Table;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -10,17 +9,17 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /** A report whose table and JSON have the same columns: startOffset in JSON is START-OFFSET in the table. */
-final class RowsReport implements GroupReport {
+public final class RowsReport implements Report {
     private final List<String> keys;
     private final List<Map<String, Object>> rows = new ArrayList<>();
 
     /** @param keys separated by spaces */
-    RowsReport(String keys) {
+    public RowsReport(String keys) {
         this.keys = List.of(keys.split(" ", -1));
     }
 
     /** @param cells null for an unknown value; those beyond the last column are ignored */
-    void row(@Nullable Object... cells) {
+    public void row(@Nullable Object... cells) {
         Map<String, Object> row = new TreeMap<>();
         for (int i = 0; i < keys.size(); i++) {
             if (cells[i] != null) {
