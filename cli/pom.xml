@@ -18,6 +18,7 @@
 
   <dependencies>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-client</artifactId></dependency>
+    <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-schema</artifactId></dependency>
     <dependency><groupId>io.flotilla</groupId><artifactId>flotilla-server</artifactId></dependency>
     <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>

@@ -25,6 +25,7 @@ import io.flotilla.cli.node.StorageCommand;
 import io.flotilla.cli.plan.PlanCommand;
 import io.flotilla.cli.reassign.BrokersCommand;
 import io.flotilla.cli.reassign.ReassignPartitionsCommand;
+import io.flotilla.cli.schema.SchemasCommand;
 import io.flotilla.cli.security.AclsCommand;
 import io.flotilla.cli.security.UsersCommand;
 import io.flotilla.cli.topic.DeleteRecordsCommand;
@@ -63,6 +64,7 @@ import picocli.CommandLine.HelpCommand;
             ShareGroupsCommand.class,
             TransactionsCommand.class,
             KvCommand.class,
+            SchemasCommand.class,
             MirrorCommand.class,
             TranslateOffsetsCommand.class,
             GetOffsetsCommand.class,

@@ -46,7 +46,7 @@ import picocli.CommandLine.Spec;
 /** Prints the records of topics. */
 @Command(
         name = "console-consumer",
-        description = "Consume a topic and print record values verbatim, one per line.",
+        description = "Consume a topic and print record values, one per line: verbatim, or with --decode as JSON.",
         mixinStandardHelpOptions = true)
 public final class ConsoleConsumerCommand implements Callable<Integer> {
     private static final Clock CLOCK = new SystemClock();
@@ -108,6 +108,11 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
             description = "exit if no record arrives for this long; default: -1 (never)")
     private long timeoutMs = -1;
 
+    @Option(
+            names = "--decode",
+            description = "print keys and values that have a registered schema as JSON; print the others as usual")
+    private boolean decode;
+
     @Option(names = "--skip-message-on-error", description = "skip a record that cannot be printed, or a corrupt batch")
     private boolean skipOnError;
 
@@ -156,8 +161,13 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
         checkUsage();
         RecordFormat format = RecordFormat.of(ToolProperties.merge(
                 formatterConfig, printing, spec.commandLine().getErr()));
-        try (Interrupt interrupt = new Interrupt()) {
-            print(format, interrupt);
+        try (Interrupt interrupt = new Interrupt();
+                RecordSchemas schemas = decode ? new RecordSchemas(cluster, properties) : null) {
+            print(
+                    schemas == null
+                            ? format
+                            : format.decoding(schemas, spec.commandLine().getErr()::println),
+                    interrupt);
         }
         return 0;
     }

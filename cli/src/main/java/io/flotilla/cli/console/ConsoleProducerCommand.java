@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
 /** Sends each line of standard input as a record. */
 @Command(
         name = "console-producer",
-        description = "Produce each line of standard input verbatim as a record.",
+        description = "Produce each line of standard input as a record: verbatim, or with --encode by its schema.",
         mixinStandardHelpOptions = true)
 public final class ConsoleProducerCommand implements Callable<Integer> {
     @Spec
@@ -40,6 +40,9 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
 
     @Mixin
     private ClusterOptions cluster = new ClusterOptions();
+
+    @Mixin
+    private EncodeOptions encoding = new EncodeOptions();
 
     @Option(names = "--topic", required = true, paramLabel = "NAME", description = "topic to produce to")
     private String topic = "";
@@ -86,6 +89,10 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
         LineFormat format = LineFormat.of(
                 topic,
                 ToolProperties.merge(readerConfig, reading, spec.commandLine().getErr()));
+        if (encoding.encodesKeys() && !format.parsesKeys()) {
+            throw new ParameterException(spec.commandLine(), "encoding keys requires --property parse.key=true");
+        }
+        encoding.load(topic, cluster, properties);
         if (codec != null) {
             properties.put("compression.type", codec);
         }
@@ -96,10 +103,13 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
         Map<String, Double> metrics = Map.of();
         try (Producer producer = new Producer(config)) {
             for (byte[] line = lines.next(); line != null && failure.get() == null; line = lines.next()) {
-                if (lines.lineNumber() == 1) {
+                long number = lines.lineNumber();
+                if (!encoding.encodesValues() && number == 1) {
                     warnIfUtf16(line);
+                } else if (encoding.encodesValues() && format.isBlank(line)) {
+                    continue;
                 }
-                var unused = producer.send(delayed(format.record(line, lines.lineNumber())), (done, e) -> {
+                var unused = producer.send(delayed(encoding.encode(format.record(line, number), number)), (done, e) -> {
                     if (e == null) {
                         sent.incrementAndGet();
                     } else {

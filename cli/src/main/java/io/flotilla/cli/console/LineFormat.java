@@ -85,6 +85,16 @@ final class LineFormat {
         return new ProducerRecord(topic, null, null, bytes(key), bytes(rest), headers);
     }
 
+    boolean parsesKeys() {
+        return is("parse.key");
+    }
+
+    /** Whether the line has only white space, and does not stand for null. */
+    boolean isBlank(byte[] line) {
+        String chars = bytesAsChars(line);
+        return chars.isBlank() && !isNull(chars);
+    }
+
     /** Returns the index of a separator, or -1 if it is missing and ignore.error is set. */
     private int find(String text, String separator, long number) throws CommandFailure {
         int at = text.indexOf(text(separator));

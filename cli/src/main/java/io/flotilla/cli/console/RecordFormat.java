@@ -2,11 +2,16 @@ package io.flotilla.cli.console;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.util.RawValue;
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.console.RecordSchemas.Decoded;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.TimestampType;
+import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.text.Suggestion;
+import io.flotilla.schema.api.SchemaException;
+import io.flotilla.server.input.ErrorMessages;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -17,9 +22,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Formats records, with the properties of Kafka's console consumer. Immutable. */
+/** Formats records, with the properties of Kafka's console consumer. Not thread-safe. */
 final class RecordFormat {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final Map<String, String> DEFAULTS = new TreeMap<>(Map.ofEntries(
@@ -42,9 +48,14 @@ final class RecordFormat {
     private final Content key;
     private final Content value;
     private final Content header;
+    private final @Nullable RecordSchemas schemas;
+    private final Consumer<String> warnings;
 
-    private RecordFormat(Map<String, String> properties) throws CommandFailure {
+    private RecordFormat(Map<String, String> properties, @Nullable RecordSchemas schemas, Consumer<String> warnings)
+            throws CommandFailure {
         this.properties = properties;
+        this.schemas = schemas;
+        this.warnings = warnings;
         this.key = Content.of(text("key.deserializer"));
         this.value = Content.of(text("value.deserializer"));
         this.header = Content.of(text("headers.deserializer"));
@@ -114,7 +125,12 @@ final class RecordFormat {
                                 .orElse(""));
             }
         }
-        return new RecordFormat(properties);
+        return new RecordFormat(properties, null, warning -> {});
+    }
+
+    /** Returns a format that prints keys and values as JSON if they have a schema, and no deserializer is set. */
+    RecordFormat decoding(RecordSchemas schemas, Consumer<String> warnings) throws CommandFailure {
+        return new RecordFormat(properties, schemas, warnings);
     }
 
     /** Formats a record, including the line separator. */
@@ -137,10 +153,12 @@ final class RecordFormat {
             fields.add(headers(record.headers()));
         }
         if (prints("print.key")) {
-            fields.add(render(key, wrapped(record.key())));
+            Decoded decoded = decode(record, "key");
+            fields.add(decoded == null ? render(key, wrapped(record.key())) : utf8(decoded.json()));
         }
         if (prints("print.value")) {
-            fields.add(render(value, wrapped(record.value())));
+            Decoded decoded = decode(record, "value");
+            fields.add(decoded == null ? render(value, wrapped(record.value())) : utf8(decoded.json()));
         }
         return join(fields, text("key.separator"), text("line.separator"));
     }
@@ -162,11 +180,41 @@ final class RecordFormat {
         fields.put("headers", headers);
         put(fields, "key", key, wrapped(record.key()));
         put(fields, "value", value, wrapped(record.value()));
+        for (String name : List.of("key", "value")) {
+            Decoded decoded = decode(record, name);
+            if (decoded != null) {
+                fields.put(name, new RawValue(decoded.json()));
+                fields.remove(name + "Base64");
+                fields.put(name + "SchemaId", decoded.schemaId());
+            }
+        }
         try {
             return JSON.writeValueAsString(fields) + "\n";
         } catch (JsonProcessingException e) {
             throw new CommandFailure("the record cannot be written as JSON: " + e.getMessage());
         }
+    }
+
+    /** Returns null if the record's "key" or "value" is to be printed as usual. */
+    private @Nullable Decoded decode(ConsumerRecord record, String name) {
+        boolean isKey = name.equals("key");
+        byte[] bytes = isKey ? record.key() : record.value();
+        if (schemas == null || bytes == null || (isKey ? key : value) != Content.BYTE_ARRAY) {
+            return null;
+        }
+        String problem = "it has no schema id";
+        try {
+            Decoded decoded =
+                    schemas.decode(bytes, record.headers(), isKey ? SchemaKey.KEY_HEADER : SchemaKey.VALUE_HEADER);
+            if (decoded != null || isKey) { // plain keys are usual beside encoded values
+                return decoded;
+            }
+        } catch (SchemaException e) {
+            problem = ErrorMessages.escape(e.getMessage());
+        }
+        warnings.accept("warning: " + record.topicPartition() + " at offset " + record.offset() + ": the " + name
+                + " is not decoded: " + problem);
+        return null;
     }
 
     /** Adds the field as text, plus a Base64 field if raw bytes are not valid UTF-8, which JSON cannot hold. */

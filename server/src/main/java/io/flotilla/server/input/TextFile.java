@@ -31,7 +31,25 @@ public final class TextFile {
 
     /** Reads a file or a pipe to its end; refuses one that is binary or larger than {@code maxMebibytes}. */
     public static TextFile read(Path path, int maxMebibytes) throws InputFileException {
-        byte[] bytes = readBytes(path, maxMebibytes);
+        try (InputStream in = Files.newInputStream(path)) {
+            return read(in, path, maxMebibytes);
+        } catch (InputFileException e) {
+            throw e;
+        } catch (FileSystemException e) {
+            throw new InputFileException(path, ErrorMessages.reason(e));
+        } catch (IOException e) {
+            throw new InputFileException(path, "cannot be read: " + ErrorMessages.describe(e));
+        }
+    }
+
+    /** Likewise reads a stream, which it does not close. The path names it in errors. */
+    public static TextFile read(InputStream in, Path path, int maxMebibytes) throws IOException {
+        int maxBytes = maxMebibytes << 20;
+        byte[] bytes = in.readNBytes(maxBytes + 1);
+        if (bytes.length > maxBytes) {
+            throw new InputFileException(
+                    path, "larger than the limit of " + maxMebibytes + " MiB; check the path, or use a smaller file");
+        }
         Charset charset = detectCharset(bytes);
         String text = new String(bytes, charset);
         boolean malformed = text.indexOf(REPLACEMENT) >= 0 && !Arrays.equals(text.getBytes(charset), bytes);
@@ -39,23 +57,6 @@ public final class TextFile {
             throw new InputFileException(path, "not a text file; save it as plain text in UTF-8");
         }
         return new TextFile(path, text.startsWith("\uFEFF") ? text.substring(1) : text, malformed);
-    }
-
-    private static byte[] readBytes(Path path, int maxMebibytes) throws InputFileException {
-        int maxBytes = maxMebibytes << 20;
-        byte[] bytes;
-        try (InputStream in = Files.newInputStream(path)) {
-            bytes = in.readNBytes(maxBytes + 1);
-        } catch (FileSystemException e) {
-            throw new InputFileException(path, ErrorMessages.reason(e));
-        } catch (IOException e) {
-            throw new InputFileException(path, "cannot be read: " + ErrorMessages.describe(e));
-        }
-        if (bytes.length > maxBytes) {
-            throw new InputFileException(
-                    path, "larger than the limit of " + maxMebibytes + " MiB; check the path, or use a smaller file");
-        }
-        return bytes;
     }
 
     /** Without a byte order mark, UTF-16 is recognized by two leading ASCII characters (RFC 4627, section 3). */
