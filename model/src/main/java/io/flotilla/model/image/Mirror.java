@@ -21,6 +21,15 @@ public record Mirror(
         return new Mirror(name, sourceClusterId, settings, promoted, names);
     }
 
+    public boolean copiesSchemas() {
+        return !promoted && !settings.sourceRegistry().isEmpty();
+    }
+
+    /** What its subjects are marked with. A later mirror of the same name does not own those of another source. */
+    public String mark() {
+        return name + "@" + sourceClusterId;
+    }
+
     /** See MirrorSettings in mirror.proto. */
     public record Settings(
             String sourceBootstrapServers,
@@ -29,7 +38,8 @@ public record Mirror(
             String groups,
             boolean copyAcls,
             long throttleBytesPerSecond,
-            boolean paused) {
-        public static final Settings DEFAULT = new Settings("", ".*", "", ".*", false, 0, false);
+            boolean paused,
+            String sourceRegistry) {
+        public static final Settings DEFAULT = new Settings("", ".*", "", ".*", false, 0, false, "");
     }
 }

@@ -4,9 +4,11 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicName;
+import io.flotilla.model.security.Resource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
@@ -36,6 +38,9 @@ public final class MirrorRules {
 
     private static final Pattern ADDRESS = Pattern.compile("([\\w.-]+|\\[[\\w:.%]+]):[1-9]\\d{0,4}");
 
+    private static final Pattern REGISTRY =
+            Pattern.compile("https?://([\\w.-]+|\\[[\\p{XDigit}:.]+])(:(?<port>[1-9]\\d{0,4}))?(/[\\w.~/-]*)?");
+
     private MirrorRules() {}
 
     /** Why the mirror cannot be created; empty if it can, or if it exists with these settings. */
@@ -51,7 +56,7 @@ public final class MirrorRules {
                     "the cluster has " + MIRRORS_MAX + " mirrors, which is the limit; delete one, or add the topics to"
                             + " an existing one"));
         }
-        return validateName(name).or(() -> validate(settings));
+        return validateName(name).or(() -> validate(settings)).or(() -> validateLevel(image, settings));
     }
 
     public static Optional<FlotillaError> validateName(String name) {
@@ -71,7 +76,33 @@ public final class MirrorRules {
                 .or(() -> validateLength("the pattern of excluded topics", settings.excludeTopics()))
                 .or(() -> validateLength("the pattern of groups", settings.groups()))
                 .or(() -> validateLength("the list of source addresses", settings.sourceBootstrapServers()))
-                .or(() -> validateAddresses(settings.sourceBootstrapServers()));
+                .or(() -> validateAddresses(settings.sourceBootstrapServers()))
+                .or(() -> validateLength("the URL of the source's registry", settings.sourceRegistry()))
+                .or(() -> validateRegistry(settings.sourceRegistry()));
+    }
+
+    public static Optional<FlotillaError> validateLevel(MetadataImage image, Mirror.Settings settings) {
+        return settings.sourceRegistry().isEmpty()
+                ? Optional.empty()
+                : FeatureRange.check("copying a schema registry needs", FeatureRange.SCHEMAS, image.featureLevel());
+    }
+
+    /** Whether the URL may hold a password or a token, and so must not be logged. */
+    public static boolean mayHaveCredentials(String url) {
+        return url.contains("@") || url.contains("?");
+    }
+
+    private static Optional<FlotillaError> validateRegistry(String url) {
+        if (mayHaveCredentials(url)) {
+            return invalid("the URL of the source's registry contains '@' or '?'; put credentials in the brokers' file,"
+                    + " as basic.auth.user.info");
+        }
+        Matcher match = REGISTRY.matcher(url);
+        return url.isEmpty()
+                        || (match.matches()
+                                && (match.group("port") == null || Integer.parseInt(match.group("port")) <= 65_535))
+                ? Optional.empty()
+                : invalid("source registry '" + url + "' is not one URL such as http://HOST:8081 or https://HOST/PATH");
     }
 
     /** Splits a list of patterns at its commas, except where they are escaped or in brackets. Omits empty items. */
@@ -139,6 +170,20 @@ public final class MirrorRules {
                     TRASH_RETENTION_MS -> false;
             default -> key.hasEffect() && !key.isTiering();
         };
+    }
+
+    /**
+     * Whether the mirror with this {@link Mirror#mark} may change a subject, and so keeps others from changing it. A
+     * subject is promoted with the topic of its name, or else with the whole mirror.
+     */
+    public static boolean copiesSubject(MetadataImage image, String mark, String subject) {
+        String topic = Resource.subject(subject).name();
+        TopicImage here = image.topics().byName().get(topic);
+        return (here == null || here.isMirrored())
+                && image.mirrors().values().stream()
+                        .anyMatch(mirror -> mirror.copiesSchemas()
+                                && mirror.mark().equals(mark)
+                                && !mirror.deletedTopics().contains(topic));
     }
 
     private static Optional<FlotillaError> invalid(String message) {

@@ -15,16 +15,17 @@ import org.pcollections.TreePMap;
 public final class MirrorMessages {
     private MirrorMessages() {}
 
-    /** Sets every field. */
+    /** Sets every field, except an empty registry, which older feature levels do not store. */
     public static MirrorSettings toMessage(Mirror.Settings settings) {
-        return MirrorSettings.newBuilder()
+        var message = MirrorSettings.newBuilder()
                 .setSourceBootstrapServers(settings.sourceBootstrapServers())
                 .setTopics(settings.topics())
                 .setExcludeTopics(settings.excludeTopics())
                 .setGroups(settings.groups())
                 .setCopyAcls(settings.copyAcls())
                 .setThrottleBytesPerSecond(settings.throttleBytesPerSecond())
-                .setPaused(settings.paused())
+                .setPaused(settings.paused());
+        return (settings.sourceRegistry().isEmpty() ? message : message.setSourceRegistry(settings.sourceRegistry()))
                 .build();
     }
 
@@ -62,7 +63,8 @@ public final class MirrorMessages {
                 merged.getGroups(),
                 merged.getCopyAcls(),
                 merged.getThrottleBytesPerSecond(),
-                merged.getPaused());
+                merged.getPaused(),
+                merged.getSourceRegistry());
     }
 
     static MirrorSet mirror(MirrorRecord message) {

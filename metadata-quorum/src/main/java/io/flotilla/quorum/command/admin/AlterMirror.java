@@ -132,7 +132,7 @@ final class AlterMirror {
         if (changes.hasPaused() && !changes.getPaused()) {
             topics().forEach(this::resume);
         }
-        return MirrorRules.validate(settings);
+        return MirrorRules.validate(settings).or(() -> MirrorRules.validateLevel(draft.image(), settings));
     }
 
     /** The new leader epoch fences a repeat of the stop that is still in flight. */

@@ -82,6 +82,43 @@ class AlterMirrorTest {
                 .doesNotContain("secret");
     }
 
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "host:8081",
+                "ftp://host",
+                "http://",
+                "http://a,http://b",
+                "http://host:65536",
+                "http://host/a b",
+                "http://u:secret@host",
+                "http://host?token=secret"
+            })
+    void invalidRegistriesAreRejected(String url) {
+        cluster.refused(ErrorCode.INVALID_REQUEST, OLD.alter(settings().setSourceRegistry(url)));
+        assertThat(cluster.run(OTHER.create(
+                                settings().setSourceBootstrapServers("host:1").setSourceRegistry(url)))
+                        .getError()
+                        .getMessage())
+                .contains("registry")
+                .doesNotContain("secret");
+    }
+
+    @Test
+    void registryNeedsItsFeatureLevelAndCanBeRemoved() {
+        var registry = settings().setSourceBootstrapServers("host:1").setSourceRegistry("https://[::1]:8081/apis/v7");
+        TestCluster older = TestCluster.atLevel(FeatureRange.SCHEMAS - 1, 1);
+        older.refused(ErrorCode.UNSUPPORTED_VERSION, OLD.create(registry));
+        older.run(OLD.create());
+        older.refused(ErrorCode.UNSUPPORTED_VERSION, OLD.alter(registry));
+
+        run(OLD.alter(registry));
+        run(OLD.pause(true));
+        assertThat(cluster.image().mirrors().get("old").copiesSchemas()).isTrue();
+        run(OLD.alter(settings().setSourceRegistry("")));
+        assertThat(cluster.image().mirrors().get("old").copiesSchemas()).isFalse();
+    }
+
     @Test
     void namesSettingsOperationsAndMirrorsAreBounded() {
         cluster.refused(ErrorCode.INVALID_REQUEST, new MirrorOperations("../old", "kafka").create());
@@ -109,7 +146,7 @@ class AlterMirrorTest {
         run(OLD.pause(true));
 
         assertThat(cluster.image().mirrors().get("old").settings())
-                .isEqualTo(new Mirror.Settings("[::1]:9092, localhost:9093", ".*", "", ".*", false, 0, true));
+                .isEqualTo(new Mirror.Settings("[::1]:9092, localhost:9093", ".*", "", ".*", false, 0, true, ""));
     }
 
     @Test
