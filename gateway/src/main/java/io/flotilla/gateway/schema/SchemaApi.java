@@ -89,8 +89,8 @@ public final class SchemaApi {
     }
 
     /** The same registry for a mirror, whose changes ignore the mode and make their subjects read-only for others. */
-    public SchemaApi asMirror(String name) {
-        return new SchemaApi(calls, resolver, checker, responses, name);
+    public SchemaApi asMirror(String mark) {
+        return new SchemaApi(calls, resolver, checker, responses, mark);
     }
 
     public SchemaResolver resolver() {

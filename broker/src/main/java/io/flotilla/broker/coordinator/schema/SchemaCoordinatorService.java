@@ -13,11 +13,12 @@ import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.MirrorRules;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.internal.v1.SchemaStoreResponse;
+import io.flotilla.proto.v1.Subject;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
@@ -37,7 +38,8 @@ public final class SchemaCoordinatorService implements Coordinator {
         this.runtime = new CoordinatorRuntime<>(
                 ports,
                 () -> new StateMachine(bytesMax),
-                change -> !change.before().mirrors().equals(change.after().mirrors()));
+                change -> !change.before().mirrors().isEmpty()
+                        || !change.after().mirrors().isEmpty());
     }
 
     @Override
@@ -100,10 +102,10 @@ public final class SchemaCoordinatorService implements Coordinator {
     private static final class StateMachine implements CoordinatorStateMachine {
         final SchemaCore core;
 
-        private Set<String> mirrors = Set.of();
+        private Predicate<Subject> isCopied = subject -> false;
 
         StateMachine(LongSupplier bytesMax) {
-            this.core = new SchemaCore(bytesMax, name -> mirrors.contains(name));
+            this.core = new SchemaCore(bytesMax, subject -> isCopied.test(subject));
         }
 
         @Override
@@ -118,7 +120,7 @@ public final class SchemaCoordinatorService implements Coordinator {
 
         @Override
         public CoordinatorResult<?> onMetadata(MetadataImage image) {
-            mirrors = image.mirrors().keySet();
+            isCopied = subject -> MirrorRules.copiesSubject(image, subject.getMirror(), subject.getName());
             return CoordinatorResult.of(List.of(), image);
         }
 

@@ -20,6 +20,7 @@ import io.flotilla.proto.v1.ConfigureSubjectRequest;
 import io.flotilla.proto.v1.ConfigureSubjectResponse;
 import io.flotilla.proto.v1.DeleteSchemasResponse;
 import io.flotilla.proto.v1.DescribeSubjectResponse;
+import io.flotilla.proto.v1.ListSubjectsResponse;
 import io.flotilla.proto.v1.RegisterSchemaResponse;
 import io.flotilla.proto.v1.SchemaImport;
 import io.flotilla.proto.v1.SchemaReference;
@@ -49,16 +50,16 @@ public final class SchemaCore {
     private final SchemaState state = new SchemaState();
     private final SchemaReads unrestricted = new SchemaReads(state, subject -> true);
     private final LongSupplier bytesMax;
-    private final Predicate<String> isMirror;
+    private final Predicate<Subject> isCopied;
     private final List<CoordinatorRecord> records = new ArrayList<>();
 
     /** The size of the registry. */
     public record Usage(int subjects, int schemas, long bytes, long bytesMax) {}
 
-    /** @param isMirror whether a mirror of this name exists */
-    public SchemaCore(LongSupplier bytesMax, Predicate<String> isMirror) {
+    /** @param isCopied whether the mirror that a subject names still copies it */
+    public SchemaCore(LongSupplier bytesMax, Predicate<Subject> isCopied) {
         this.bytesMax = bytesMax;
-        this.isMirror = isMirror;
+        this.isCopied = isCopied;
     }
 
     public static boolean isChange(SchemaStoreRequest request) {
@@ -85,7 +86,7 @@ public final class SchemaCore {
         return (switch (request.getKindCase()) {
                     case GET -> response.setGet(reads.get(request.getGet()));
                     case VERSION -> response.setVersion(reads.version(request.getVersion()));
-                    case LIST -> response.setList(reads.list(request.getList()));
+                    case LIST -> response.setList(list(reads, request));
                     case READ -> response.setRead(read(request.getRead()));
                     case ADD -> response.setAdd(add(request.getAdd(), mirror));
                     case DELETE -> response.setDelete(delete(request.getDelete(), mirror));
@@ -115,10 +116,7 @@ public final class SchemaCore {
         Subject subject = state.subject(request.getSubject());
         var found = FoundSubject.newBuilder()
                 .setDescription(DescribeSubjectResponse.newBuilder()
-                        .setSubject(
-                                isMirrored(subject)
-                                        ? subject
-                                        : subject.toBuilder().clearMirror().build())
+                        .setSubject(shown(subject))
                         .setEffective(effective(subject)));
         unrestricted.match(subject.getName(), request.getHash()).ifPresent(found::setMatch);
         if (request.getWithGuids()) {
@@ -127,6 +125,19 @@ public final class SchemaCore {
                             found.addGuids(state.schema(version.getId()).getGuid()));
         }
         return found.build();
+    }
+
+    private ListSubjectsResponse.Builder list(SchemaReads reads, SchemaStoreRequest request) {
+        ListSubjectsResponse page = reads.list(request.getList());
+        return page.toBuilder()
+                .clearSubjects()
+                .addAllSubjects(page.getSubjectsList().stream().map(this::shown).toList());
+    }
+
+    private Subject shown(Subject subject) {
+        return subject.getMirror().isEmpty() || isMirrored(subject)
+                ? subject
+                : subject.toBuilder().clearMirror().build();
     }
 
     private SubjectSettings effective(Subject subject) {
@@ -221,8 +232,10 @@ public final class SchemaCore {
         }
     }
 
-    private DeleteSchemasResponse delete(RemoveVersions request, String mirror) {
+    private DeleteSchemasResponse delete(RemoveVersions request, String sender) {
         Subject subject = state.subject(request.getSubject());
+        // A mirror deletes only softly, and leaves the rest to the operator.
+        String mirror = request.getPermanent() && isMirrored(subject) ? subject.getMirror() : sender;
         checkWritable(subject, mirror);
         Map<Integer, Integer> named = new TreeMap<>();
         request.getVersionsList().forEach(version -> named.put(version.getVersion(), version.getId()));
@@ -293,7 +306,8 @@ public final class SchemaCore {
         if (request.hasMode()) {
             next.getSettingsBuilder().setMode(request.getMode());
         }
-        if (!next.getSettings().equals(subject.getSettings())) {
+        if (!next.getSettings().equals(subject.getSettings())
+                || (!mirror.isEmpty() && !next.getMirror().equals(subject.getMirror()))) {
             SchemaRecord record = record(next);
             if (!subject.getName().isEmpty() && !state.subjects.containsKey(subject.getName())) {
                 checkRoom(List.of(record));
@@ -306,13 +320,18 @@ public final class SchemaCore {
     }
 
     private boolean isMirrored(Subject subject) {
-        return !subject.getMirror().isEmpty() && isMirror.test(subject.getMirror());
+        return !subject.getMirror().isEmpty() && isCopied.test(subject);
     }
 
     private void checkWritable(Subject subject, String mirror) {
         if (isMirrored(subject) && !subject.getMirror().equals(mirror)) {
             throw notPermitted("subject '" + subject.getName() + "' is read-only while mirror '" + subject.getMirror()
                     + "' copies it; change it in the source's registry, or promote the mirror");
+        } else if (!mirror.isEmpty()
+                && !isCopied.test(subject.toBuilder().setMirror(mirror).build())) {
+            // Retriable, because this broker's metadata may be older than the sender's.
+            throw reject(
+                    ErrorCode.OVERLOADED, "mirror '" + mirror + "' does not copy subject '" + subject.getName() + "'");
         } else if (mirror.isEmpty() && effective(subject).getMode() == SubjectMode.SUBJECT_MODE_READONLY) {
             throw notPermitted((subject.getName().isEmpty() ? "the registry" : "subject '" + subject.getName() + "'")
                     + " is in mode READONLY; set the mode to READWRITE");

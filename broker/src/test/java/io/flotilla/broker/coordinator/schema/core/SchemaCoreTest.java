@@ -37,6 +37,7 @@ import org.junit.jupiter.api.Test;
 class SchemaCoreTest {
     private final List<CoordinatorRecord> log = new ArrayList<>();
     private long bytesMax = 1 << 20;
+    private boolean copying;
     private SchemaCore core = newCore();
 
     @Test
@@ -195,8 +196,24 @@ class SchemaCoreTest {
         assertThat(pages).isEqualTo(3);
     }
 
+    @Test
+    void aLateChangeOfAPromotedMirrorIsRejected() {
+        copying = true;
+        run(SchemaStoreRequest.newBuilder().setMirror("old").setAdd(imported("a", "one", 1, 1)));
+        assertThatThrownBy(() -> add(version("a", "two"))).hasMessageContaining("read-only while mirror 'old'");
+
+        copying = false;
+
+        assertThatThrownBy(() ->
+                        run(SchemaStoreRequest.newBuilder().setMirror("old").setAdd(imported("a", "two", 2, 2))))
+                .hasMessageContaining("does not copy subject 'a'");
+        assertThat(add(version("a", "two")).getVersion()).isEqualTo(2);
+        copying = true;
+        assertThat(subject("a").getMirror()).as("a client has changed it").isEmpty();
+    }
+
     private SchemaCore newCore() {
-        return new SchemaCore(() -> bytesMax, mirror -> false);
+        return new SchemaCore(() -> bytesMax, subject -> copying);
     }
 
     /** Replays the last record of each key, in the reverse order of the keys: subjects come before their schemas. */
