@@ -21,7 +21,10 @@ import io.flotilla.mirror.compare.Progress;
 import io.flotilla.mirror.compare.Selection;
 import io.flotilla.mirror.compare.Source;
 import io.flotilla.mirror.fetch.MirrorFetchers;
+import io.flotilla.mirror.registry.SubjectCopy;
 import io.flotilla.mirror.source.SourceAdmin;
+import io.flotilla.mirror.source.SourceErrors;
+import io.flotilla.mirror.source.SourceRegistry;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataListener;
@@ -97,12 +100,35 @@ public final class MirrorApi implements MetadataListener {
     public CompletableFuture<CheckMirrorResponse> check(CheckMirrorRequest request, CallContext caller) {
         return audited(request, request.getSettings(), caller, sourceRequests, task -> {
             Mirror.Settings settings = validated(Mirror.Settings.DEFAULT, request.getSettings());
-            return sources.useBlocking(
-                    task,
-                    settings,
-                    source -> new MirrorCheck(task, local, sources, source, settings, new Findings())
-                            .run(requireOther(source.cluster(), settings)));
+            var findings = new Findings();
+            return checkRegistry(task, settings, findings)
+                    .exceptionally(failure -> {
+                        findings.blocking(
+                                "--source-registry",
+                                StatusErrors.ofFailure(failure).message(),
+                                "correct the URL or the credentials");
+                        return null;
+                    })
+                    .thenCompose(done -> sources.useBlocking(
+                            task,
+                            settings,
+                            source -> new MirrorCheck(task, local, sources, source, settings, findings)
+                                    .run(requireOther(source.cluster(), settings))));
         });
+    }
+
+    /** Fails if the registry cannot be read. */
+    private CompletableFuture<Void> checkRegistry(AsyncTask task, Mirror.Settings settings, Findings findings) {
+        return settings.sourceRegistry().isEmpty()
+                ? AsyncTask.done()
+                : sources.useRegistry(task, settings, SourceRegistry::subjects).handle((subjects, failure) -> {
+                    if (failure != null) {
+                        throw SourceErrors.exception("the source's registry: "
+                                + StatusErrors.ofFailure(failure).message());
+                    }
+                    subjects.forEach(subject -> SubjectCopy.checkName(subject, findings));
+                    return null;
+                });
     }
 
     public CompletableFuture<CreateMirrorResponse> create(CreateMirrorRequest request, CallContext caller) {
@@ -121,6 +147,7 @@ public final class MirrorApi implements MetadataListener {
                                     settings,
                                     false))
                             .thenCompose(mirror -> (settings.copyAcls() ? source.acls() : AsyncTask.done())
+                                    .thenCompose(readable -> checkRegistry(task, settings, new Findings()))
                                     .thenCompose(readable -> local.change(task, mirror, create)))
                             .thenCompose(result -> copyTopics(task, source, local.mirror(request.getName()))
                                     .thenApply(mirror -> CreateMirrorResponse.newBuilder()
@@ -166,29 +193,34 @@ public final class MirrorApi implements MetadataListener {
         MirrorSettings changes = request.getSettings();
         boolean moved = changes.hasSourceBootstrapServers();
         boolean reselected = changes.hasTopics() || changes.hasExcludeTopics();
-        return audited(request, changes, caller, moved || reselected ? sourceRequests : localRequests, task -> {
-            Mirror mirror = local.mirror(request.getName());
-            Mirror.Settings settings = validated(mirror.settings(), changes);
-            requireAuthorizer(changes);
-            if (mirror.promoted() && reselected) {
-                TargetCluster.reject(FeatureRange.check(
-                        "altering the topics of a promoted mirror needs",
-                        FeatureRange.MIRROR_HISTORY,
-                        local.image().featureLevel()));
-            }
-            CompletableFuture<Void> checked = moved
-                    ? sources.use(task, settings, SourceAdmin::cluster)
-                            .thenAccept(cluster -> cluster.requireSourceOf(mirror, settings.sourceBootstrapServers()))
-                    : AsyncTask.done();
-            return checked.thenCompose(done -> changeOnAllBrokers(
-                            task, mirror, MirrorOperation.newBuilder().setAlter(changes)))
-                    .thenCompose(done -> reselected && !settings.paused()
-                            ? checkSelection(task, local.mirror(mirror.name()))
-                            : CompletableFuture.completedFuture(List.of()))
-                    .thenApply(findings -> AlterMirrorResponse.newBuilder()
-                            .addAllFindings(findings)
-                            .build());
-        });
+        boolean newRegistry = !changes.getSourceRegistry().isEmpty();
+        return audited(
+                request, changes, caller, moved || reselected || newRegistry ? sourceRequests : localRequests, task -> {
+                    Mirror mirror = local.mirror(request.getName());
+                    Mirror.Settings settings = validated(mirror.settings(), changes);
+                    requireAuthorizer(changes);
+                    if (mirror.promoted() && reselected) {
+                        TargetCluster.reject(FeatureRange.check(
+                                "altering the topics of a promoted mirror needs",
+                                FeatureRange.MIRROR_HISTORY,
+                                local.image().featureLevel()));
+                    }
+                    CompletableFuture<Void> checked = moved
+                            ? sources.use(task, settings, SourceAdmin::cluster)
+                                    .thenAccept(cluster ->
+                                            cluster.requireSourceOf(mirror, settings.sourceBootstrapServers()))
+                            : AsyncTask.done();
+                    return checked.thenCompose(done ->
+                                    newRegistry ? checkRegistry(task, settings, new Findings()) : AsyncTask.done())
+                            .thenCompose(done -> changeOnAllBrokers(
+                                    task, mirror, MirrorOperation.newBuilder().setAlter(changes)))
+                            .thenCompose(done -> reselected && !settings.paused()
+                                    ? checkSelection(task, local.mirror(mirror.name()))
+                                    : CompletableFuture.completedFuture(List.of()))
+                            .thenApply(findings -> AlterMirrorResponse.newBuilder()
+                                    .addAllFindings(findings)
+                                    .build());
+                });
     }
 
     /** The change is already applied, so an unreachable source only gets a note. */
@@ -298,9 +330,10 @@ public final class MirrorApi implements MetadataListener {
         return local.change(task, mirror, change).thenCompose(result -> local.progress(task, mirror, false));
     }
 
-    private static Mirror.Settings validated(Mirror.Settings base, MirrorSettings changes) {
+    private Mirror.Settings validated(Mirror.Settings base, MirrorSettings changes) {
         Mirror.Settings settings = MirrorMessages.settings(base, changes);
         Selection.of(settings);
+        TargetCluster.reject(MirrorRules.validateLevel(local.image(), settings));
         return settings;
     }
 
@@ -336,8 +369,10 @@ public final class MirrorApi implements MetadataListener {
             CallContext caller,
             Semaphore slots,
             Function<AsyncTask, CompletableFuture<R>> work) {
-        Message logged =
-                settings.getSourceBootstrapServers().contains("@") ? request.getDefaultInstanceForType() : request;
+        Message logged = settings.getSourceBootstrapServers().contains("@")
+                        || MirrorRules.mayHaveCredentials(settings.getSourceRegistry())
+                ? request.getDefaultInstanceForType()
+                : request;
         return local.authorizer()
                 .ifAllowed(
                         caller,

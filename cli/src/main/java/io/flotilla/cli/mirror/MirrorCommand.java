@@ -9,6 +9,7 @@ import io.flotilla.cli.common.Progress;
 import io.flotilla.client.Admin;
 import io.flotilla.client.MirrorAdmin;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.proto.v1.AlterMirrorRequest;
 import io.flotilla.proto.v1.DeleteMirrorRequest;
@@ -98,6 +99,12 @@ public final class MirrorCommand implements Callable<Integer> {
     private @Nullable String source;
 
     @Option(
+            names = "--source-registry",
+            paramLabel = "URL",
+            description = "the source's schema registry, whose subjects to copy with their ids; '' removes it")
+    private @Nullable String registry;
+
+    @Option(
             names = "--topics",
             paramLabel = "PATTERN",
             description = "the topics to copy or promote; default: all. With --describe: list their partitions")
@@ -136,6 +143,15 @@ public final class MirrorCommand implements Callable<Integer> {
         MirrorReport report;
         try (Admin admin = new Admin(cluster.config(Map.of()));
                 Progress unused = new Progress(spec.commandLine().getErr()::println, "waiting for the cluster")) {
+            if (registry != null && !registry.isEmpty()) { // an older broker would ignore it
+                FeatureRange.check(
+                                "--source-registry needs",
+                                FeatureRange.SCHEMAS,
+                                admin.describeFeatures().level())
+                        .ifPresent(error -> {
+                            throw error.exception();
+                        });
+            }
             report = run(admin.mirrors());
         } catch (FlotillaException e) {
             throw new CommandFailure(ErrorMessages.escape(ErrorMessages.describe(e))); // it may quote the source
@@ -154,7 +170,8 @@ public final class MirrorCommand implements Callable<Integer> {
             action.alter = true;
         }
         boolean takesSettings = action.check || action.create || action.alter;
-        String settings = "--source-bootstrap-server, --exclude-topics, --groups, --copy-acls, --throttle";
+        String settings =
+                "--source-bootstrap-server, --source-registry, --exclude-topics, --groups, --copy-acls, --throttle";
         require(action.check || action.list || action.describe || !name.isEmpty(), "specify --name");
         require(!action.list || name.isEmpty(), "--list does not accept --name");
         require(source != null || !(action.check || action.create), "specify --source-bootstrap-server");
@@ -165,6 +182,7 @@ public final class MirrorCommand implements Callable<Integer> {
                 "--topics requires --check, --create, --alter, --describe or --promote");
         // An unset shell variable must not promote every topic.
         require(!"".equals(topics), "--topics is empty; use '.*' for all topics");
+        require(!"".equals(registry) || action.alter, "--source-registry is empty; give a URL, or omit it");
         require(!force || action.promote || action.delete, "--force requires --promote or --delete");
         require(accepted.isEmpty() || action.promote, "--accept requires --promote");
         require(throttle == null || throttle >= 0, "--throttle is " + throttle + "; use 0 for no limit");
@@ -217,6 +235,7 @@ public final class MirrorCommand implements Callable<Integer> {
     private MirrorSettings settings() {
         var settings = MirrorSettings.newBuilder();
         Optional.ofNullable(source).ifPresent(settings::setSourceBootstrapServers);
+        Optional.ofNullable(registry).ifPresent(settings::setSourceRegistry);
         Optional.ofNullable(topics).ifPresent(settings::setTopics);
         Optional.ofNullable(excludedTopics).ifPresent(settings::setExcludeTopics);
         Optional.ofNullable(groups).ifPresent(settings::setGroups);

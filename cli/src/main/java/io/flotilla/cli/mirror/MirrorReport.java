@@ -78,6 +78,9 @@ final class MirrorReport {
                             cell(settings.getGroups()),
                             settings.getCopyAcls(),
                             settings.getThrottleBytesPerSecond() == 0 ? "-" : settings.getThrottleBytesPerSecond()));
+            if (settings.hasSourceRegistry()) {
+                report.add("Source registry: " + settings.getSourceRegistry());
+            }
             report.addTopics(mirror.getTopicsList());
             report.addFindings(mirror.getFindingsList());
         }

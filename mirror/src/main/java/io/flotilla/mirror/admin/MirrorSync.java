@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the topics, configs, offsets and ACLs of the mirrors that the metadata assigns to this broker. Each mirror has
- * its own task, so a dead source delays no other. Two brokers may briefly copy the same mirror. Thread-safe.
+ * Copies the topics, configs, offsets, ACLs and schemas of the mirrors that the metadata assigns to this broker. Each
+ * mirror has its own task, so a dead source delays no other. Two brokers may briefly copy the same mirror. Thread-safe.
  */
 public final class MirrorSync {
     private static final Logger LOG = LoggerFactory.getLogger(MirrorSync.class);
@@ -51,6 +51,9 @@ public final class MirrorSync {
                 var worker = new Worker(mirror);
                 workers.put(mirror.name(), worker);
                 worker.runAfter(0);
+                if (mirror.copiesSchemas()) {
+                    worker.copySchemasAfter(0, new SchemaCopier(worker.task, local, sources));
+                }
             }
         }
     }
@@ -61,7 +64,7 @@ public final class MirrorSync {
         Worker worker = workers.get(mirror);
         Mirror current = local.image().mirrors().get(mirror);
         if (worker != null) {
-            response.addAllFindings(worker.findings.list());
+            response.addAllFindings(worker.allFindings().list());
         } else if (current != null && isOwner(current)) {
             response.addAllFindings(
                     ShareGroupComparison.checkQueues(current, local.image()).list());
@@ -69,7 +72,7 @@ public final class MirrorSync {
     }
 
     public Map<String, Integer> blockedResources() {
-        return Maps.transformValues(workers, worker -> worker.findings.blockingCount());
+        return Maps.transformValues(workers, worker -> worker.allFindings().blockingCount());
     }
 
     /** False also once the mirror's settings have changed. */
@@ -99,10 +102,38 @@ public final class MirrorSync {
         /** Of the last pass; no longer modified. */
         private volatile Findings findings;
 
+        private volatile Findings schemaFindings = new Findings();
+
         Worker(Mirror mirror) {
             this.mirror = mirror;
             this.findings = ShareGroupComparison.checkQueues(mirror, local.image());
             this.task = new AsyncTask(scheduler, this::isCancelled);
+        }
+
+        Findings allFindings() {
+            var all = new Findings();
+            all.addAll(findings);
+            all.addAll(schemaFindings);
+            return all;
+        }
+
+        /** Apart from the passes, so that a large or slow registry delays no offsets. */
+        void copySchemasAfter(long delayNanos, SchemaCopier copier) {
+            long startNanos = task.nowNanos() + delayNanos;
+            var unused = task.delay(delayNanos)
+                    .thenCompose(due -> copier.follow(mirror))
+                    .thenAccept(found -> {
+                        if (!isCancelled()) {
+                            logChange(schemaFindings, found, "schemas");
+                            schemaFindings = found;
+                            copySchemasAfter(pauseNanos(startNanos), copier);
+                        }
+                    });
+        }
+
+        /** A large source is read half of the time. */
+        private long pauseNanos(long startNanos) {
+            return Math.max(TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS), task.nowNanos() - startNanos);
         }
 
         private boolean isCancelled() {
@@ -124,8 +155,7 @@ public final class MirrorSync {
                 } else {
                     publish(found);
                     backoff.reset();
-                    // A large source is read half of the time.
-                    runAfter(Math.max(TimeUnit.MILLISECONDS.toNanos(INTERVAL_MS), task.nowNanos() - startNanos));
+                    runAfter(pauseNanos(startNanos));
                 }
             });
         }
@@ -168,12 +198,16 @@ public final class MirrorSync {
         }
 
         private void publish(Findings found) {
-            if (found.isBlocked() && !findings.isBlocked()) {
-                LOG.warn("Mirror {} cannot copy {}", mirror.name(), found.summary());
-            } else if (findings.isBlocked() && !found.isBlocked()) {
-                LOG.info("Mirror {} copies all topics and offsets again", mirror.name());
-            }
+            logChange(findings, found, "topics and offsets");
             findings = found;
+        }
+
+        private void logChange(Findings before, Findings found, String resources) {
+            if (found.isBlocked() && !before.isBlocked()) {
+                LOG.warn("Mirror {} cannot copy {}", mirror.name(), found.summary());
+            } else if (before.isBlocked() && !found.isBlocked()) {
+                LOG.info("Mirror {} copies all {} again", mirror.name(), resources);
+            }
         }
 
         private void closeSource() {

@@ -75,7 +75,11 @@ public final class Promotion {
             promoted |= !named.isEmpty() && named.stream().noneMatch(TopicImage::isMirrored);
         }
         requireCopying(mirror);
-        return sources.use(task, mirror.settings(), source -> promoted ? verify(source) : checkAndPromote(source))
+        var schemas = new SchemaCopier(task, local, sources);
+        return sources.use(
+                        task,
+                        mirror.settings(),
+                        source -> promoted ? verify(source, schemas) : checkAndPromote(source, schemas))
                 .exceptionally(failure -> {
                     throw explain(StatusErrors.ofFailure(failure)).exception();
                 })
@@ -83,10 +87,10 @@ public final class Promotion {
                         report("the source's users and settings", notes).thenApply(done -> respond(progress)));
     }
 
-    private CompletableFuture<Progress> checkAndPromote(SourceAdmin source) {
-        return check(source, Pass.Mode.PROMOTE).thenCompose(result -> {
+    private CompletableFuture<Progress> checkAndPromote(SourceAdmin source, SchemaCopier schemas) {
+        return check(source, schemas, Pass.Mode.PROMOTE).thenCompose(result -> {
             if (!findings.isBlocked()) {
-                return promote(result.progress(), result.topics()).thenCompose(done -> verify(source));
+                return promote(result.progress(), result.topics()).thenCompose(done -> verify(source, schemas));
             }
             promoted = !topics(result.progress()).isEmpty()
                     && mirrored(result.progress()).isEmpty();
@@ -94,8 +98,8 @@ public final class Promotion {
         });
     }
 
-    private CompletableFuture<Progress> verify(SourceAdmin source) {
-        return check(source, Pass.Mode.VERIFY).thenApply(result -> {
+    private CompletableFuture<Progress> verify(SourceAdmin source, SchemaCopier schemas) {
+        return check(source, schemas, Pass.Mode.VERIFY).thenApply(result -> {
             requireMatch(result.progress());
             mirrored(result.progress())
                     .keySet()
@@ -107,13 +111,15 @@ public final class Promotion {
         });
     }
 
-    private CompletableFuture<PromotionCheck.Result> check(SourceAdmin source, Pass.Mode mode) {
+    private CompletableFuture<PromotionCheck.Result> check(SourceAdmin source, SchemaCopier schemas, Pass.Mode mode) {
         Supplier<Pass> passes = () -> new Pass(
                 task, local, source, requireCopying(local.mirror(mirror.name())), scope, mode, new Findings(accepted));
-        return new PromotionCheck(task, passes, waitMs(CATCH_UP_MS)).run().thenApply(result -> {
-            findings.addAll(result.findings());
-            return result;
-        });
+        return new PromotionCheck(task, passes, schemas, waitMs(CATCH_UP_MS))
+                .run()
+                .thenApply(result -> {
+                    findings.addAll(result.findings());
+                    return result;
+                });
     }
 
     private Mirror requireCopying(Mirror current) {
@@ -135,7 +141,8 @@ public final class Promotion {
                             .forEach(findings::add);
                     findings.note(
                             "the source",
-                            "it was not checked, and may have later records, topics and offsets"
+                            "it was not checked, and may have later records, topics"
+                                    + (mirror.copiesSchemas() ? ", schemas" : "") + " and offsets"
                                     + (progress.syncTimeMs() > 0
                                             ? "; its groups were last copied at "
                                                     + Instant.ofEpochMilli(progress.syncTimeMs())

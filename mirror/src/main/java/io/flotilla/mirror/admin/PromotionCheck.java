@@ -35,6 +35,7 @@ final class PromotionCheck {
 
     private final AsyncTask task;
     private final Supplier<Pass> passes;
+    private final SchemaCopier schemas;
     private final RetryState retry;
     private final long startNanos;
     private final TopicCopier topics = new TopicCopier();
@@ -51,7 +52,8 @@ final class PromotionCheck {
      */
     record Result(Progress progress, Set<String> topics, Findings findings, boolean behind, boolean growing) {}
 
-    PromotionCheck(AsyncTask task, Supplier<Pass> passes, long waitMsMax) {
+    PromotionCheck(AsyncTask task, Supplier<Pass> passes, SchemaCopier schemas, long waitMsMax) {
+        this.schemas = schemas;
         this.task = task;
         this.passes = passes;
         this.startNanos = task.nowNanos();
@@ -65,6 +67,8 @@ final class PromotionCheck {
         return pass.requireSource()
                 .thenCompose(done -> topics.copy(pass))
                 .thenCompose(originals -> compare(pass, known, originals))
+                // After the records, so that none of them has a later schema.
+                .thenCompose(result -> schemas.compare(pass).thenApply(done -> result))
                 .thenCompose(result -> {
                     if (mayImprove(pass, result)) {
                         retry.onFailure(FlotillaError.notApplied(ErrorCode.POLICY_VIOLATION, "the clusters differ"));

@@ -3,9 +3,11 @@ package io.flotilla.mirror.admin;
 import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.mirror.source.SourceAdmin;
 import io.flotilla.mirror.source.SourceCluster;
+import io.flotilla.mirror.source.SourceRegistry;
 import io.flotilla.mirror.source.Sources;
 import io.flotilla.model.image.Mirror;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
@@ -24,6 +26,20 @@ public record SourceOpener(Sources sources, MemoryPool memory) {
             AsyncTask task, Mirror.Settings settings, Function<SourceAdmin, CompletableFuture<T>> work) {
         CompletableFuture<SourceAdmin> opened = open(task, settings);
         return opened.thenCompose(source -> opened.thenCompose(work).whenComplete((result, failure) -> source.close()));
+    }
+
+    /** Runs work that blocks its thread. */
+    public <T> CompletableFuture<T> useRegistry(
+            AsyncTask task, Mirror.Settings settings, Function<SourceRegistry, T> work) {
+        Executor threads = task.scheduler().threads();
+        return CompletableFuture.supplyAsync(
+                () -> work.apply(new SourceRegistry(
+                        settings.sourceRegistry(),
+                        sources.credentials(settings.sourceBootstrapServers()),
+                        memory,
+                        task.blocking(),
+                        threads)),
+                threads);
     }
 
     /** Like {@link #use}, for work that blocks its thread. */

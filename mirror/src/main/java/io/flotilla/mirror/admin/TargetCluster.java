@@ -10,6 +10,7 @@ import io.flotilla.broker.request.api.admin.AdminApi;
 import io.flotilla.broker.request.api.group.GroupApi;
 import io.flotilla.broker.request.api.share.ShareAdminApi;
 import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.gateway.schema.SchemaApi;
 import io.flotilla.mirror.compare.Findings;
 import io.flotilla.mirror.compare.GroupOffsets;
 import io.flotilla.mirror.compare.Progress;
@@ -63,6 +64,7 @@ public record TargetCluster(
         AdminApi admin,
         GroupApi groups,
         ShareAdminApi shares,
+        SchemaApi schemas,
         Authorizer authorizer,
         Supplier<UUID> uuids) {
     private static final long PROGRESS_TIMEOUT_MS = 4_000;

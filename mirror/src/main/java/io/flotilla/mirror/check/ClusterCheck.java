@@ -3,6 +3,7 @@ package io.flotilla.mirror.check;
 import com.google.common.base.Strings;
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;
+import com.google.common.collect.Sets;
 import io.flotilla.mirror.admin.AclCopier;
 import io.flotilla.mirror.admin.TargetCluster;
 import io.flotilla.mirror.compare.ConfigMapping;
@@ -45,6 +46,7 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 public record ClusterCheck(Task task, TargetCluster local, SourceCluster source, Findings findings) {
     private static final int GROUPS_PER_CALL = 100;
     private static final String KEYS = "key-value store";
+    private static final String REGISTRY = "schema registry";
     private static final String MECHANISMS = "sasl.enabled.mechanisms";
     private static final String SET_HERE = "set it on the brokers here; 'flotilla config check' reads Kafka's file";
 
@@ -91,6 +93,7 @@ public record ClusterCheck(Task task, TargetCluster local, SourceCluster source,
         findings.check("broker configs", this::checkBrokers);
         findings.check("group configs", () -> checkGroupConfigs(Selection.of(settings)));
         findings.check(KEYS, this::checkKeys);
+        findings.check(REGISTRY, () -> checkRegistry(settings));
         checkIfDescribed(
                 "SCRAM users",
                 "2.7",
@@ -205,6 +208,25 @@ public record ClusterCheck(Task task, TargetCluster local, SourceCluster source,
                     "its keys, leases and locks are not copied, nor are the ACLs of keys",
                     "list the source's keys with 'flotilla kv', and write them here");
         }
+    }
+
+    /** Confluent's registry, Karapace and Redpanda keep their schemas in the topic _schemas. */
+    private void checkRegistry(Mirror.Settings settings) {
+        if (!settings.sourceRegistry().isEmpty()) {
+            findings.note(
+                    REGISTRY,
+                    "its modes are not copied",
+                    "if a subject must stay READONLY, set that after the promotion");
+            return;
+        }
+        var topics = source.admin().listTopics(new ListTopicsOptions().listInternal(true));
+        Sets.intersection(Set.of("_schemas", InternalTopics.SCHEMAS), source.get(topics.names())).stream()
+                .sorted()
+                .forEach(topic -> findings.note(
+                        REGISTRY,
+                        "the source has the topic " + topic
+                                + ", but its schemas are not copied into this cluster's registry",
+                        "add --source-registry URL, unless the clients keep their registry"));
     }
 
     static void checkConfig(ConfigEntry entry, Map<String, String> here, Findings findings) {

@@ -32,6 +32,8 @@ public enum Difference {
     PROTOCOL,
     JOBS,
     ACLS,
+    /** A subject of the source's schema registry, or the registry's default compatibility level. */
+    SCHEMAS,
     /** A failure kept the mirror from ruling out another difference, whose name follows. */
     ERROR;
 

@@ -59,8 +59,13 @@ public final class NetworkSources implements Sources {
     }
 
     @Override
+    public Credentials credentials(String bootstrapServers) {
+        return credentials.apply(Sources.parse(bootstrapServers));
+    }
+
+    @Override
     public Connection connect(String bootstrapServers, Endpoint broker, MemoryPool memory) {
-        return new SourceConnection(() -> credentials.apply(Sources.parse(bootstrapServers)), broker, memory, threads);
+        return new SourceConnection(() -> credentials(bootstrapServers), broker, memory, threads);
     }
 
     @Override

@@ -42,7 +42,7 @@ final class SourceChannels {
     };
 
     private static final Pattern USED_KEY = Pattern.compile("security\\.protocol|(ssl|sasl)\\..*");
-    private static final Pattern SECRET_SETTING = Pattern.compile("(?i)(password|secret|\\.key)\\s*[=:]");
+    static final Pattern SECRET_SETTING = Pattern.compile("(?i)(password|secret|\\.key)\\s*[=:]");
 
     private static final List<String> MECHANISMS =
             List.of("SCRAM-SHA-256", "SCRAM-SHA-512", "PLAIN", "OAUTHBEARER", "GSSAPI");

@@ -34,6 +34,9 @@ public interface Sources {
     /** Like {@link #admin}, without blocking. Its calls fail once the task is cancelled. */
     CompletableFuture<SourceAdmin> open(String bootstrapServers, MemoryPool memory, Task task);
 
+    /** Blocks to read the source's file. */
+    Credentials credentials(String bootstrapServers);
+
     /** Reads bootstrap servers. As in Kafka's clients, a prefix such as {@code SSL://} has no effect. */
     static List<Endpoint> parse(String bootstrapServers) {
         try {

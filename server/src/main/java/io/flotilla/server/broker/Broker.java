@@ -183,6 +183,7 @@ public final class Broker {
                 services.admin,
                 services.groups,
                 services.shares.admin,
+                services.schemas,
                 base.security.authorizer(),
                 base.ports.uuids());
         // Not the fetchers' pool, which a backlog keeps full. A response is counted twice, for its decoded form.

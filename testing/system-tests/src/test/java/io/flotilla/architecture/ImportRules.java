@@ -112,7 +112,7 @@ final class ImportRules {
             .whereLayer("kafka")
             .mayOnlyAccessLayers("proto", "model", "broker")
             .whereLayer("mirror")
-            .mayOnlyAccessLayers("proto", "model", "broker", "kafka")
+            .mayOnlyAccessLayers("proto", "model", "broker", "gateway", "kafka")
             .whereLayer("server")
             .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "gateway", "kafka", "mirror")
             .whereLayer("testkit")

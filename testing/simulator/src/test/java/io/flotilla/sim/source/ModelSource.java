@@ -1,6 +1,7 @@
 package io.flotilla.sim.source;
 
 import io.flotilla.broker.loop.memory.MemoryPool;
+import io.flotilla.mirror.source.Credentials;
 import io.flotilla.mirror.source.SourceAdmin;
 import io.flotilla.mirror.source.SourceErrors;
 import io.flotilla.mirror.source.Sources;
@@ -115,6 +116,11 @@ public final class ModelSource {
     /** The port through which a broker's process reaches this cluster. */
     public Sources portOf(OsProcess process) {
         return new Sources() {
+            @Override
+            public Credentials credentials(String bootstrapServers) {
+                return new Credentials("none", Map.of());
+            }
+
             @Override
             public Connection connect(String bootstrapServers, Endpoint broker, MemoryPool memory) {
                 return new Session(process, memory);
