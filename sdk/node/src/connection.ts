@@ -52,6 +52,8 @@ export class Connection {
   readonly closed = newStop();
   readonly activities = new Set<Activity>();
   readonly leases = new Set<{ revoke(): Promise<void> }>();
+  /** By subject, the latest version at its first use; by id, those that are known to exist. */
+  readonly schemaIds = new Map<number | string, number>();
   readonly streamPatience = new Patience();
   grantsLeases = true;
   readonly retryTimeoutMs: number;

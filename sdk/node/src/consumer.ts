@@ -2,6 +2,7 @@ import type { Metadata } from "@grpc/grpc-js";
 import { MESSAGE_BYTES_MAX, Retry, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, checkRange } from "./errors.js";
 import { ConsumedRecord, entriesOf, sizeOf } from "./records.js";
+import { pinAll } from "./schemas.js";
 import { Resuming, Stream } from "./streams.js";
 import { Transaction } from "./transactions.js";
 import { streams, type Consumed, type RequestOf, type ResponseOf, type Subscribe } from "./wire.js";
@@ -17,6 +18,8 @@ export interface ReadOptions {
   partition?: number;
   /** Waits for new records, instead of ending. */
   follow?: boolean;
+  /** The broker converts keys and values that have a schema to JSON. */
+  decode?: boolean;
   signal?: AbortSignal;
 }
 
@@ -28,6 +31,8 @@ export interface ConsumeOptions {
   ackTimeoutMs?: number;
   /** Ends the loop once the member's partitions have had no record for this long. */
   idleTimeoutMs?: number;
+  /** The broker converts keys and values that have a schema to JSON. */
+  decode?: boolean;
   signal?: AbortSignal;
 }
 
@@ -45,7 +50,7 @@ export interface TransformOptions extends ConsumeOptions {
 
 /** A slow loop never gets this many, and a fast one commits at least every second. */
 const GROWN_BATCH_RECORDS = 5_000;
-const MEMBER_OPTIONS = ["group", "start", "ackTimeoutMs", "idleTimeoutMs", "maxBatch", "signal"];
+const MEMBER_OPTIONS = ["group", "start", "ackTimeoutMs", "idleTimeoutMs", "maxBatch", "decode", "signal"];
 const ACK_MS_MAX = 3_600_000;
 const BATCH_BYTES_MAX = 32 << 20;
 /** The member of a lost call keeps its partitions until its ack timeout or its session ends, which is 45 s in Kafka. */
@@ -77,12 +82,12 @@ export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> 
   #start: ReadRequest;
 
   constructor(connection: Connection, topic: string, options: ReadOptions) {
-    checkOptions(options, ["start", "partition", "follow", "signal"]);
+    checkOptions(options, ["start", "partition", "follow", "decode", "signal"]);
     super(connection, options.signal);
-    const { start, follow } = options;
+    const { start, follow, decode } = options;
     this.endless = Boolean(follow);
     const partition = checkRange("partition", options.partition, 0);
-    this.#request = { topic, partition, stopAtEnd: !follow, maxMessageBytes: MESSAGE_BYTES_MAX };
+    this.#request = { topic, partition, stopAtEnd: !follow, maxMessageBytes: MESSAGE_BYTES_MAX, decode };
     if (start instanceof Date) {
       this.#start = { timestampMs: checkRange("start", start.getTime(), 0, Number.MAX_SAFE_INTEGER) };
     } else if (typeof start === "object") {
@@ -198,6 +203,7 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
       maxUnackedRecords: 2 * (options.maxBatch ?? 0),
       maxMessageBytes: MESSAGE_BYTES_MAX,
       serial: true,
+      decode: options.decode,
     };
     this.#limit = `longer than ackTimeoutMs=${this.subscribe.ackTimeoutMs}`;
     this.#idleTimeoutMs = checkRange("idleTimeoutMs", options.idleTimeoutMs, 1, 24 * 3_600_000);
@@ -358,6 +364,7 @@ export class Transformer extends Member<[ConsumedRecord, Transaction]> {
     this.delivery = undefined;
     if (stream && delivery && this.processed === delivery.records.length) {
       const request = { topics: this.#output.seal(), ackTokens: [delivery.ackToken] };
+      await pinAll(connection, request.topics, new Retry(connection, Infinity, this.stopped.signal));
       const retry = new Retry(connection, Infinity, this.stopped.signal);
       await connection.call(streams.Transact, request, { retry }).catch((error: FlotillaError) => {
         // The output may exceed a transaction's bytes or records. A new stream repeats it in smaller parts.

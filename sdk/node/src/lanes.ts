@@ -4,10 +4,12 @@
  * A lane has one request in flight, and later records share the next. A topic has one lane, until some partitions
  * stall. Their records then pass through it to a child lane, which ends when it has none left.
  */
-import { setImmediate as nextTurn } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises";
 import { Retry, type Connection } from "./connection.js";
 import { FlotillaError, REFUSED, fromMessage, known } from "./errors.js";
+import { hasJson } from "./records.js";
 import { Token } from "./routing.js";
+import { pin } from "./schemas.js";
 import { method, streams, type PublishRecord, type ResponseOf } from "./wire.js";
 
 /** Estimates a record's heap, and keeps a request below the broker's limit of 10,000 records. */
@@ -22,6 +24,7 @@ const PARTITION_ERROR = /records failed; partition \d/;
 const [STALL_MS, RETRY_STALL_MS] = [2_000, 8_000];
 /** How long records without a key avoid a partition that has stalled, and how often the metadata renews that. */
 const [AVOID_MS, DESCRIBE_MS] = [30_000, 10_000];
+const CHILD_POLL_MS = 50;
 
 type Response = ResponseOf<typeof streams.Publish>;
 type Described = { topics: { partitions: { index: number; leader: number }[] }[] };
@@ -45,6 +48,8 @@ export class Topic {
   readonly lane: Lane = new Lane(this);
   readonly stalledAt = new Map<number, number>();
   token?: Token;
+  /** Only the broker knows the bytes of such a key, and so its partition. The topic then keeps one lane. */
+  hasJsonKeys = false;
   #describedAt = -Infinity;
 
   constructor(
@@ -57,6 +62,21 @@ export class Topic {
     const retry = new Retry(this.connection, deadline - performance.now());
     const created = await this.connection.call(streams.CreateProducerToken, { topic: this.name }, { retry });
     return (this.token = new Token(created.producerToken));
+  }
+
+  /** If a schema is not found, removes its record and those after it from the array, and throws if it is first. */
+  async pin(records: Outgoing[]): Promise<void> {
+    for (let index = 0; index < records.length; index++) {
+      const { record, deadline = Infinity } = records[index];
+      if (!hasJson(record)) continue;
+      try {
+        await pin(this.connection, this.name, record, new Retry(this.connection, deadline - performance.now()));
+        this.hasJsonKeys ||= record.keyJson !== undefined && record.partition === undefined;
+      } catch (error) {
+        records.length = Math.max(index, 1);
+        if (index === 0) throw error;
+      }
+    }
   }
 
   avoided(): number[] {
@@ -182,11 +202,18 @@ class Lane {
       if (performance.now() >= deadline) {
         throw new FlotillaError("REQUEST_TIMED_OUT", "not sent within retryTimeoutMs", true);
       }
-      return this.#prepare(records, this.topic.token ?? (await this.topic.createToken(deadline)));
+      const token = this.topic.token ?? (await this.topic.createToken(deadline));
+      await this.topic.pin(records);
+      if (this.#isUnpredictable() && this.#children.some((child) => child.#hasRecords())) await sleep(CHILD_POLL_MS);
+      else return this.#prepare(records, token);
     } catch (error) {
       known(error).maybeApplied = false;
       this.#finish(records, records.map(() => known(error)));
     }
+  }
+
+  #isUnpredictable(): boolean {
+    return this.topic.hasJsonKeys && this.partitions.length === 0;
   }
 
   /** Passes the children their records, and returns a request with the others. */
@@ -207,7 +234,7 @@ class Lane {
       });
       this.#queue.splice(0, records.length, ...own);
     }
-    const width = this.partitions.length || token.partitions;
+    const width = this.#isUnpredictable() ? 1 : this.partitions.length || token.partitions;
     return own.length > 0 ? new Request(this.topic, own, token, sequence, width) : undefined;
   }
 

@@ -1,5 +1,5 @@
 import { inspect } from "node:util";
-import { checkOptions, checkRange, type FlotillaError } from "./errors.js";
+import { FlotillaError, checkOptions, checkRange } from "./errors.js";
 import type { Consumed, PublishRecord } from "./wire.js";
 
 /** A string is stored as UTF-8. */
@@ -12,9 +12,20 @@ export interface RecordOptions {
   timestampMs?: number;
   /** Applies to queues. */
   delayMs?: number;
+  /** What the broker encodes with a registered schema. The value must then be null. */
+  json?: unknown;
+  /** By default, the latest version of the subject TOPIC-value when this client first needs it. */
+  schemaId?: number;
+  /** Which message of a Protobuf schema; by default, the first. */
+  messageName?: string;
+  /** Like the three options above, for the key and the subject TOPIC-key. */
+  keyJson?: unknown;
+  keySchemaId?: number;
+  keyMessageName?: string;
 }
 
-const OPTIONS = ["key", "headers", "partition", "timestampMs", "delayMs"];
+const JSON_OPTIONS = ["json", "schemaId", "messageName", "keyJson", "keySchemaId", "keyMessageName"];
+const OPTIONS = ["key", "headers", "partition", "timestampMs", "delayMs", ...JSON_OPTIONS];
 
 /** Where a record is stored. In a queue, this is the job's id. */
 export interface Published {
@@ -30,24 +41,52 @@ export class ConsumedRecord implements Published {
   readonly offset: number;
   readonly timestampMs: number;
   readonly key: Buffer | null;
-  /** Null for a tombstone. */
+  /** Null for a tombstone. With `decode`, the JSON of a value that has a schema. */
   readonly value: Buffer | null;
   /** The last value of each header. */
   readonly headers: Record<string, Buffer | null>;
+  /** These three are set only with `decode`. */
+  declare readonly schemaId?: number;
+  declare readonly keySchemaId?: number;
+  /** Why a key or value that names a schema has kept its bytes. */
+  declare readonly decodeError?: string;
 
-  constructor({ topic, partition, offset, timestampMs, key, value, headers }: Consumed) {
+  constructor(record: Consumed) {
+    const { topic, partition, offset, timestampMs, key, value, headers, keyJson, valueJson } = record;
     this.topic = topic;
     this.partition = partition ?? 0;
     this.offset = offset ?? 0;
     this.timestampMs = timestampMs;
-    this.key = key ?? null;
-    this.value = value ?? null;
+    this.key = keyJson ? Buffer.from(keyJson) : (key ?? null);
+    this.value = valueJson ? Buffer.from(valueJson) : (value ?? null);
+    if (record.schemaId) this.schemaId = record.schemaId;
+    if (record.keySchemaId) this.keySchemaId = record.keySchemaId;
+    if (record.decodeError) this.decodeError = record.decodeError;
     this.headers = headers.length ? Object.fromEntries(headers.map((each) => [each.key, each.value ?? null])) : {};
   }
 
   /** The value as UTF-8, with U+FFFD for invalid bytes. Empty for a tombstone. */
   get text(): string {
     return this.value?.toString() ?? "";
+  }
+
+  /** The value, parsed. Null for a tombstone. Throws INVALID_RECORD if it is not JSON. */
+  get json(): unknown {
+    return parse(this, "value");
+  }
+
+  get keyJson(): unknown {
+    return parse(this, "key");
+  }
+}
+
+function parse(record: ConsumedRecord, part: "key" | "value"): unknown {
+  try {
+    return JSON.parse(record[part]?.toString() ?? "null");
+  } catch {
+    const cause = record.decodeError ?? "if it has a schema, read with decode from brokers of version 1.1.0";
+    const where = `${record.topic}-${record.partition}@${record.offset}`;
+    throw new FlotillaError("INVALID_RECORD", `the ${part} of ${where} is not JSON: ${cause}`);
   }
 }
 
@@ -61,8 +100,8 @@ export function toBytes(data: Data): Buffer {
 export type OnError = (error: FlotillaError, record: ConsumedRecord) => unknown;
 
 export function unstored(topic: string, record: PublishRecord): ConsumedRecord {
-  const { key, value, headers = [], partition = -1, timestampMs = -1 } = record;
-  return new ConsumedRecord({ topic, partition, offset: -1, timestampMs, key, value, headers } as Consumed);
+  const { headers = [], partition = -1, timestampMs = -1 } = record;
+  return new ConsumedRecord({ ...record, topic, partition, offset: -1, timestampMs, headers } as Consumed);
 }
 
 /** Object.entries would find nothing in a Map, and destructuring would take a string for a pair. */
@@ -85,7 +124,7 @@ export function newRecord(value: Data | null, options: RecordOptions = {}): Publ
   checkOptions(options, OPTIONS);
   const { key, headers } = options;
   const optional = (data: Data | null) => (data === null ? undefined : toBytes(data));
-  return {
+  const record = {
     key: optional(key ?? null),
     value: optional(value),
     headers: headers && entriesOf(headers).map(([name, data]) => ({ key: name, value: optional(data) })),
@@ -93,9 +132,32 @@ export function newRecord(value: Data | null, options: RecordOptions = {}): Publ
     timestampMs: checkRange("timestampMs", options.timestampMs, 0, Number.MAX_SAFE_INTEGER),
     delayMs: checkRange("delayMs", options.delayMs, 0, Number.MAX_SAFE_INTEGER),
   };
+  for (const name in options) {
+    if (JSON_OPTIONS.includes(name)) return { ...record, ...jsonFields(value, options) };
+  }
+  return record;
 }
 
-export function sizeOf({ key, value, headers }: PublishRecord): number {
-  const bytes = (key?.length ?? 0) + (value?.length ?? 0);
+function jsonFields(value: Data | null, options: RecordOptions): PublishRecord {
+  const { schemaId, messageName, keySchemaId, keyMessageName } = options;
+  const [valueJson, keyJson] = [JSON.stringify(options.json), JSON.stringify(options.keyJson ?? undefined)];
+  // An undefined `json` must not become a tombstone.
+  if (valueJson ? value !== null : schemaId || messageName || ("json" in options && value === null)) {
+    throw new TypeError("pass either a value, or null and json with its optional schemaId and messageName");
+  } else if (keyJson ? (options.key ?? null) !== null : keySchemaId || keyMessageName) {
+    throw new TypeError("pass either key, or keyJson with its optional keySchemaId and keyMessageName");
+  }
+  checkRange("schemaId", schemaId, 1);
+  checkRange("keySchemaId", keySchemaId, 1);
+  return { valueJson, schemaId, messageName, keyJson, keySchemaId, keyMessageName };
+}
+
+export function hasJson({ keyJson, valueJson }: PublishRecord): boolean {
+  return Boolean(keyJson || valueJson);
+}
+
+export function sizeOf({ key, value, headers, keyJson, valueJson }: PublishRecord): number {
+  let bytes = (key?.length ?? 0) + (value?.length ?? 0);
+  if (keyJson || valueJson) bytes += Buffer.byteLength(keyJson ?? "") + Buffer.byteLength(valueJson ?? "");
   return headers?.reduce((sum, header) => sum + sizeOf(header) + 64, bytes) ?? bytes;
 }

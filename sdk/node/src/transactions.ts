@@ -3,6 +3,7 @@ import { Retry, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, known } from "./errors.js";
 import type { Lock } from "./locks.js";
 import { newRecord, type Data, type RecordOptions } from "./records.js";
+import { pinAll } from "./schemas.js";
 import { streams, type PublishRecord } from "./wire.js";
 
 export interface TransactionOptions {
@@ -48,8 +49,10 @@ export class Committer {
     if (topics.length === 0) return result;
     const request = { transactionalId, topics, lock: lock?.proof() };
     const retry = new Retry(this.connection, this.connection.retryTimeoutMs);
-    const turn = Promise.allSettled([this.#turns.get(transactionalId)]).then(() =>
-      this.connection.call(streams.Transact, { ...request, sequence: this.#next() }, { retry }));
+    const turn = Promise.allSettled([this.#turns.get(transactionalId)]).then(async () => {
+      await pinAll(this.connection, topics, new Retry(this.connection, this.connection.retryTimeoutMs));
+      return this.connection.call(streams.Transact, { ...request, sequence: this.#next() }, { retry });
+    });
     this.#turns.set(transactionalId, turn);
     try {
       await turn;

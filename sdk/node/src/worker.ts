@@ -18,6 +18,8 @@ export interface WorkOptions {
   lockDurationMs?: number;
   /** A job that runs longer is retried, and its `lost` is aborted. The worker no longer waits for its handler. */
   jobTimeoutMs?: number;
+  /** The broker converts keys and values that have a schema to JSON. */
+  decode?: boolean;
   /** Stops the worker, in place of SIGTERM and SIGINT. */
   signal?: AbortSignal;
 }
@@ -94,7 +96,7 @@ export class Worker implements Activity {
     if (typeof handler !== "function" || types.isGeneratorFunction(handler)) {
       throw new TypeError("the handler must be a plain or an async function");
     }
-    checkOptions(options, ["concurrency", "lockDurationMs", "jobTimeoutMs", "signal"]);
+    checkOptions(options, ["concurrency", "lockDurationMs", "jobTimeoutMs", "decode", "signal"]);
     checkRange("jobTimeoutMs", options.jobTimeoutMs, 1, 24 * 24 * 3_600_000);
     this.#concurrency = Math.floor(checkRange("concurrency", options.concurrency ?? 1, 1, 1_000));
     this.#lockMs = checkRange("lockDurationMs", options.lockDurationMs ?? 30_000, 1_000, DELAY_MS_MAX);
@@ -137,6 +139,7 @@ export class Worker implements Activity {
       waitMs: WAIT_MS,
       lockMs: this.#lockMs,
       maxMessageBytes: MESSAGE_BYTES_MAX,
+      decode: this.options.decode,
     };
     try {
       const retry = new Retry(this.connection, Infinity, this.#stopping.signal);

@@ -20,6 +20,7 @@ from .v1.log_pb2 import TopicRef
 from .v1.metadata_pb2 import MetadataServiceDescribeRequest
 from .v1.metadata_pb2_grpc import MetadataServiceStub
 from .v1.queues_pb2_grpc import QueuesServiceStub
+from .v1.schemas_pb2_grpc import SchemaServiceStub
 from .v1.stream_pb2_grpc import StreamServiceStub
 
 MESSAGE_BYTES_MAX = 2**31 - 1
@@ -34,7 +35,14 @@ _PATIENCE_SECONDS = 10.0
 _PATIENCE_SECONDS_MAX = 320.0
 _PATIENCE_EXPIRY_SECONDS = 600
 _SLOWEST_BYTES_PER_SECOND = 16_000
-_SERVICES: list[Any] = [AdminServiceStub, KvServiceStub, MetadataServiceStub, QueuesServiceStub, StreamServiceStub]
+_SERVICES: list[Any] = [
+    AdminServiceStub,
+    KvServiceStub,
+    MetadataServiceStub,
+    QueuesServiceStub,
+    SchemaServiceStub,
+    StreamServiceStub,
+]
 # Without gRPC's keepalive: its pings wait behind a large request, and a proxy answers them for a frozen broker.
 _CHANNEL_OPTIONS = [
     ("grpc.max_receive_message_length", MESSAGE_BYTES_MAX),

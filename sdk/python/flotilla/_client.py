@@ -19,7 +19,7 @@ from ._keys import Keys
 from ._locks import Lease, Lock
 from ._process import adapt_to_gevent, fail_exit
 from ._publisher import Delivery, Publisher
-from ._records import Data, Fields, OnError, Published, serialize, to_bytes, to_list, to_pairs
+from ._records import Data, Fields, OnError, Published, Value, serialize, to_bytes, to_list, to_pairs
 from ._streams import Source
 from ._transactions import Committer, Transaction
 from ._worker import Job, Worker, check_handler, handling, stop_on_signal
@@ -83,11 +83,11 @@ class Client:
             log.warning("%s", warning)
         return response.created
 
-    def publish(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Published:
+    def publish(self, topic: str, value: Value = ..., **fields: Unpack[Fields]) -> Published:
         """Stores a record once, and returns when every in-sync replica has it."""
         return self._publisher.put(topic, serialize(value, fields), True).result()
 
-    def send(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Delivery:
+    def send(self, topic: str, value: Value = ..., **fields: Unpack[Fields]) -> Delivery:
         """Like `publish`, but waits only while the buffer is full. Records with the same key stay in order."""
         record = serialize(value, fields)
         return self._publisher.offer(topic, record, False) or self._publisher.put(topic, record, False)
@@ -103,9 +103,13 @@ class Client:
         start: Position | datetime | Mapping[int, int] = "earliest",
         partition: int | None = None,
         follow: bool = False,
+        decode: bool = False,
     ) -> Reader:
-        """Reads to the end of a topic, or with `follow` forever. `start` may give an offset for each partition."""
-        return Reader(self._connection, topic, start, partition, follow)
+        """Reads to the end of a topic, or with `follow` forever. `start` may give an offset for each partition.
+
+        With `decode`, here and in the other loops, the broker converts keys and values that have a schema to JSON.
+        """
+        return Reader(self._connection, topic, start, partition, follow, decode)
 
     def consume(
         self,
@@ -115,12 +119,13 @@ class Client:
         start: Position = "earliest",
         ack_timeout: float = 60,
         idle_timeout: float | None = None,
+        decode: bool = False,
     ) -> Consumer:
         """Reads each record at least once, as a member of a group. An iteration may take up to `ack_timeout`.
 
         The loop ends once the member's partitions have had no record for `idle_timeout`.
         """
-        return Consumer(self._connection, topics, group, start, ack_timeout, idle_timeout)
+        return Consumer(self._connection, topics, group, start, ack_timeout, idle_timeout, decode)
 
     def consume_batches(
         self,
@@ -132,9 +137,12 @@ class Client:
         idle_timeout: float | None = None,
         max_batch: int = 500,
         max_wait: float = 1,
+        decode: bool = False,
     ) -> BatchConsumer:
         """Like `consume`, but yields batches of up to `max_batch` records, which it collects for up to `max_wait`."""
-        return BatchConsumer(self._connection, topics, group, start, ack_timeout, idle_timeout, max_batch, max_wait)
+        return BatchConsumer(
+            self._connection, topics, group, start, ack_timeout, idle_timeout, decode, max_batch, max_wait
+        )
 
     def transform(
         self,
@@ -145,9 +153,10 @@ class Client:
         ack_timeout: float = 60,
         idle_timeout: float | None = None,
         max_batch: int = 0,
+        decode: bool = False,
     ) -> Transformer:
         """Like `consume`, but yields (record, output). What the loop publishes to `output` is stored exactly once."""
-        return Transformer(self._connection, topics, group, start, ack_timeout, idle_timeout, max_batch)
+        return Transformer(self._connection, topics, group, start, ack_timeout, idle_timeout, decode, max_batch)
 
     def transaction(self, transactional_id: str | None = None, *, lock: Lock | None = None) -> Transaction:
         """Publishes all records of a `with` block, or none."""
@@ -161,6 +170,7 @@ class Client:
         concurrency: int = 1,
         lock_duration: float = 30,
         job_timeout: float | None = None,
+        decode: bool = False,
     ) -> None:
         """Runs the jobs of the queues, which are in order of priority. A job whose handler raises is retried.
 
@@ -168,7 +178,7 @@ class Client:
         After `stop`, or SIGTERM or SIGINT on the main thread, it finishes the running jobs and returns.
         """
         check_handler(handler)
-        worker = Worker(self._connection, to_list(queues), concurrency, lock_duration, job_timeout)
+        worker = Worker(self._connection, to_list(queues), concurrency, lock_duration, job_timeout, decode)
         with stop_on_signal(worker):
             worker.run(worker.limited(handler))
 

@@ -80,6 +80,8 @@ class Connection:
         self.closed = Flag()
         # The workers, loops, locks and leases that closing the client must end.
         self.resources: set[object] = set()
+        # By subject, the latest version at its first use; by id, those that are known to exist.
+        self.schema_ids: dict[int | str, int] = {}
         if any(other.pid != self.pid for other in self._open.copy()):  # gRPC would hang.
             cause = "the parent process was using gRPC when it forked, as for a loop, a worker or a lock"
             advice = "end those first, drop gunicorn's --preload, or use multiprocessing's start method 'spawn'"

@@ -8,6 +8,7 @@ from typing import Any, Literal, TypeVar
 from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
 from ._errors import Error, check_range
 from ._records import Record, Records, to_list, to_ms
+from ._schemas import pin_all
 from ._streams import Source, Stream
 from ._transactions import Batch
 from .v1 import stream_pb2
@@ -57,10 +58,11 @@ class Reader(Source[Record]):
         start: Position | datetime | Mapping[int, int],
         partition: int | None,
         follow: bool,
+        decode: bool,
     ) -> None:
         super().__init__(connection)
         self._request = ReadRequest(
-            topic=topic, partition=partition, stop_at_end=not follow, max_message_bytes=MESSAGE_BYTES_MAX
+            topic=topic, partition=partition, stop_at_end=not follow, max_message_bytes=MESSAGE_BYTES_MAX, decode=decode
         )
         if isinstance(start, datetime):
             self._request.timestamp_ms = to_ms(start.timestamp())
@@ -170,6 +172,7 @@ class _Member(Source[T]):
         start: Position,
         ack_timeout: float,
         idle_timeout: float | None,
+        decode: bool,
         max_batch: int = 0,
     ) -> None:
         super().__init__(connection)
@@ -190,6 +193,7 @@ class _Member(Source[T]):
             max_unacked_records=2 * max_batch,
             max_message_bytes=MESSAGE_BYTES_MAX,
             serial=True,
+            decode=decode,
         )
         self._delivery: ConsumeResponse | None = None
         self._lost_partitions: set[tuple[str, int]] = set()
@@ -271,11 +275,12 @@ class BatchConsumer(_Member[Records]):
         start: Position,
         ack_timeout: float,
         idle_timeout: float | None,
+        decode: bool,
         max_batch: int,
         max_wait: float,
     ) -> None:
         self._max_batch = int(check_range("max_batch", max_batch, 1, _BATCH_RECORDS_MAX))
-        super().__init__(connection, topics, group, start, ack_timeout, idle_timeout, self._max_batch)
+        super().__init__(connection, topics, group, start, ack_timeout, idle_timeout, decode, self._max_batch)
         self._max_wait = check_range("max_wait", max_wait, 0, _ACK_SECONDS_MAX - 1)
         # The broker's timeout also runs while a batch fills.
         self._subscribe.ack_timeout_ms += to_ms(max_wait)
@@ -339,6 +344,7 @@ class Transformer(_Member[tuple[Record, Batch]]):
         if stream and delivery and self._processed == len(delivery.records):
             request = self._output._seal()
             request.ack_tokens.append(delivery.ack_token)
+            pin_all(self._connection, request, Retry(self._connection, stop=self._stopped))
             try:
                 self._connection.call("Transact", request, Retry(self._connection, stop=self._stopped))
             except Error as error:

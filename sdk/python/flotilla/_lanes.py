@@ -16,8 +16,9 @@ from typing import Self
 from . import _errors
 from ._connection import Connection, Retry
 from ._errors import Error
-from ._records import FieldPrefixes
+from ._records import FieldPrefixes, Unpinned
 from ._routing import Token, parse_token
+from ._schemas import pin
 from ._threads import Runner
 from .v1.error_pb2 import OUTCOME_NOT_APPLIED
 from .v1.log_pb2 import TopicRef
@@ -36,6 +37,7 @@ _PARTITION_ERROR = re.compile(r"records failed; partition \d")
 _STALL_MS, _RETRY_STALL_MS = 2_000, 8_000
 # How long records without a key avoid a partition that has stalled, and how often the metadata renews that.
 _AVOID_SECONDS, _DESCRIBE_SECONDS = 30, 10
+_CHILD_POLL_SECONDS = 0.05
 _RECORD = FieldPrefixes(PublishRequest.RECORDS_FIELD_NUMBER)
 
 Result = PublishResult | Error
@@ -74,6 +76,8 @@ class Topic(ABC):
         self.token: Token | None = None
         self.stalled_at: dict[int, float] = {}
         self._described_at = -math.inf
+        # Only the broker knows the bytes of such a key, and so its partition. The topic then keeps one lane.
+        self.has_json_keys = False
 
     @abstractmethod
     def finish(self, records: list[Outgoing], results: Sequence[Result]) -> None:
@@ -84,6 +88,21 @@ class Topic(ABC):
         text = self.connection.call("CreateProducerToken", self._token_request, retry).producer_token
         self.token = token = parse_token(text, itertools.count(1))
         return token
+
+    def pin(self, records: list[Outgoing]) -> None:
+        """If a schema is not found, removes its record and those after it from the list, and raises if it is first."""
+        for index in [index for index, record in enumerate(records) if type(record._data) is Unpinned]:
+            record = records[index]
+            message = PublishRecord.FromString(record._data)
+            try:
+                pin(self.connection, self.name, message, Retry(self.connection, record._deadline - time.monotonic()))
+            except Error:
+                del records[max(index, 1) :]
+                if index == 0:
+                    raise
+                return
+            self.has_json_keys |= message.HasField("key_json") and not message.HasField("partition")
+            record._data = message.SerializeToString()
 
     def avoided(self) -> set[int]:
         since = time.monotonic() - _AVOID_SECONDS
@@ -201,6 +220,7 @@ class Lane:
                 if time.monotonic() >= records[0]._deadline:
                     raise Error("REQUEST_TIMED_OUT", "the record was not sent within retry_timeout", retriable=True)
                 token = token or self._topic.create_token(records[0]._deadline)
+                self._topic.pin(records)
             except Exception as failure:
                 error = _known(failure)
                 self._finish(records, [Error(error.reason, error.message, error.retriable)] * len(records))
@@ -221,6 +241,10 @@ class Lane:
         """Passes the children their records, and returns a request with the others."""
         # This comes before the sequence, which must be higher than those of the children that have ended.
         self._children = [child for child in self._children if child._has_records()]
+        unpredictable = self._topic.has_json_keys and not self._partitions
+        if unpredictable and self._children:
+            time.sleep(_CHILD_POLL_SECONDS)
+            return None
         owners = {partition: child for child in self._children for partition in child._partitions}
         sequence = next(token.sequences) if self._partitions else self._topic.choose_sequence(token, owners.keys())
         if sequence > _SEQUENCE_MAX:
@@ -238,7 +262,7 @@ class Lane:
             for child in self._children:
                 if child.queue:
                     child.runner.wake()
-        width = len(self._partitions) or token.partitions
+        width = 1 if unpredictable else len(self._partitions) or token.partitions
         return _Request(self._topic, records, token, sequence, width) if records else None
 
     def _send(self, request: _Request, reuses_token: bool) -> None:

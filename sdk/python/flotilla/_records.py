@@ -1,18 +1,33 @@
 """Records, as applications write and read them."""
 
+import json
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
-from typing import Any, NamedTuple, TypedDict, TypeVar, overload
+from types import EllipsisType
+from typing import Any, NamedTuple, TypedDict, TypeVar, Unpack, overload
 
 from ._errors import Error
 from .v1.stream_pb2 import ConsumedRecord, PublishRecord
 
 T = TypeVar("T")
 Data = bytes | str
+# The ellipsis stands for a value that is left out, in favour of `json`.
+Value = Data | None | EllipsisType
 Headers = Mapping[str, Data | None] | Iterable[tuple[str, Data | None]]
 
 
-class Fields(TypedDict, total=False):
+class JsonFields(TypedDict, total=False):
+    """What the broker encodes with a registered schema, in place of the value or the key."""
+
+    json: object
+    schema_id: int | None
+    message_name: str | None
+    key_json: object
+    key_schema_id: int | None
+    key_message_name: str | None
+
+
+class Fields(JsonFields, total=False):
     """The optional parts of a new record. `delay` is in seconds, and applies to queues."""
 
     key: Data | None
@@ -56,17 +71,49 @@ class Record:
 
     @property
     def key(self) -> bytes | None:
-        return self._message.key or (b"" if self._message.HasField("key") else None)
+        message = self._message
+        return message.key or (b"" if message.HasField("key") else message.key_json.encode() or None)
 
     @property
     def value(self) -> bytes | None:
-        """None for a tombstone."""
-        return self._message.value or (b"" if self._message.HasField("value") else None)
+        """None for a tombstone. With `decode`, the JSON of a value that has a schema."""
+        message = self._message
+        return message.value or (b"" if message.HasField("value") else message.value_json.encode() or None)
 
     @property
     def text(self) -> str:
         """The value as UTF-8, with U+FFFD for invalid bytes. Empty for a tombstone."""
-        return self._message.value.decode(errors="replace")
+        return self._message.value.decode(errors="replace") or self._message.value_json
+
+    @property
+    def json(self) -> Any:
+        """The value, parsed. None for a tombstone. Raises INVALID_RECORD if it is not JSON."""
+        return self._parse("value", self.value)
+
+    @property
+    def key_json(self) -> Any:
+        return self._parse("key", self.key)
+
+    @property
+    def schema_id(self) -> int | None:
+        return self._message.schema_id or None
+
+    @property
+    def key_schema_id(self) -> int | None:
+        return self._message.key_schema_id or None
+
+    @property
+    def decode_error(self) -> str | None:
+        """Why a key or value that names a schema has kept its bytes."""
+        return self._message.decode_error or None
+
+    def _parse(self, part: str, data: bytes | None) -> Any:
+        try:
+            return None if data is None else json.loads(data.decode())
+        except ValueError:
+            cause = self.decode_error or "if it has a schema, read with decode=True from brokers of version 1.1.0"
+            where = f"{self.topic}-{self.partition}@{self.offset}"
+            raise Error("INVALID_RECORD", f"the {part} of {where} is not JSON: {cause}") from None
 
     @property
     def headers(self) -> dict[str, bytes | None]:
@@ -141,22 +188,23 @@ def unstored(topic: str, data: bytes) -> Record:
     """A serialized PublishRecord. What the broker would have chosen is -1."""
     sent = PublishRecord.FromString(data)
     message = ConsumedRecord(topic=topic, partition=-1, offset=-1, timestamp_ms=-1, headers=sent.headers)
-    for name in ("key", "value", "partition", "timestamp_ms"):
+    for name in ("key", "value", "key_json", "value_json", "partition", "timestamp_ms"):
         if sent.HasField(name):
             setattr(message, name, getattr(sent, name))
     return Record(message)
 
 
 def new_record(
-    value: Data | None,
+    value: Value,
     key: Data | None = None,
     headers: Headers | None = None,
     partition: int | None = None,
     timestamp_ms: int | None = None,
     delay: float | None = None,
+    **encoded: Unpack[JsonFields],
 ) -> PublishRecord:
-    record = PublishRecord()
-    if value is not None:
+    record = _json_record(value, key, encoded) if encoded or value is ... else PublishRecord()
+    if value is not None and value is not ...:
         record.value = to_bytes(value)
     if key is not None:
         record.key = to_bytes(key)
@@ -170,6 +218,31 @@ def new_record(
     if delay is not None:
         record.delay_ms = to_ms(delay)
     return record
+
+
+def _json_record(value: Value, key: Data | None, fields: JsonFields) -> PublishRecord:
+    if unknown := fields.keys() - JsonFields.__optional_keys__:
+        raise TypeError(f"unexpected keyword argument {min(unknown)!r}")
+    record = PublishRecord(
+        value_json=_dump(fields["json"]) if "json" in fields else None,
+        schema_id=fields.get("schema_id"),
+        message_name=fields.get("message_name"),
+        key_json=None if fields.get("key_json") is None else _dump(fields["key_json"]),
+        key_schema_id=fields.get("key_schema_id"),
+        key_message_name=fields.get("key_message_name"),
+    )
+    if value not in (None, ...) if record.value_json else value is ... or record.schema_id or record.message_name:
+        raise TypeError("pass either a value, or json with its optional schema_id and message_name")
+    if key is not None if record.key_json else record.key_schema_id or record.key_message_name:
+        raise TypeError("pass either key, or key_json with its optional key_schema_id and key_message_name")
+    return record
+
+
+_dump = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
+
+
+class Unpinned(bytes):
+    """A serialized PublishRecord with JSON, whose schemas are yet to be looked up."""
 
 
 class FieldPrefixes(dict[int, bytes]):
@@ -191,11 +264,12 @@ _CACHED_SIZES = 4_096
 _KEY, _VALUE = FieldPrefixes(PublishRecord.KEY_FIELD_NUMBER), FieldPrefixes(PublishRecord.VALUE_FIELD_NUMBER)
 
 
-def serialize(value: Data | None, fields: Fields) -> bytes:
+def serialize(value: Value, fields: Fields) -> bytes:
     """A PublishRecord. The usual one, with only a value and a key, needs no message object."""
     key = fields.get("key")
-    if value is None or len(fields) > (key is not None):
-        return new_record(value, **fields).SerializeToString()
+    if value is None or value is ... or len(fields) > (key is not None):
+        data = new_record(value, **fields).SerializeToString()
+        return Unpinned(data) if "json" in fields or "key_json" in fields else data
     data = value if type(value) is bytes else to_bytes(value)
     if key is None:
         return _VALUE[len(data)] + data

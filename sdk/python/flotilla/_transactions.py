@@ -9,7 +9,8 @@ from weakref import WeakValueDictionary
 from ._connection import Connection, Retry
 from ._errors import Error
 from ._locks import Lock
-from ._records import Data, Fields, new_record
+from ._records import Fields, Value, new_record
+from ._schemas import pin_all
 from ._threads import in_thread
 from .v1.stream_pb2 import PublishRecord, TransactRequest, TransactTopic
 
@@ -20,7 +21,7 @@ class Batch:
     def __init__(self) -> None:
         self._records: dict[str, list[PublishRecord]] | None = {}
 
-    def publish(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> None:
+    def publish(self, topic: str, value: Value = ..., **fields: Unpack[Fields]) -> None:
         """Adds a record. Nothing is sent before the commit."""
         if self._records is None:
             raise Error("INVALID_TXN_STATE", "the transaction is not open; publish inside its block")
@@ -47,6 +48,7 @@ class Committer:
             request.lock.CopyFrom(lock._proof())
         with self._lock:
             turn = self._turns.setdefault(request.transactional_id, threading.Lock())
+        pin_all(self._connection, request, Retry(self._connection, self._connection.retry_timeout))
         retry = Retry(self._connection, self._connection.retry_timeout)
         with turn:
             with self._lock:  # The clock continues the sequence of an earlier process.

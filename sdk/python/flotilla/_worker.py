@@ -76,6 +76,7 @@ class Worker:
         concurrency: int,
         lock_duration: float,
         job_timeout: float | None,
+        decode: bool,
     ) -> None:
         if not 1 <= concurrency <= _CONCURRENCY_MAX:
             raise Error("INVALID_REQUEST", f"concurrency is {concurrency}; use 1 to {_CONCURRENCY_MAX}")
@@ -88,7 +89,11 @@ class Worker:
         self._concurrency = concurrency
         self._renew_seconds = lock_duration / 4
         self._request = ReceiveRequest(
-            queues=queues, wait_ms=_WAIT_MS, lock_ms=to_ms(lock_duration), max_message_bytes=MESSAGE_BYTES_MAX
+            queues=queues,
+            wait_ms=_WAIT_MS,
+            lock_ms=to_ms(lock_duration),
+            max_message_bytes=MESSAGE_BYTES_MAX,
+            decode=decode,
         )
         self._receiving = threading.Lock()
         self._running: set[Job] = set()

@@ -10,7 +10,7 @@ from . import _client, _keys
 from ._connection import Options
 from ._errors import Error
 from ._publisher import Delivery
-from ._records import Data, Fields, OnError, Published, Record, serialize, to_list
+from ._records import Fields, OnError, Published, Record, Value, serialize, to_list
 from ._threads import in_thread, spawn, with_context
 from ._worker import Job, Worker, check_handler, handling, stop_on_signal
 
@@ -75,11 +75,11 @@ class Client:
         self.lock = client.lock
         self.lease = client.lease
 
-    async def publish(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Published:
+    async def publish(self, topic: str, value: Value = ..., **fields: Unpack[Fields]) -> Published:
         """Stores a record once. Cancelling the call does not withdraw a record that is in the buffer."""
         return await (await self._put(topic, serialize(value, fields), True))
 
-    async def send(self, topic: str, value: Data | None, **fields: Unpack[Fields]) -> Delivery:
+    async def send(self, topic: str, value: Value = ..., **fields: Unpack[Fields]) -> Delivery:
         """Waits only while the buffer is full. Await the delivery for the outcome."""
         return await self._put(topic, serialize(value, fields), False)
 
@@ -100,11 +100,12 @@ class Client:
         concurrency: int = 1,
         lock_duration: float = 30,
         job_timeout: float | None = None,
+        decode: bool = False,
     ) -> None:
         """Runs each job in a task, which `job_timeout` cancels. A cancelled call first finishes the running jobs."""
         check_handler(handler)
         loop = asyncio.get_running_loop()
-        worker = Worker(self.blocking._connection, to_list(queues), concurrency, lock_duration, job_timeout)
+        worker = Worker(self.blocking._connection, to_list(queues), concurrency, lock_duration, job_timeout, decode)
 
         async def handle(job: Job) -> object:
             result = handler(job)

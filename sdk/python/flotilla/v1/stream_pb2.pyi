@@ -96,22 +96,32 @@ class ConsumeResponse(_message.Message):
     def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., delivery_id: _Optional[int] = ..., committed_delivery_id: _Optional[int] = ..., assignment: _Optional[_Union[ConsumeAssignment, _Mapping]] = ..., ack_token: _Optional[str] = ..., recall_id: _Optional[int] = ...) -> None: ...
 
 class ConsumedRecord(_message.Message):
-    __slots__ = ["headers", "key", "offset", "partition", "timestamp_ms", "topic", "value"]
+    __slots__ = ["decode_error", "headers", "key", "key_json", "key_schema_id", "offset", "partition", "schema_id", "timestamp_ms", "topic", "value", "value_json"]
+    DECODE_ERROR_FIELD_NUMBER: _ClassVar[int]
     HEADERS_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
+    KEY_JSON_FIELD_NUMBER: _ClassVar[int]
+    KEY_SCHEMA_ID_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    SCHEMA_ID_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_MS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
+    VALUE_JSON_FIELD_NUMBER: _ClassVar[int]
+    decode_error: str
     headers: _containers.RepeatedCompositeFieldContainer[_record_pb2.Header]
     key: bytes
+    key_json: str
+    key_schema_id: int
     offset: int
     partition: int
+    schema_id: int
     timestamp_ms: int
     topic: str
     value: bytes
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., headers: _Optional[_Iterable[_Union[_record_pb2.Header, _Mapping]]] = ...) -> None: ...
+    value_json: str
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., headers: _Optional[_Iterable[_Union[_record_pb2.Header, _Mapping]]] = ..., value_json: _Optional[str] = ..., schema_id: _Optional[int] = ..., key_json: _Optional[str] = ..., key_schema_id: _Optional[int] = ..., decode_error: _Optional[str] = ...) -> None: ...
 
 class CreateProducerTokenRequest(_message.Message):
     __slots__ = ["topic"]
@@ -126,20 +136,32 @@ class CreateProducerTokenResponse(_message.Message):
     def __init__(self, producer_token: _Optional[str] = ...) -> None: ...
 
 class PublishRecord(_message.Message):
-    __slots__ = ["delay_ms", "headers", "key", "partition", "timestamp_ms", "value"]
+    __slots__ = ["delay_ms", "headers", "key", "key_json", "key_message_name", "key_schema_id", "message_name", "partition", "schema_id", "timestamp_ms", "value", "value_json"]
     DELAY_MS_FIELD_NUMBER: _ClassVar[int]
     HEADERS_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
+    KEY_JSON_FIELD_NUMBER: _ClassVar[int]
+    KEY_MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
+    KEY_SCHEMA_ID_FIELD_NUMBER: _ClassVar[int]
+    MESSAGE_NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    SCHEMA_ID_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_MS_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
+    VALUE_JSON_FIELD_NUMBER: _ClassVar[int]
     delay_ms: int
     headers: _containers.RepeatedCompositeFieldContainer[_record_pb2.Header]
     key: bytes
+    key_json: str
+    key_message_name: str
+    key_schema_id: int
+    message_name: str
     partition: int
+    schema_id: int
     timestamp_ms: int
     value: bytes
-    def __init__(self, key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., headers: _Optional[_Iterable[_Union[_record_pb2.Header, _Mapping]]] = ..., partition: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., delay_ms: _Optional[int] = ...) -> None: ...
+    value_json: str
+    def __init__(self, key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., headers: _Optional[_Iterable[_Union[_record_pb2.Header, _Mapping]]] = ..., partition: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., delay_ms: _Optional[int] = ..., value_json: _Optional[str] = ..., schema_id: _Optional[int] = ..., message_name: _Optional[str] = ..., key_json: _Optional[str] = ..., key_schema_id: _Optional[int] = ..., key_message_name: _Optional[str] = ...) -> None: ...
 
 class PublishRequest(_message.Message):
     __slots__ = ["producer_token", "records", "sequence", "timeout_ms", "topic"]
@@ -178,8 +200,9 @@ class PublishResult(_message.Message):
     def __init__(self, partition: _Optional[int] = ..., offset: _Optional[int] = ..., duplicate: bool = ..., error: _Optional[_Union[_error_pb2.Error, _Mapping]] = ...) -> None: ...
 
 class QueueSubscription(_message.Message):
-    __slots__ = ["compact", "group", "lock_ms", "max_message_bytes", "prefetch", "processing_timeout_ms", "queues", "reports_idle", "topics"]
+    __slots__ = ["compact", "decode", "group", "lock_ms", "max_message_bytes", "prefetch", "processing_timeout_ms", "queues", "reports_idle", "topics"]
     COMPACT_FIELD_NUMBER: _ClassVar[int]
+    DECODE_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
     LOCK_MS_FIELD_NUMBER: _ClassVar[int]
     MAX_MESSAGE_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -189,6 +212,7 @@ class QueueSubscription(_message.Message):
     REPORTS_IDLE_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
     compact: bool
+    decode: bool
     group: str
     lock_ms: int
     max_message_bytes: int
@@ -197,10 +221,10 @@ class QueueSubscription(_message.Message):
     queues: _containers.RepeatedScalarFieldContainer[str]
     reports_idle: bool
     topics: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., prefetch: _Optional[int] = ..., lock_ms: _Optional[int] = ..., processing_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ..., reports_idle: bool = ...) -> None: ...
+    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., prefetch: _Optional[int] = ..., lock_ms: _Optional[int] = ..., processing_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ..., reports_idle: bool = ..., decode: bool = ...) -> None: ...
 
 class ReadRequest(_message.Message):
-    __slots__ = ["isolation_level", "max_message_bytes", "max_records", "offset", "offsets", "partition", "position", "stop_at_end", "timestamp_ms", "topic", "topic_id"]
+    __slots__ = ["decode", "isolation_level", "max_message_bytes", "max_records", "offset", "offsets", "partition", "position", "stop_at_end", "timestamp_ms", "topic", "topic_id"]
     class OffsetsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -208,6 +232,7 @@ class ReadRequest(_message.Message):
         key: int
         value: int
         def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
+    DECODE_FIELD_NUMBER: _ClassVar[int]
     ISOLATION_LEVEL_FIELD_NUMBER: _ClassVar[int]
     MAX_MESSAGE_BYTES_FIELD_NUMBER: _ClassVar[int]
     MAX_RECORDS_FIELD_NUMBER: _ClassVar[int]
@@ -219,6 +244,7 @@ class ReadRequest(_message.Message):
     TIMESTAMP_MS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
+    decode: bool
     isolation_level: _log_pb2.IsolationLevel
     max_message_bytes: int
     max_records: int
@@ -230,7 +256,7 @@ class ReadRequest(_message.Message):
     timestamp_ms: int
     topic: str
     topic_id: bytes
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, str]] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., offsets: _Optional[_Mapping[int, int]] = ..., max_records: _Optional[int] = ..., stop_at_end: bool = ..., max_message_bytes: _Optional[int] = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., topic_id: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, str]] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., offsets: _Optional[_Mapping[int, int]] = ..., max_records: _Optional[int] = ..., stop_at_end: bool = ..., max_message_bytes: _Optional[int] = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., topic_id: _Optional[bytes] = ..., decode: bool = ...) -> None: ...
 
 class ReadResponse(_message.Message):
     __slots__ = ["next_offsets", "records", "topic_id"]
@@ -250,8 +276,9 @@ class ReadResponse(_message.Message):
     def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next_offsets: _Optional[_Mapping[int, int]] = ..., topic_id: _Optional[bytes] = ...) -> None: ...
 
 class ReceiveRequest(_message.Message):
-    __slots__ = ["compact", "group", "lock_ms", "max_message_bytes", "max_records", "queues", "topics", "wait_ms"]
+    __slots__ = ["compact", "decode", "group", "lock_ms", "max_message_bytes", "max_records", "queues", "topics", "wait_ms"]
     COMPACT_FIELD_NUMBER: _ClassVar[int]
+    DECODE_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
     LOCK_MS_FIELD_NUMBER: _ClassVar[int]
     MAX_MESSAGE_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -260,6 +287,7 @@ class ReceiveRequest(_message.Message):
     TOPICS_FIELD_NUMBER: _ClassVar[int]
     WAIT_MS_FIELD_NUMBER: _ClassVar[int]
     compact: bool
+    decode: bool
     group: str
     lock_ms: int
     max_message_bytes: int
@@ -267,7 +295,7 @@ class ReceiveRequest(_message.Message):
     queues: _containers.RepeatedScalarFieldContainer[str]
     topics: _containers.RepeatedScalarFieldContainer[str]
     wait_ms: int
-    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., max_records: _Optional[int] = ..., wait_ms: _Optional[int] = ..., lock_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., max_records: _Optional[int] = ..., wait_ms: _Optional[int] = ..., lock_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ..., decode: bool = ...) -> None: ...
 
 class ReceiveResponse(_message.Message):
     __slots__ = ["records", "warnings"]
@@ -324,8 +352,9 @@ class RecordAck(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ...) -> None: ...
 
 class Subscribe(_message.Message):
-    __slots__ = ["ack_timeout_ms", "group", "isolation_level", "max_batch_records", "max_grown_batch_records", "max_message_bytes", "max_unacked_records", "position", "regex", "serial", "topics", "transactional"]
+    __slots__ = ["ack_timeout_ms", "decode", "group", "isolation_level", "max_batch_records", "max_grown_batch_records", "max_message_bytes", "max_unacked_records", "position", "regex", "serial", "topics", "transactional"]
     ACK_TIMEOUT_MS_FIELD_NUMBER: _ClassVar[int]
+    DECODE_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
     ISOLATION_LEVEL_FIELD_NUMBER: _ClassVar[int]
     MAX_BATCH_RECORDS_FIELD_NUMBER: _ClassVar[int]
@@ -338,6 +367,7 @@ class Subscribe(_message.Message):
     TOPICS_FIELD_NUMBER: _ClassVar[int]
     TRANSACTIONAL_FIELD_NUMBER: _ClassVar[int]
     ack_timeout_ms: int
+    decode: bool
     group: str
     isolation_level: _log_pb2.IsolationLevel
     max_batch_records: int
@@ -349,7 +379,7 @@ class Subscribe(_message.Message):
     serial: bool
     topics: _containers.RepeatedScalarFieldContainer[str]
     transactional: bool
-    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., regex: _Optional[str] = ..., position: _Optional[_Union[Position, str]] = ..., max_batch_records: _Optional[int] = ..., max_unacked_records: _Optional[int] = ..., ack_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., transactional: bool = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., serial: bool = ..., max_grown_batch_records: _Optional[int] = ...) -> None: ...
+    def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., regex: _Optional[str] = ..., position: _Optional[_Union[Position, str]] = ..., max_batch_records: _Optional[int] = ..., max_unacked_records: _Optional[int] = ..., ack_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., transactional: bool = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., serial: bool = ..., max_grown_batch_records: _Optional[int] = ..., decode: bool = ...) -> None: ...
 
 class TransactRequest(_message.Message):
     __slots__ = ["ack_tokens", "lock", "sequence", "timeout_ms", "topics", "transactional_id"]

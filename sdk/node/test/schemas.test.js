@@ -1,0 +1,119 @@
+// Runs against the cluster in FLOTILLA_SERVERS, which LibrariesTest starts.
+import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { afterEach, beforeEach, test } from "node:test";
+import { promisify } from "node:util";
+import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { connect } from "flotilla-client";
+
+const ID = { name: "id", type: "int" };
+let client, name, id;
+
+async function register(part, text, type = "AVRO") {
+  const request = { subject: `${name}-${part}`, schema: { type: `SCHEMA_TYPE_${type}`, text } };
+  return (await client.call("SchemaService/RegisterSchema", request)).version.id;
+}
+
+const registerFields = (...fields) => register("value", JSON.stringify({ type: "record", name: "Order", fields }));
+const publish = (json, options) => client.publish(name, null, { json, ...options });
+const encoded = (byte) => Buffer.from([0, id >> 24, id >> 16, id >> 8, id, byte]);
+const decoded = () => take(client.read(name, { decode: true }));
+
+async function take(source, count = Infinity) {
+  const items = [];
+  for await (const item of source) if (items.push(item) === count) source.stop();
+  return items;
+}
+
+beforeEach(async () => {
+  client = await connect(process.env.FLOTILLA_SERVERS);
+  name = randomUUID();
+  await client.createQueue(name, { partitions: 1 });
+  id = await registerFields(ID);
+});
+afterEach(() => client.close());
+
+test("JSON is stored encoded, and read back", async () => {
+  const keyId = await register("key", 'syntax = "proto3"; message A {} message Key { string city = 1; }', "PROTOBUF");
+  await publish({ id: 7 }, { keyJson: { city: "Köln" }, keyMessageName: "Key" });
+
+  const [[stored], [record]] = [await take(client.read(name)), await decoded()];
+
+  deepEqual(stored.value, encoded(14));
+  deepEqual([record.json, record.text, record.schemaId], [{ id: 7 }, '{"id":7}', id]);
+  deepEqual([record.keyJson, record.keySchemaId], [{ city: "Köln" }, keyId]);
+  throws(() => stored.json, { reason: "INVALID_RECORD", message: /read with decode/ });
+});
+
+test("a client keeps its version unless it is given an id", async () => {
+  await publish({ id: 1 });
+  const newer = await registerFields(ID, { name: "note", type: "string", default: "" });
+  await publish({ id: 2 });
+  await publish({ id: 3, note: "new" }, { schemaId: newer });
+
+  deepEqual((await decoded()).map((record) => record.schemaId), [id, id, newer]);
+});
+
+test("bad records fail alone", async () => {
+  const bad = { 2: { json: { id: "two" } }, 4: { schemaId: 1 }, 5: { keyJson: 5 } };
+
+  const results = await Promise.allSettled([0, 1, 2, 3, 4, 5, 6].map((number) => publish({ id: number }, bad[number])));
+
+  const errors = results.flatMap((result) => result.reason ?? []);
+  deepEqual(errors.map((error) => error.reason), ["INVALID_RECORD", "SCHEMA_NOT_FOUND", "SUBJECT_NOT_FOUND"]);
+  match(errors[0].message, /Order\.id/);
+  deepEqual((await decoded()).map((record) => record.json.id), [0, 1, 3, 6]);
+});
+
+test("other records keep their bytes", async () => {
+  for (const value of [encoded(0xff), "[1]", null]) await client.publish(name, value);
+
+  const [broken, plain, tombstone] = await decoded();
+
+  deepEqual([broken.value, broken.schemaId], [encoded(0xff), id]);
+  ok(broken.decodeError);
+  deepEqual([plain.json, plain.schemaId, plain.decodeError, tombstone.json], [[1], undefined, undefined, null]);
+});
+
+test("every loop decodes, and transactions encode", async () => {
+  await client.createTopic(`${name}-out`);
+  await client.transaction((transaction) => transaction.publish(name, null, { json: { id: 1 } }));
+
+  const seen = await take(client.consume(name, { group: `${name}-1`, decode: true }), 1);
+  seen.push(...(await take(client.consumeBatches(name, { group: `${name}-2`, decode: true, maxBatch: 1 }), 1)).flat());
+  for await (const [{ json, schemaId }, output] of client.transform(name, { group: `${name}-3`, decode: true })) {
+    output.publish(`${name}-out`, null, { json, schemaId });
+    client.stop();
+  }
+  seen.push(...(await take(client.read(`${name}-out`, { follow: true, decode: true }), 1)));
+  await client.work(name, (job) => seen.push(job) && client.stop(), { decode: true });
+
+  deepEqual(seen.map((record) => record.json), Array(4).fill({ id: 1 }));
+});
+
+test("contradicting options are refused", async () => {
+  for (const options of [{ json: 1 }, { schemaId: 1 }, { key: "k", keyJson: 1 }, { keySchemaId: 1 }]) {
+    await rejects(client.publish(name, "value", options), TypeError);
+  }
+  await rejects(publish(undefined), TypeError);
+});
+
+test("a broker without a registry gets no JSON", async (context) => {
+  const server = new Server();
+  let writes = 0;
+  const serve = (path, count) => server.register(`/flotilla.v1.${path}`, (_, respond) => {
+    writes += count;
+    respond(null, "");
+  }, Buffer.from, String, "unary");
+  ["MetadataService/Describe", "StreamService/CreateProducerToken"].forEach((path) => serve(path, 0));
+  ["StreamService/Publish", "StreamService/Transact"].forEach((path) => serve(path, 1));
+  const port = await promisify(server.bindAsync).call(server, "127.0.0.1:0", ServerCredentials.createInsecure());
+  const old = await connect(`127.0.0.1:${port}`);
+  context.after(() => old.close().finally(() => server.forceShutdown()));
+
+  const refused = { reason: "UNSUPPORTED_VERSION", maybeApplied: false };
+  await rejects(old.publish("orders", null, { json: 1, schemaId: 7 }), refused);
+  await rejects(old.transaction((transaction) => transaction.publish("orders", "paid", { keyJson: 1 })), refused);
+
+  equal(writes, 0);
+});

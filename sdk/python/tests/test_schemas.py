@@ -1,0 +1,189 @@
+"""Runs against the cluster in FLOTILLA_SERVERS, which LibrariesTest starts."""
+
+import asyncio
+import base64
+import json
+import os
+import struct
+import unittest
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+import grpc
+
+import flotilla
+from flotilla.v1 import schemas_pb2, stream_pb2
+from flotilla.v1.schemas_pb2_grpc import SchemaServiceStub
+
+SERVERS = os.environ["FLOTILLA_SERVERS"]
+ID = {"name": "id", "type": "int"}
+
+
+class SchemasTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.failed: list[flotilla.Record] = []
+        self.client = self.enterContext(flotilla.connect(SERVERS))
+        self.name = uuid.uuid4().hex
+        self.client.create_queue(self.name, partitions=1)
+        self.first_id = self.register_fields(ID)
+
+    def register(self, part: str, text: str, kind: str = "AVRO") -> int:
+        schema = schemas_pb2.Schema(type=f"SCHEMA_TYPE_{kind}", text=text)
+        request = schemas_pb2.RegisterSchemaRequest(subject=f"{self.name}-{part}", schema=schema)
+        return int(self.client.stub(SchemaServiceStub).RegisterSchema(request).version.id)
+
+    def register_fields(self, *fields: object) -> int:
+        return self.register("value", json.dumps({"type": "record", "name": "Order", "fields": fields}))
+
+    def decoded(self) -> list[flotilla.Record]:
+        return list(self.client.read(self.name, decode=True))
+
+    def test_json_is_stored_encoded_and_read_back(self) -> None:
+        key_id = self.register("key", 'syntax = "proto3"; message A {} message Key { string city = 1; }', "PROTOBUF")
+        self.client.publish(self.name, json={"id": 7}, key_json={"city": "Köln"}, key_message_name="Key")
+
+        (stored,), (record,) = self.client.read(self.name), self.decoded()
+
+        self.assertEqual(stored.value, struct.pack(">bib", 0, self.first_id, 14))
+        self.assertEqual((record.json, record.text, record.value), ({"id": 7}, '{"id":7}', b'{"id":7}'))
+        self.assertEqual(record.key_json, {"city": "Köln"})
+        self.assertEqual((record.schema_id, record.key_schema_id), (self.first_id, key_id))
+        with self.assertRaisesRegex(flotilla.Error, "INVALID_RECORD.*decode=True"):
+            _ = stored.json
+
+    def test_client_keeps_its_version_unless_it_is_given_an_id(self) -> None:
+        self.client.publish(self.name, json={"id": 1})
+        newer = self.register_fields(ID, {"name": "note", "type": "string", "default": ""})
+        self.client.publish(self.name, json={"id": 2})
+        self.client.publish(self.name, json={"id": 3, "note": "new"}, schema_id=newer)
+
+        self.assertEqual([record.schema_id for record in self.decoded()], [self.first_id, self.first_id, newer])
+
+    def test_bad_records_fail_alone(self) -> None:
+        client = self.enterContext(flotilla.connect(SERVERS, on_error=lambda _, record: self.failed.append(record)))
+        bad: dict[int, tuple[dict[str, Any], str]] = {
+            5: ({"json": {"id": "five"}}, "INVALID_RECORD.*id"),
+            9: ({"json": {"id": 9}, "schema_id": 1}, "SCHEMA_NOT_FOUND"),
+            10: ({"json": {"id": 10}, "key_json": 10}, "SUBJECT_NOT_FOUND"),
+        }
+        with self.assertLogs("flotilla"):
+            sent = [client.send(self.name, **(bad[n][0] if n in bad else {"json": {"id": n}})) for n in range(20)]
+            for number, (_, error) in bad.items():
+                self.assertRaisesRegex(flotilla.Error, error, sent[number].result)
+            client.flush()
+
+        self.assertEqual([record.json["id"] for record in self.decoded()], [n for n in range(20) if n not in bad])
+        self.assertEqual([record.json["id"] for record in self.failed], ["five", 9, 10])
+
+    def test_other_records_keep_their_bytes(self) -> None:
+        corrupt = struct.pack(">biB", 0, self.first_id, 0xFF)
+        for value in (corrupt, "[1]", None):
+            self.client.publish(self.name, value)
+
+        broken, plain, tombstone = self.decoded()
+
+        self.assertEqual((broken.value, broken.schema_id), (corrupt, self.first_id))
+        self.assertTrue(broken.decode_error)
+        self.assertEqual((plain.json, plain.schema_id, plain.decode_error, tombstone.json), ([1], None, None, None))
+
+    def test_every_loop_decodes_and_transactions_encode(self) -> None:
+        client, name, seen = self.client, self.name, []
+        client.create_topic(f"{name}-out")
+        with client.transaction() as transaction:
+            transaction.publish(name, json={"id": 1})
+
+        for record in (consumer := client.consume(name, group=f"{name}-1", decode=True)):
+            seen.append(record.json)
+            consumer.stop()
+        for batch in (batches := client.consume_batches(name, group=f"{name}-2", decode=True, max_batch=1)):
+            seen.append(batch[0].json)
+            batches.stop()
+        for record, output in (transformer := client.transform(name, group=f"{name}-3", decode=True)):
+            output.publish(f"{name}-out", json=record.json, schema_id=record.schema_id)
+            transformer.stop()
+        seen.append(next(iter(client.read(f"{name}-out", follow=True, decode=True))).json)
+
+        self.assertEqual(seen, [{"id": 1}] * 3)
+
+    def test_workers_decode_also_under_asyncio(self) -> None:
+        seen = []
+
+        def handle(job: flotilla.Job) -> None:
+            seen.append(job.json)
+            self.client.stop()
+
+        async def main() -> None:
+            async with flotilla.aio.connect(SERVERS) as client:
+
+                async def handle(job: flotilla.Job) -> None:
+                    seen.append(job.json)
+                    client.stop()
+
+                await client.publish(self.name, json={"id": 2})
+                await client.work(self.name, handle, decode=True)
+
+        self.client.publish(self.name, json={"id": 1})
+        self.client.work(self.name, handle, decode=True)
+        asyncio.run(main())
+
+        self.assertEqual(seen, [{"id": 1}, {"id": 2}])
+
+    def test_contradicting_arguments_are_refused(self) -> None:
+        cases: list[dict[str, Any]] = [
+            {},
+            {"key": "k"},
+            {"value": "v", "json": 1},
+            {"value": "v", "schema_id": 1},
+            {"json": 1, "key": "k", "key_json": 1},
+            {"json": 1, "key_schema_id": 1},
+            {"json": 1, "schema": 1},
+            {"json": b"bytes"},
+        ]
+        for arguments in cases:
+            with self.subTest(arguments), self.assertRaises(TypeError):
+                self.client.publish(self.name, **arguments)
+
+
+class StandInBrokerTest(unittest.TestCase):
+    """A server that has only the methods in `responses`, and a topic of two partitions."""
+
+    def setUp(self) -> None:
+        token = base64.urlsafe_b64encode(struct.pack(">Bq16xi", 1, 1, 2)).decode()
+        self.requests: list[tuple[str, bytes]] = []
+        self.responses = {
+            "Describe": b"",
+            "Transact": b"",
+            "CreateProducerToken": stream_pb2.CreateProducerTokenResponse(producer_token=token).SerializeToString(),
+            "Publish": stream_pb2.PublishResponse(results=[stream_pb2.PublishResult()]).SerializeToString(),
+        }
+        server = grpc.server(self.enterContext(ThreadPoolExecutor(2)), [self])
+        port = server.add_insecure_port("127.0.0.1:0")
+        server.start()
+        self.addCleanup(lambda: server.stop(0).wait())
+        self.client = self.enterContext(flotilla.connect(f"127.0.0.1:{port}"))
+
+    def service(self, call: Any) -> Any:
+        method = call.method.rpartition("/")[2]
+
+        def respond(request: bytes, context: object) -> bytes:
+            self.requests.append((method, request))
+            return self.responses[method]
+
+        return grpc.unary_unary_rpc_method_handler(respond) if method in self.responses else None
+
+    def test_broker_without_a_registry_gets_no_json(self) -> None:
+        with self.assertLogs("flotilla"), self.assertRaisesRegex(flotilla.Error, "UNSUPPORTED_VERSION"):
+            self.client.publish("orders", json={"id": 1}, schema_id=7)
+        with self.assertRaisesRegex(flotilla.Error, "UNSUPPORTED_VERSION"), self.client.transaction() as transaction:
+            transaction.publish("orders", "paid", key_json=1)
+
+        self.assertFalse({"Publish", "Transact"} & {method for method, _ in self.requests})
+
+    def test_request_with_a_json_key_is_not_cut_short_for_a_split(self) -> None:
+        self.responses["GetSchema"] = schemas_pb2.GetSchemaResponse(id=7).SerializeToString()
+        self.client.publish("orders", json=1, schema_id=7, key="plain")
+        self.client.publish("orders", "paid", key_json=1, key_schema_id=7)
+
+        sent = [stream_pb2.PublishRequest.FromString(data) for method, data in self.requests if method == "Publish"]
+        self.assertEqual([request.timeout_ms for request in sent], [2_000, 0])
