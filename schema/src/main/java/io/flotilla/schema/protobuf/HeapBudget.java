@@ -9,6 +9,9 @@ import com.google.protobuf.WireFormat;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.api.SchemaLimits;
 import java.io.IOException;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
 
 /**
  * Bounds the heap of one conversion before it is allocated: two bytes of input can become a message of hundreds. For
@@ -40,14 +43,23 @@ final class HeapBudget {
         }
     }
 
-    /** A message has a slot for each oneof, and building it visits every declared field. */
     void chargeMessage(Descriptor type, int depth) {
         if (depth >= SchemaLimits.DEPTH_MAX) {
             throw new SchemaException("the nesting of " + subject + " exceeds the limit of " + SchemaLimits.DEPTH_MAX);
         }
-        charge(MESSAGE_BYTES
+        charge(messageBytes(type));
+    }
+
+    /** A message has a slot for each oneof, and building it visits every declared field. */
+    static long messageBytes(Descriptor type) {
+        return MESSAGE_BYTES
                 + 4L * type.toProto().getOneofDeclCount()
-                + type.toProto().getFieldCount());
+                + type.toProto().getFieldCount();
+    }
+
+    /** What to charge for a message whose type only a library will find out. */
+    static Descriptor widest(List<Descriptor> types) {
+        return Collections.max(types, Comparator.comparingLong(HeapBudget::messageBytes));
     }
 
     /** Charges for the message that the input holds, without building it. */

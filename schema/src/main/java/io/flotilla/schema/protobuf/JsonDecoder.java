@@ -7,7 +7,6 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.ExtensionRegistry;
 import com.google.protobuf.Message;
-import com.google.protobuf.TypeRegistry;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.util.JsonFormat;
 import io.flotilla.schema.api.SchemaException;
@@ -17,22 +16,20 @@ import java.util.List;
 
 /** Converts one message to JSON by Protobuf's mapping, with the schema's field names and with zero values. */
 final class JsonDecoder implements Appendable {
-    static final String ANY = "google.protobuf.Any";
-
     private final HeapBudget budget = new HeapBudget("the record");
     private final StringBuilder json = new StringBuilder();
-    private final TypeRegistry types;
+    private final AnyTypes types;
     private final int bytesMax;
 
-    private JsonDecoder(TypeRegistry types, int bytesMax) {
+    private JsonDecoder(AnyTypes types, int bytesMax) {
         this.types = types;
         this.bytesMax = bytesMax;
     }
 
-    static byte[] write(ByteBuffer bytes, Descriptor type, TypeRegistry types, int bytesMax) throws IOException {
+    static byte[] write(ByteBuffer bytes, Descriptor type, AnyTypes types, int bytesMax) throws IOException {
         JsonDecoder decoder = new JsonDecoder(types, bytesMax);
         JsonFormat.printer()
-                .usingTypeRegistry(types)
+                .usingTypeRegistry(types.registry())
                 .preservingProtoFieldNames()
                 .alwaysPrintFieldsWithNoPresence()
                 .omittingInsignificantWhitespace()
@@ -45,7 +42,7 @@ final class JsonDecoder implements Appendable {
     private Message parse(Descriptor type, ByteString bytes, int depth) throws IOException {
         budget.scan(type, bytes.newCodedInput(), ExtensionRegistry.getEmptyRegistry(), depth);
         Message message = DynamicMessage.parseFrom(type, bytes);
-        if (types.find(ANY) != null) {
+        if (types.count() > 0) {
             scanAnys(message, depth);
         }
         return message;
@@ -54,9 +51,9 @@ final class JsonDecoder implements Appendable {
     /** The printer parses the content of an Any with no bound on its depth or size. */
     private void scanAnys(Message message, int depth) throws IOException {
         Descriptor type = message.getDescriptorForType();
-        if (type.getFullName().equals(ANY)) {
+        if (type.getFullName().equals(AnyTypes.ANY)) {
             String url = (String) message.getField(type.findFieldByName("type_url"));
-            Descriptor content = url.isEmpty() ? null : types.getDescriptorForTypeUrl(url);
+            Descriptor content = url.isEmpty() ? null : types.registry().getDescriptorForTypeUrl(url);
             if (content != null) {
                 parse(content, (ByteString) message.getField(type.findFieldByName("value")), depth + 1);
             }

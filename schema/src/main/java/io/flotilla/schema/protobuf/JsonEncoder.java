@@ -14,7 +14,6 @@ import com.google.protobuf.Descriptors.OneofDescriptor;
 import com.google.protobuf.DynamicMessage;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Message;
-import com.google.protobuf.TypeRegistry;
 import com.google.protobuf.util.JsonFormat;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.api.SchemaLimits;
@@ -51,16 +50,16 @@ final class JsonEncoder {
     private final String json;
     private final JsonParser in;
     private final Descriptor root;
-    private final TypeRegistry types;
+    private final AnyTypes types;
 
-    private JsonEncoder(String json, JsonParser in, Descriptor root, TypeRegistry types) {
+    private JsonEncoder(String json, JsonParser in, Descriptor root, AnyTypes types) {
         this.json = json;
         this.in = in;
         this.root = root;
         this.types = types;
     }
 
-    static Message read(String json, Descriptor type, TypeRegistry types) throws IOException {
+    static Message read(String json, Descriptor type, AnyTypes types) throws IOException {
         if (json.length() > SchemaLimits.JSON_BYTES_MAX) {
             throw new SchemaException("the JSON exceeds the limit of " + SchemaLimits.JSON_BYTES_MAX + " bytes");
         }
@@ -173,7 +172,11 @@ final class JsonEncoder {
             case DOUBLE -> floating(text, false);
             case ENUM -> constant(field);
             case BOOL -> {
-                expect((isKey || !in.hasToken(JsonToken.VALUE_STRING)) && text.matches("true|false"), "true or false");
+                expect(
+                        isKey
+                                ? text.equals("true") || text.equals("false")
+                                : in.currentToken().isBoolean(),
+                        "true or false");
                 yield text.equals("true");
             }
             case STRING -> {
@@ -245,10 +248,11 @@ final class JsonEncoder {
     private Message wellKnown(DynamicMessage.Builder message, int depth) throws IOException {
         int start = (int) in.currentTokenLocation().getCharOffset();
         Descriptor type = message.getDescriptorForType();
+        Descriptor charged = type.getFullName().equals(AnyTypes.ANY) ? types.widest() : type;
         for (int open = 0; ; in.nextToken()) {
             JsonToken token = in.currentToken();
             open += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
-            budget.chargeMessage(type, depth + 3 * open);
+            budget.chargeMessage(charged, depth + 3 * open);
             budget.charge(HeapBudget.MESSAGE_BYTES + 4L * in.getTextLength());
             if (open == 0) {
                 break;
@@ -256,7 +260,7 @@ final class JsonEncoder {
         }
         try {
             JsonFormat.parser()
-                    .usingTypeRegistry(types)
+                    .usingTypeRegistry(types.registry())
                     .merge(json.substring(start, (int) in.currentLocation().getCharOffset()), message);
         } catch (InvalidProtocolBufferException e) {
             throw error("not a valid " + type.getFullName() + ": " + e.getMessage());

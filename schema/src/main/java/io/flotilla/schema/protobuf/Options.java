@@ -19,11 +19,16 @@ import java.util.List;
 final class Options {
     private final ExtensionRegistry registry = ExtensionRegistry.newInstance();
     private final HeapBudget budget = new HeapBudget("the schema's options");
+    private final long messageBytesMax;
 
     Options(FileDescriptor file) {
+        List<Descriptor> types = new ArrayList<>(List.of(UninterpretedOption.getDescriptor()));
         for (FileDescriptor visible : Linker.withImports(file)) {
             List<FieldDescriptor> extensions = new ArrayList<>(visible.getExtensions());
-            Linker.messages(visible).forEach(message -> extensions.addAll(message.getExtensions()));
+            for (Descriptor message : Linker.messages(visible)) {
+                types.add(message);
+                extensions.addAll(message.getExtensions());
+            }
             for (FieldDescriptor extension : extensions) {
                 if (extension.getJavaType() == FieldDescriptor.JavaType.MESSAGE) {
                     registry.add(extension, DynamicMessage.getDefaultInstance(extension.getMessageType()));
@@ -32,6 +37,7 @@ final class Options {
                 }
             }
         }
+        messageBytesMax = HeapBudget.messageBytes(HeapBudget.widest(types));
     }
 
     static FieldDescriptor uninterpreted(MessageOrBuilder options) {
@@ -55,6 +61,8 @@ final class Options {
                 text.append(part.getIsExtension() ? "[" + resolve(name, fullName) + "]" : name);
             }
             text.append(": ").append(option.getAggregateValue()).append(" }".repeat(option.getNameCount() - 1));
+            budget.charge(messageBytesMax
+                    * text.chars().filter(c -> c == '{' || c == '<').count());
             try {
                 Message.Builder parsed = DynamicMessage.newBuilder(source.getDescriptorForType());
                 TextFormat.merge(text, registry, parsed);

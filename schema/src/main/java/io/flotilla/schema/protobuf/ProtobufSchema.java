@@ -9,7 +9,6 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.ExtensionRegistry;
 import com.google.protobuf.Message;
-import com.google.protobuf.TypeRegistry;
 import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
 import io.flotilla.schema.api.Reference;
@@ -32,7 +31,7 @@ public final class ProtobufSchema implements ParsedSchema {
     private final List<Reference> references;
     private final Linked linked;
     private final byte[] canonicalForm;
-    private final TypeRegistry types;
+    private final AnyTypes types;
     private final long heapBytes;
 
     private ProtobufSchema(String text, List<Reference> references) {
@@ -40,14 +39,9 @@ public final class ProtobufSchema implements ParsedSchema {
         this.references = List.copyOf(references);
         linked = Linker.compile(text, references);
         canonicalForm = ProtoPrinter.canonical(linked).getBytes(UTF_8);
-        TypeRegistry.Builder registry = TypeRegistry.newBuilder();
-        long visible = 0;
-        for (FileDescriptor file : Linker.withImports(file())) {
-            registry.add(file.getMessageTypes());
-            visible += 1 + Linker.messages(file).size();
-        }
-        types = registry.build();
-        heapBytes = 4096 + 2L * text.length() + 3L * canonicalForm.length + 64 * visible + declarationBytes(file());
+        types = AnyTypes.of(file());
+        heapBytes =
+                4096 + 2L * text.length() + 3L * canonicalForm.length + 64L * types.count() + declarationBytes(file());
     }
 
     /** Throws {@link SchemaException} if the schema is invalid or exceeds a limit. */
@@ -97,7 +91,8 @@ public final class ProtobufSchema implements ParsedSchema {
         var name = part.getDescriptorForType().findFieldByName("name");
         int chars =
                 scopeChars + (name == null ? 0 : part.getField(name).toString().length() + 1);
-        long bytes = 700 + chars + 300L * part.getUnknownFields().getSerializedSize();
+        var customOptions = part.getUnknownFields();
+        long bytes = 700 + chars + 400L * customOptions.asMap().size() + 20L * customOptions.getSerializedSize();
         for (Object value : part.getAllFields().values()) {
             for (Object element : value instanceof List<?> list ? list : List.of(value)) {
                 bytes += element instanceof Message inner ? declarationBytes(inner, chars) : 16;

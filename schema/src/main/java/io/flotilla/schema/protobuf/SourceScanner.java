@@ -23,7 +23,7 @@ final class SourceScanner {
     static final char AGGREGATE = '\uE000';
     static final int NAME_CHARS_MAX = 500;
 
-    /** Messages, fields, enum values, options and other statements. */
+    /** Messages, fields, enum values, options, other statements, and the items of lists. */
     static final int DECLARATIONS_MAX = 20_000;
 
     private static final int TOKENS_MAX = 10 * DECLARATIONS_MAX;
@@ -96,7 +96,7 @@ final class SourceScanner {
 
     private void token() {
         char c = text.charAt(position);
-        if (++tokens > TOKENS_MAX || ((c == ';' || c == '{') && ++declarations > DECLARATIONS_MAX)) {
+        if (++tokens > TOKENS_MAX || ((c == ';' || c == '{' || c == ',') && ++declarations > DECLARATIONS_MAX)) {
             throw new SchemaException("the schema exceeds the limit of " + DECLARATIONS_MAX + " declarations or "
                     + TOKENS_MAX + " tokens; move some of its types to referenced schemas");
         } else if (c == '"' || c == '\'') {

@@ -28,6 +28,7 @@ class ProtobufCompatibilityTest {
             optional int32 a = 1;       | reserved 1;
             int32 a = 1;                | oneof o { int32 a = 1; string b = 2; }
             map<string, int32> a = 1;   | map<string, int64> renamed = 1;
+            map<string, string> a = 1;  | reserved 1;
             oneof o { int32 a = 1; B b = 2; } | oneof renamed { int32 a = 1; B b = 2; }
             """)
     void compatibleBothWays(String one, String other) {

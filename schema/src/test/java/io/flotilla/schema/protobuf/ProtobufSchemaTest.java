@@ -143,6 +143,7 @@ class ProtobufSchemaTest {
             enum E { A = 1; }                                | E: the first value of an enum must be 0
             enum E { A = 0; B = 0; }                         | set option allow_alias
             import 'other.proto';                            | import "other.proto" is not found; register that file
+            message A { google.type.PostalAddress a = 1; }   | "google.type.PostalAddress" is not defined
             message A {} /* open                             | line 1: the comment has no end
             message Ä {}                                     | unexpected character 'Ä'
             """)
@@ -167,7 +168,8 @@ class ProtobufSchemaTest {
         assertRefused(() -> proto3("option (a) = " + "{a ".repeat(50_000)), "limit of 100");
         assertRefused(() -> proto3("option (a)" + ".(a)".repeat(40_000) + " = 1;"), "option a");
         assertRefused(() -> proto3(";".repeat(200_000)), "limit of 20000 declarations");
-        assertRefused(() -> proto3("message A { reserved " + "1,".repeat(500_000) + "1; }"), "200000 tokens");
+        assertRefused(() -> proto3("message A { reserved " + "1,".repeat(500_000) + "1; }"), "20000 declarations");
+        assertRefused(() -> proto3("option (a) = {" + "b:1 ".repeat(200_000)), "200000 tokens");
         assertRefused(() -> proto3("message " + "A".repeat(5_000) + " {}"), "limit of 500 characters");
         String longName = "message " + "A".repeat(100) + " {";
         assertRefused(() -> proto3(longName.repeat(50) + "}".repeat(50)), "limit of 500 characters");
@@ -185,6 +187,18 @@ class ProtobufSchemaTest {
                 base64(FileDescriptorProto.newBuilder().addMessageType(deep).build());
         assertRefused(() -> parse(nested), "limit of 100");
         assertRefused(() -> parse("IgAiACIA".repeat(130_000)), "bytes of memory");
+    }
+
+    @Test
+    void emptyInstancesOfAWideMessageAreCharged() {
+        String wide = "import 'google/protobuf/any.proto'; import 'google/protobuf/descriptor.proto';"
+                + "message W { google.protobuf.Any any = 9001; repeated W w = 9002;"
+                + repeat(9_000, i -> "optional bool f" + i + "=" + i + ";") + "}";
+        String option = "extend google.protobuf.FileOptions { W o = 50000; } option (o) = {" + "w<>".repeat(30_000);
+        String any = "{\"any\":{\"@type\":\"t/W\",\"w\":[" + "{},".repeat(20_000) + "{}]}}";
+
+        assertRefused(() -> proto3(wide + option + "};"), "bytes of memory");
+        assertRefused(() -> proto3(wide).encode(any, ""), "bytes of memory");
     }
 
     @Test
