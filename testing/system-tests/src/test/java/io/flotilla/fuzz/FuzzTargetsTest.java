@@ -29,6 +29,11 @@ class FuzzTargetsTest {
     }
 
     @Test
+    void protobufSchemasAndRecordsSurviveMutations() {
+        fuzz(ProtobufFuzz::fuzzerTestOneInput, ProtobufFuzz.seeds());
+    }
+
+    @Test
     void logRecoverySurvivesMutations() {
         fuzz(LogFuzz::fuzzerTestOneInput, LogFuzz.seeds());
     }

@@ -18,6 +18,8 @@ final class SeedFiles {
             LogFuzz.seeds(),
             "metadata",
             MetadataFuzz.seeds(),
+            "protobuf",
+            ProtobufFuzz.seeds(),
             "publish",
             PublishFuzz.seeds());
 
