@@ -12,6 +12,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.coordinator.CoordinatorRecord;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
@@ -23,9 +24,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Serves the schema registry's state while this broker leads its partition. Thread-safe; never blocks. */
 public final class SchemaCoordinatorService implements Coordinator {
+    private static final Logger LOG = LoggerFactory.getLogger(SchemaCoordinatorService.class);
+
     private final CoordinatorRuntime<StateMachine> runtime;
     private final Function<CallContext, Predicate<String>> visibleSubjects;
 
@@ -115,7 +120,13 @@ public final class SchemaCoordinatorService implements Coordinator {
 
         @Override
         public CoordinatorResult<?> onLoaded(MetadataImage image) {
-            return onMetadata(image);
+            onMetadata(image);
+            core.dropVersionsWithoutSchema()
+                    .forEach(subject -> LOG.warn(
+                            "Subject '{}' has lost the versions whose schemas {} lacks; register them again",
+                            subject,
+                            InternalTopics.SCHEMAS));
+            return CoordinatorResult.of(core.takeRecords(), image);
         }
 
         @Override

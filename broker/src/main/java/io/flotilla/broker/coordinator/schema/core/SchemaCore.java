@@ -75,6 +75,26 @@ public final class SchemaCore {
     }
 
     /**
+     * Call it after the replay. A restore that skips corrupt batches can lose a schema and keep a later record of its
+     * subject, which no request could then read. Returns the changed subjects.
+     */
+    public List<String> dropVersionsWithoutSchema() {
+        List<String> changed = new ArrayList<>();
+        for (Subject subject : List.copyOf(state.subjects.values())) {
+            List<SchemaVersion> kept = subject.getVersionsList().stream()
+                    .filter(version -> state.schemas
+                            .getOrDefault(version.getId(), StoredSchema.getDefaultInstance())
+                            .hasSchema())
+                    .toList();
+            if (kept.size() < subject.getVersionsCount()) {
+                write(record(subject.toBuilder().clearVersions().addAllVersions(kept)));
+                changed.add(subject.getName());
+            }
+        }
+        return changed;
+    }
+
+    /**
      * Throws a FlotillaException if it rejects the request, and has then changed nothing.
      *
      * @param mayDescribe whether the caller may read a subject

@@ -64,6 +64,23 @@ class SchemaCoreTest {
     }
 
     @Test
+    void aVersionWhoseSchemaARestoreHasLostIsDroppedAndCanBeAddedAgain() {
+        int lost = add(version("a", "lost")).getId();
+        log.clear();
+        int kept = add(version("a", "kept")).getId();
+        core = newCore();
+        log.forEach(core::replay);
+
+        assertThat(core.dropVersionsWithoutSchema()).containsExactly("a");
+
+        assertThat(core.takeRecords()).hasSize(1);
+        assertThat(subject("a").getVersionsList())
+                .extracting(SchemaVersion::getId)
+                .containsExactly(kept);
+        assertThat(add(version("a", "lost")).getId()).isEqualTo(lost);
+    }
+
+    @Test
     void aVersionIsAddedOnlyIfTheSubjectIsAsItWasChecked() {
         AddVersion.Builder late = version("a", "late");
         add(version("a", "early"));
