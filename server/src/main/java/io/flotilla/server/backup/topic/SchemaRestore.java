@@ -112,7 +112,9 @@ final class SchemaRestore {
             return featureLevel >= FeatureRange.SCHEMAS
                     && admin.schemas().get(request.build()).getGuid().equals(schema.getGuid());
         } catch (FlotillaException e) {
-            if (e.error().code() == ErrorCode.SCHEMA_NOT_FOUND) {
+            // A schema that the operator may not read matters only if the records use it, and its import then fails.
+            if (e.error().code() == ErrorCode.SCHEMA_NOT_FOUND
+                    || e.error().code() == ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
                 return false;
             }
             throw e;

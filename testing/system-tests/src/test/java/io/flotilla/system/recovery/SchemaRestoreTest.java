@@ -5,6 +5,7 @@ import static io.flotilla.system.recovery.BackupTool.succeeds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.client.Admin;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
@@ -48,6 +49,7 @@ class SchemaRestoreTest extends RestoreFixture {
                 new NewTopic("orders", 1, 1).withConfigs(Map.of("confluent.value.schema.validation", "true")));
         register(source, "unrelated", record("Unrelated", ""));
         register(source, "money", record("Money", ""));
+        int key = register(source, "shop.Customer", record("Customer", "")).getId();
         first = register(source, "orders-value", record("Order", "")).getId();
         register(source, "orders-value", record("Order", "{'name':'unused','type':'int','default':0}"));
         Schema.Builder priced = record("Order", "{'name':'price','type':['null','Money'],'default':null}")
@@ -60,7 +62,8 @@ class SchemaRestoreTest extends RestoreFixture {
                 .putLong(guid.getMostSignificantBits())
                 .putLong(guid.getLeastSignificantBits());
         try (var producer = new Producer(source.config(Map.of("compression.type", "zstd")))) {
-            producer.send(new ProducerRecord("orders", null, framed(first))).join();
+            producer.send(new ProducerRecord("orders", framed(key), framed(first)))
+                    .join();
             List<RecordHeader> headers = List.of(new RecordHeader(SchemaKey.VALUE_HEADER, header.flip()));
             producer.send(new ProducerRecord("orders", 0, null, null, new byte[1], headers))
                     .join();
@@ -91,6 +94,20 @@ class SchemaRestoreTest extends RestoreFixture {
     }
 
     @Test
+    void subjectStaysUsableAfterARestoreThatSkipsOneOfItsSchemas() throws IOException {
+        String checkpoint = awaitCheckpoint("0-");
+        source.stop(1);
+        site.tool().loseDisk(1);
+        corrupt(objects("0-", "backup"), "unused");
+
+        succeeds(site.tool().onCheckpoint("restore", 1, checkpoint, "--skip-corrupt"));
+        source.start();
+
+        assertThat(versions(source, "orders-value")).containsExactly("1=" + first, "3=" + third);
+        assertThat(write(source, "orders", third)).isEqualTo(2);
+    }
+
+    @Test
     void topicBringsItsSchemasToAnotherClusterAndName() {
         String checkpoint = awaitCheckpoint("0-");
         InProcessCluster target = open(InProcessCluster.ofNodes(1)).start();
@@ -100,7 +117,7 @@ class SchemaRestoreTest extends RestoreFixture {
 
         assertThat(target.admin().schemas().list(""))
                 .extracting(Subject::getName)
-                .containsExactly("copy-value", "money");
+                .containsExactly("copy-value", "money", "shop.Customer");
         assertThat(versions(target, "copy-value")).containsExactly("1=" + first, "3=" + third);
         assertThat(schema(target, third)).isEqualTo(schema(source, third));
         assertThat(write(target, "copy", first)).isEqualTo(2);
@@ -109,6 +126,7 @@ class SchemaRestoreTest extends RestoreFixture {
         assertThat(succeeds(restore(target, checkpoint, "--as", "copy"))).doesNotContain("Imported");
     }
 
+    /** As in confluentinc/schema-registry#1975, where the records of a lost schema stayed unreadable. */
     @Test
     void removedSchemasReturnWithoutChangingTheLatestVersion() {
         String checkpoint = awaitCheckpoint("0-");
@@ -133,7 +151,7 @@ class SchemaRestoreTest extends RestoreFixture {
     void idThatHasAnotherSchemaStopsTheRestoreUnlessSchemasAreSkipped() {
         String checkpoint = awaitCheckpoint("0-");
         InProcessCluster target = open(InProcessCluster.ofNodes(1)).start();
-        target.admin()
+        open(new Admin(Map.of("bootstrap.servers", target.address(1))))
                 .schemas()
                 .register(RegisterSchemaRequest.newBuilder()
                         .setSubject("orders-value")
@@ -167,7 +185,9 @@ class SchemaRestoreTest extends RestoreFixture {
 
     private static SchemaVersion register(InProcessCluster cluster, String subject, Schema.Builder schema) {
         var request = RegisterSchemaRequest.newBuilder().setSubject(subject).setSchema(schema);
-        return cluster.admin().schemas().register(request.build()).getVersion();
+        try (var admin = new Admin(Map.of("bootstrap.servers", cluster.address(1)))) {
+            return admin.schemas().register(request.build()).getVersion();
+        }
     }
 
     private static Schema schema(InProcessCluster cluster, int id) {
