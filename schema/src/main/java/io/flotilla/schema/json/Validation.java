@@ -96,7 +96,8 @@ final class Validation extends ExecutionContext {
 
     private void run(MeteredValidator keyword, JsonNode value, JsonNode root, NodePath path) {
         budget.spend(1);
-        if (!getErrors().isEmpty()) {
+        // If minContains exceeds maxContains, the library would also reject what is no array.
+        if (!getErrors().isEmpty() || (!value.isArray() && keyword.name().endsWith("Contains"))) {
             return;
         }
         charge(keyword, value, path);

@@ -92,6 +92,21 @@ class JsonCompatibilityTest {
         assertThat(check(schema.formatted(1), schema.formatted(2))).isNotEmpty();
     }
 
+    /** Aiven-Open/karapace#1329, confluentinc/schema-registry#3779, Apicurio/apicurio-registry#6031 */
+    @ParameterizedTest
+    @CsvSource({"draft-07/schema#, $ref", "draft/2019-09/schema, $recursiveRef", "draft/2020-12/schema, $ref"})
+    void recursiveSchemasAreCompared(String draft, String ref) {
+        String tree = """
+                {"$schema":"https://json-schema.org/%s","$defs":{"children":{"items":{"%s":"#"}}},
+                 "properties":{"children":{"$ref":"#/$defs/children"},"size":{"type":"%s"}}}""";
+        String integers = tree.formatted(draft, ref, "integer");
+        assertThat(check(integers, integers)).isEmpty();
+        assertThat(check(tree.formatted(draft, ref, "number"), integers)).isEmpty();
+        assertThat(check(integers, tree.formatted(draft, ref, "number")))
+                .extracting(Incompatibility::path)
+                .containsExactly("$.size");
+    }
+
     @Test
     void overlappingBranchAddedToOneOfIsRejected() {
         assertThat(check("{\"oneOf\":[{\"type\":\"integer\"},{\"type\":\"number\"}]}", "{\"type\":\"integer\"}")

@@ -71,6 +71,7 @@ class JsonValidationTest {
             {"$schema":"urn:unknown","type":"null"} | null | 1 | null expected
             {"$schema":"https://json-schema.org/draft/2020-12/schema","$ref":"#/$defs/a","unevaluatedProperties":false,\
                 "$defs":{"a":{"properties":{"a":true}}}} | {"a":1} | {"a":1,"b":1} | 'b'
+            {"$schema":"https://json-schema.org/draft/2020-12/schema","contains":true,"maxContains":0} | 1 | [1] | $
             {"anyOf":[{"type":"null"},{"$ref":"#"}]} | null | 1 | deeper than the limit
             """)
     void valuesAreValidated(String schema, String valid, String invalid, String message) {
