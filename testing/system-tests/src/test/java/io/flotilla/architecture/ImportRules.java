@@ -49,6 +49,7 @@ final class ImportRules {
             .resideInAnyPackage(
                     "io.flotilla.proto..",
                     "io.flotilla.model..",
+                    "io.flotilla.schema..",
                     "io.flotilla.quorum..",
                     "io.flotilla.broker..",
                     "io.flotilla.client..",
@@ -72,6 +73,8 @@ final class ImportRules {
             .definedBy("io.flotilla.proto..")
             .layer("model")
             .definedBy("io.flotilla.model..")
+            .layer("schema")
+            .definedBy("io.flotilla.schema..")
             .layer("quorum")
             .definedBy("io.flotilla.quorum..")
             .layer("broker")
@@ -101,6 +104,8 @@ final class ImportRules {
             .mayNotAccessAnyLayer()
             .whereLayer("model")
             .mayOnlyAccessLayers("proto")
+            .whereLayer("schema")
+            .mayOnlyAccessLayers("model")
             .whereLayer("quorum")
             .mayOnlyAccessLayers("proto", "model")
             .whereLayer("broker")
@@ -108,17 +113,17 @@ final class ImportRules {
             .whereLayer("client")
             .mayOnlyAccessLayers("proto", "model")
             .whereLayer("gateway")
-            .mayOnlyAccessLayers("proto", "model", "broker", "client")
+            .mayOnlyAccessLayers("proto", "model", "schema", "broker", "client")
             .whereLayer("kafka")
             .mayOnlyAccessLayers("proto", "model", "broker")
             .whereLayer("mirror")
             .mayOnlyAccessLayers("proto", "model", "broker", "gateway", "kafka")
             .whereLayer("server")
-            .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "gateway", "kafka", "mirror")
+            .mayOnlyAccessLayers("proto", "model", "schema", "quorum", "broker", "client", "gateway", "kafka", "mirror")
             .whereLayer("testkit")
             .mayOnlyAccessLayers("model", "client", "server")
             .whereLayer("cli")
-            .mayOnlyAccessLayers("proto", "model", "quorum", "broker", "client", "mirror", "server")
+            .mayOnlyAccessLayers("proto", "model", "schema", "quorum", "broker", "client", "mirror", "server")
             .whereLayer("tests")
             .mayNotBeAccessedByAnyLayer()
             .because("brokers, controllers and clients interact only over the network");
