@@ -43,6 +43,16 @@ class FuzzTargetsTest {
         fuzz(MetadataFuzz::fuzzerTestOneInput, MetadataFuzz.seeds());
     }
 
+    @Test
+    void avroSchemasAndRecordsSurviveMutations() {
+        fuzz(AvroFuzz::fuzzerTestOneInput, AvroFuzz.seeds());
+    }
+
+    @Test
+    void jsonSchemasAndRecordsSurviveMutations() {
+        fuzz(JsonFuzz::fuzzerTestOneInput, JsonFuzz.seeds());
+    }
+
     private static void fuzz(Consumer<byte[]> target, List<byte[]> seeds) {
         seeds.forEach(seed -> run(target, seed));
         Mutation mutation = new Mutation(SEED, seeds);

@@ -10,8 +10,12 @@ import java.util.Map;
 /** Writes a target's seed corpus for Jazzer, which would not find a valid batch or log on its own. */
 final class SeedFiles {
     private static final Map<String, List<byte[]>> SEEDS = Map.of(
+            "avro",
+            AvroFuzz.seeds(),
             "batch",
             BatchFuzz.seeds(),
+            "json",
+            JsonFuzz.seeds(),
             "kafka",
             KafkaFuzz.seeds(),
             "log",
