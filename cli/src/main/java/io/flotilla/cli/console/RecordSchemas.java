@@ -8,6 +8,7 @@ import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.client.Admin;
 import io.flotilla.client.AdminConfig;
+import io.flotilla.client.ClientConfig;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.record.RecordHeader;
@@ -41,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordSchemas implements AutoCloseable {
     private static final int CACHED_BYTES_MAX = 64 << 20;
+
+    /** Longer than a failover of the registry. The records wait meanwhile. */
+    private static final String LOOKUP_TIMEOUT_MS = "15000";
 
     private final Admin admin;
     private final Cache<SchemaKey, Registered> schemas = CacheBuilder.newBuilder()
@@ -76,7 +80,9 @@ final class RecordSchemas implements AutoCloseable {
 
     /** @param properties of the tool's producer or consumer, whose security settings apply here too */
     RecordSchemas(ClusterOptions cluster, Map<String, String> properties) throws IOException, CommandFailure {
-        this.admin = new Admin(cluster.config(Maps.filterKeys(properties, AdminConfig.defaults()::containsKey)));
+        Map<String, String> config = cluster.config(Maps.filterKeys(properties, AdminConfig.defaults()::containsKey));
+        config.putIfAbsent(ClientConfig.DEFAULT_API_TIMEOUT_MS, LOOKUP_TIMEOUT_MS);
+        this.admin = new Admin(config);
     }
 
     Registered latest(String subject) {
