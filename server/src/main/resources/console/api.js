@@ -13,7 +13,7 @@ import { logIn, loginHeaders } from "./login.js";
 /** @typedef {{group: string, state: string, coordinator_id: number, members: Member[], offsets: Commit[], uncommitted: Omit<Commit, "offset">[]}} Group */
 /** @typedef {{topic: string, offsets: Record<string, number>}} Offsets */
 
-const TIMEOUT_MS = 35_000;
+export const TIMEOUT_MS = 35_000;
 
 /** An error response. */
 export class ApiError extends Error {
@@ -60,6 +60,22 @@ export async function send(target, init, timeoutMs) {
   return send(target, init, timeoutMs);
 }
 
+/** Parses a response, but leaves each key_json and value_json as text: parsing would round large integers. @param {string} json */
+export function parse(json) {
+  if (!json.includes('_json"')) return JSON.parse(json);
+  let [quoted, copied, start, depth] = ["", 0, 0, 0];
+  for (const { 0: token, index } of json.matchAll(/"(?:key|value)_json":|"[^"\\]*(?:\\.[^"\\]*)*"|[{}[\],]/g)) {
+    if (!start) {
+      if (token.endsWith(":")) start = index + token.length;
+    } else if (depth === 0 && (token === "," || token === "}")) {
+      quoted += json.slice(copied, start) + JSON.stringify(json.slice(start, index));
+      [copied, start] = [index, 0];
+    } else if (token === "{" || token === "[") depth++;
+    else if (token === "}" || token === "]") depth--;
+  }
+  return JSON.parse(quoted + json.slice(copied));
+}
+
 /**
  * @param {"GET" | "POST" | "PUT" | "DELETE"} method
  * @param {URL} target
@@ -72,7 +88,7 @@ export async function request(method, target, body, signal) {
   let response;
   try {
     response = await send(target, { method, body: JSON.stringify(body), signal }, TIMEOUT_MS);
-    json = await response.json();
+    json = parse(await response.text());
   } catch (cause) {
     const outcome = method === "GET" ? "" : " The request may have been applied.";
     throw new Error(`${location.host} is not responding.${outcome} If it is down, open another broker's console.`, { cause });

@@ -54,10 +54,17 @@ export function decode(base64, view, schema) {
   return { encoding: "hex", text: hex(data.subarray(0, HEX_BYTES_MAX)), truncated: data.length > HEX_BYTES_MAX, problem };
 }
 
+/** @param {string} json @param {string} encoding @returns {Decoded} */
+export const jsonDecoded = (json, encoding) => ({ encoding, text: indent(json), truncated: json.length > SHOWN_CHARS_MAX });
+
 /** The start of the bytes, for a table cell. @param {string | null} base64 @param {string} view @param {Schema} [schema] */
 export function preview(base64, view, schema) {
   if (!base64) return muted(base64 === null ? "null" : "empty");
-  const { encoding, text: whole, problem } = decode(base64, view, schema);
+  return showPreview(decode(base64, view, schema));
+}
+
+/** @param {Decoded} decoded */
+export function showPreview({ encoding, text: whole, problem }) {
   const start = whole.slice(0, SHOWN_CHARS_MAX);
   const separated = encoding === "protobuf" ? start.replace(/(?<!\{)\n(?! *\})/g, ",\n") : start;
   const line = encoding === "text" ? start : separated.replace(/\n */g, " ");
@@ -68,10 +75,14 @@ export function preview(base64, view, schema) {
 /** @param {string} title @param {string | null} base64 @param {string} view @param {Schema} [schema] */
 export function payload(title, base64, view, schema) {
   if (!base64) return div("payload", h("h3", {}, title), muted(base64 === null ? "null" : "empty"));
-  const { encoding, text: whole, truncated, problem } = decode(base64, view, schema);
+  return showPayload(title, decode(base64, view, schema), `, ${bytes(sizeOf(base64))}`);
+}
+
+/** @param {string} title @param {Decoded} decoded */
+export function showPayload(title, { encoding, text: whole, truncated, problem }, size = "") {
   return div(
     "payload",
-    h("h3", {}, title, muted(` · ${encoding}, ${bytes(sizeOf(base64))}`)),
+    h("h3", {}, title, muted(` · ${encoding}${size}`)),
     problem && div("warn", problem),
     h("pre", {}, whole.slice(0, SHOWN_CHARS_MAX)),
     (truncated || whole.length > SHOWN_CHARS_MAX) && muted("Only the start is shown."),
@@ -84,7 +95,7 @@ function hex(data) {
 }
 
 /** Indents the tokens as they are, because parsing would round large integers. Empty unless it is JSON. @param {string} json */
-function indent(json) {
+export function indent(json, charsMax = SHOWN_CHARS_MAX) {
   try {
     JSON.parse(json);
   } catch {
@@ -92,7 +103,7 @@ function indent(json) {
   }
   let depth = 0;
   const newline = () => `\n${"  ".repeat(Math.min(depth, INDENT_MAX))}`;
-  return json.slice(0, SHOWN_CHARS_MAX + 1).replace(/"(?:[^"\\]|\\.)*"?|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
+  return json.slice(0, charsMax + 1).replace(/"(?:[^"\\]|\\.)*"?|\{\}|\[\]|[{}[\],:]|\s+/g, (token) => {
     if (token === "{" || token === "[") return token + (depth++, newline());
     if (token === "}" || token === "]") return (depth--, newline()) + token;
     if (token === ",") return token + newline();

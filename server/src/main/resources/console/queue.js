@@ -1,10 +1,10 @@
 // The page of a queue.
 import { get } from "./api.js";
 import { Chart } from "./chart.js";
+import { cell } from "./decoded.js";
 import { Decoding } from "./decoding.js";
 import { Alert, button, card, div, fill, muted } from "./dom.js";
 import { duration, time } from "./format.js";
-import { preview } from "./payload.js";
 import { deleteLetter, deleteQueue, editQueue, purgeQueue, redriveQueue, retryLetter } from "./queue-dialogs.js";
 import { perSecond, RateMeter } from "./queue-rates.js";
 import { failureReason, publish, showRecord } from "./record.js";
@@ -95,7 +95,7 @@ function oldestLetters(page, queue, oldest, report) {
       ["Offset", (letter) => letter.offset, "number"],
       ["Failed at", (letter) => time(letter.timestamp_ms), "nowrap"],
       ["Reason", failureReason, "key"],
-      ["Value", (letter) => preview(letter.value, decoding.value.value, decoding.schema), "wide"],
+      ["Value", (letter) => cell(topic, letter, "value", decoding), "wide"],
       ["", (letter) => button("Open", () => showRecord(topic, letter, decoding), "link"), "number"],
       ["", (letter) => button("Retry", () => retryLetter(queue, letter, report), "link"), "number"],
       ["", (letter) => button("Delete", () => deleteLetter(queue, letter, report), "link"), "number"],
@@ -114,7 +114,7 @@ function oldestLetters(page, queue, oldest, report) {
     for (const { partition, offset } of ids) {
       /** @param {StoredRecord} letter */
       const matches = (letter) => letter.partition === partition && letter.offset === offset;
-      const query = { partition: String(partition), offset: String(offset), max_records: "1", encoding: "base64" };
+      const query = { partition: String(partition), offset: String(offset), max_records: "1", encoding: "base64", decode: "true" };
       loaded.push(letters.find(matches) ?? (await get(["topics", topic, "records"], query)).records.find(matches));
     }
     table.show((letters = loaded.filter(Boolean)));

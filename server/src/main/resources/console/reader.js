@@ -1,8 +1,9 @@
 // Reads, searches and tails a topic through the HTTP API.
-import { ApiError, get, send, url } from "./api.js";
+import { ApiError, get, parse, send, url } from "./api.js";
 
 /** @import {Offsets} from "./api.js" */
-/** @typedef {{partition: number, offset: number, timestamp_ms: number, key: string | null, value: string | null, headers: {key: string, value: string | null}[]}} StoredRecord */
+/** @typedef {{partition: number, offset: number, timestamp_ms: number, key: string | null, value: string | null, headers: {key: string, value: string | null}[]} & DecodedFields} StoredRecord */
+/** @typedef {{key_json?: string, value_json?: string, key_schema_id?: number, schema_id?: number, decode_error?: string}} DecodedFields The JSON replaces the bytes. */
 /** @typedef {{records: StoredRecord[], cursor: string, at_end: boolean, scanned?: number}} RecordPage */
 /** @typedef {Record<string, string>} Query */
 
@@ -89,7 +90,7 @@ export class TopicReader {
 
   /** @param {Query} range @param {number} size @param {AbortSignal} signal @returns {Promise<RecordPage>} */
   #page(range, size, signal) {
-    const query = { ...this.scope, ...range, encoding: "base64", max_records: String(size), ...(this.contains && { contains: this.contains }) };
+    const query = { ...this.scope, ...range, encoding: "base64", decode: "true", max_records: String(size), ...(this.contains && { contains: this.contains }) };
     return read(["topics", this.topic, "records"], query, signal);
   }
 }
@@ -105,12 +106,12 @@ export async function tail(topic, scope, signal, listener) {
   let cursor = "";
   while (!signal.aborted) {
     try {
-      const target = url(["topics", topic, "records"], { ...scope, encoding: "base64", position: "latest", ...(cursor && { cursor }) });
+      const target = url(["topics", topic, "records"], { ...scope, encoding: "base64", decode: "true", position: "latest", ...(cursor && { cursor }) });
       const response = await send(target, { headers: { Accept: "text/event-stream" }, signal });
       if (!response.ok || !response.body) throw new ApiError(await response.json(), response.status);
       listener.onConnected(true);
       for await (const { id, data } of events(response.body)) {
-        const event = JSON.parse(data);
+        const event = parse(data);
         if (event.error) throw new ApiError(event, ["LEADER_NOT_AVAILABLE", "NETWORK_EXCEPTION"].includes(event.error.reason) ? 503 : 400);
         cursor = id;
         listener.onRecords(event.records);

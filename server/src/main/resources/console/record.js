@@ -1,8 +1,9 @@
 // The dialogs that show and publish one record.
 import { request, url } from "./api.js";
-import { button, dialog, div, field, fill, h, muted } from "./dom.js";
+import { decodeError, section, stored } from "./decoded.js";
+import { Alert, button, dialog, div, field, fill, h, muted } from "./dom.js";
 import { plural, time } from "./format.js";
-import { payload, preview, text, toBytes } from "./payload.js";
+import { preview, text, toBytes } from "./payload.js";
 import { Table } from "./table.js";
 import { keyValueLines } from "./topics.js";
 
@@ -21,11 +22,15 @@ export function failureReason({ headers }) {
 
 /** @param {string} topic @param {StoredRecord} record @param {import("./decoding.js").Decoding} decoding */
 export function showRecord(topic, record, decoding) {
-  const { partition, offset, key, value } = record;
+  const { partition, offset } = record;
   /** @type {Table<StoredRecord["headers"][number]>} */
   const headers = new Table([["Header", (header) => header.key], ["Value", (header) => preview(header.value, "auto")]], "", 10);
   const name = `${topic}-${partition}-${offset}`;
-  const whole = () => ({
+  const alert = new Alert();
+  /** @param {(raw: StoredRecord) => void} save */
+  const withBytes = (save) => () => stored(topic, record).then(save, (error) => alert.show(error));
+  /** @param {StoredRecord} raw */
+  const whole = ({ key, value }) => ({
     topic,
     partition,
     offset,
@@ -37,14 +42,16 @@ export function showRecord(topic, record, decoding) {
   dialog(`Offset ${offset} of ${topic}-${partition}`, [
     muted(time(record.timestamp_ms)),
     failureReason(record),
-    payload("Key", key, decoding.key.value, decoding.schema),
-    payload("Value", value, decoding.value.value, decoding.schema),
+    decodeError(record),
+    section(topic, record, "key", decoding),
+    section(topic, record, "value", decoding),
     record.headers.length > 0 && headers.show(record.headers),
     div(
       "row",
-      button("Download record", () => download(`${name}.json`, JSON.stringify(whole()))),
-      value !== null && button("Download value", () => download(`${name}.bin`, toBytes(value))),
+      button("Download record", withBytes((raw) => download(`${name}.json`, JSON.stringify(whole(raw))))),
+      (record.value_json ?? record.value) !== null && button("Download value", withBytes((raw) => download(`${name}.bin`, toBytes(raw.value ?? "")))),
     ),
+    alert.element,
   ]);
 }
 

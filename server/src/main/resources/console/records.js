@@ -1,7 +1,8 @@
+import { cell, decodeError } from "./decoded.js";
 import { Decoding } from "./decoding.js";
 import { button, card, div, field, h, muted, select } from "./dom.js";
 import { count, plural, time } from "./format.js";
-import { preview, text } from "./payload.js";
+import { text } from "./payload.js";
 import { PAGE_RECORDS, tail, TopicReader } from "./reader.js";
 import { failureReason, showRecord } from "./record.js";
 import { Table } from "./table.js";
@@ -183,10 +184,12 @@ class RecordBrowser {
 
   /** Decodes a record once, although a tail renders it many times. Its copies share the headers. @param {StoredRecord} record */
   cells(record) {
-    const { key, value, schema, version } = this.decoding;
+    const { topic, decoding } = this;
+    const { version } = decoding;
     let cells = this.previews.get(record.headers);
     if (cells?.version !== version) {
-      cells = { version, key: preview(record.key, key.value, schema), value: div("", preview(record.value, value.value, schema), failureReason(record), headers(record)) };
+      const value = div("", cell(topic, record, "value", decoding), decodeError(record), failureReason(record), headers(record));
+      cells = { version, key: cell(topic, record, "key", decoding), value };
       this.previews.set(record.headers, cells);
     }
     return cells;
@@ -204,6 +207,6 @@ const headers = (record) => record.headers.length > 0 && muted(plural(record.hea
 /** The tail's filter. @param {StoredRecord} record @param {string} wanted in lower case */
 const matches = (record, wanted) =>
   !wanted ||
-  [text(record.key), text(record.value), ...record.headers.flatMap(({ key, value }) => [key, text(value)])].some((part) =>
+  [record.key_json ?? text(record.key), record.value_json ?? text(record.value), ...record.headers.flatMap(({ key, value }) => [key, text(value)])].some((part) =>
     part.toLowerCase().includes(wanted),
   );

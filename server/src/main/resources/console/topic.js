@@ -5,6 +5,7 @@ import { known } from "./format.js";
 import { showPartitions } from "./partitions.js";
 import { publish } from "./record.js";
 import { showRecords } from "./records.js";
+import { showSchemas } from "./schemas.js";
 import { Table } from "./table.js";
 
 /** @import {Page} from "./page.js" */
@@ -15,11 +16,12 @@ const CONSUMERS_POLL_MS = 10_000;
 /** @param {Page} page @param {string} name @param {string} tab */
 export function showTopic(page, name, tab) {
   page.start(name, button("Publish record", () => publish(name)), button("Delete topic", () => remove(name), "danger"));
-  const tabs = Object.entries({ "": "Partitions", records: "Records", consumers: "Consumers", configs: "Configs" }).map(([id, title]) =>
+  const tabs = Object.entries({ "": "Partitions", records: "Records", schemas: "Schemas", consumers: "Consumers", configs: "Configs" }).map(([id, title]) =>
     h("a", { href: href("topics", name, id), ariaCurrent: id === tab ? "page" : null }, title),
   );
   page.add(h("nav", { className: "tabs", ariaLabel: "Topic" }, ...tabs));
   if (tab === "records") showRecords(page, name);
+  else if (tab === "schemas") showSchemas(page, name);
   else if (tab === "consumers") showConsumers(page, name);
   else if (tab === "configs") showConfigs(page, name);
   else showPartitions(page, name);

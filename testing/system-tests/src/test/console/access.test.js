@@ -148,6 +148,17 @@ test("a user without rights gets an empty list or the missing right on each page
   }
 });
 
+test("a user sees the bytes of a record whose schema the ACLs hide", async () => {
+  const { id } = await asAdmin("../subjects/hidden-value/versions", { schema: '"string"' });
+  await asAdmin("topics/visible/records", { records: [{ key: "secret", value_json: "hi", schema_id: id }] });
+  await logIn(token("alice"), "topics/visible/records");
+  await row(/secret.*04 68 69Not decoded/).waitFor();
+  await row("first").waitFor();
+  await open("topics/hidden/schemas");
+  await page.getByRole("alert").getByText("hidden").first().waitFor();
+  assert.equal(await page.locator("pre").count(), 0);
+});
+
 test("a user who may only look is refused each action", async () => {
   await logIn(token("viewer"));
   await open("topics/visible/configs");

@@ -171,7 +171,7 @@ test("keys and values are detected separately, and protobuf is shown by name wit
   await seeKeys(["order", "framed", "protobuf1: 42", "binary"]);
   const values = await column("Value");
   assert.ok(values[0].startsWith(`protobuf1: ${JSON.stringify(MARKUP)}, 2: -9007199254740993, 3: 1, 4 { 1: "chair", 2: 3 }`), values[0]);
-  assert.deepEqual(values.slice(1), [values[0], "plain text", "hexff fe 00"]);
+  assert.deepEqual(values.slice(1), [`${values[0]}Not decoded with schema 7: value: Schema 7 not found`, "plain text", "hexff fe 00"]);
   await shoot("detected");
 
   await click("Protobuf schema");
