@@ -22,6 +22,11 @@ public record JsonContext(SchemaSource schemas, Executor workers, MemoryPool enc
                 new MemoryPool(budget.limitBytes() / 16, budget::addPooled));
     }
 
+    /** How much the parsed schemas of one request may take: as much as their cache. */
+    public long schemasHeapBytesMax() {
+        return 4 * encoding.capacityBytes();
+    }
+
     /**
      * Runs a conversion on a worker once the pool has granted its memory. If it succeeds, it must release the lease.
      */

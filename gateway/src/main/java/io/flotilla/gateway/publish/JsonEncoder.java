@@ -55,6 +55,8 @@ final class JsonEncoder {
     /** By id or subject. */
     private final Map<String, CompletableFuture<ResolvedSchema>> schemas = new LinkedHashMap<>();
 
+    private CompletableFuture<?> lastLookUp = CompletableFuture.completedFuture(true);
+    private long schemasHeapBytes;
     private long encodedBytes;
 
     /** The fields of a record that describe its key or its value. */
@@ -131,17 +133,36 @@ final class JsonEncoder {
                     if (defect != null) {
                         throw error(request, i, ErrorCode.INVALID_REQUEST, defect);
                     } else if (part.text != null) {
-                        schemas.computeIfAbsent(
-                                part.schema(request),
-                                subject -> part.schemaId == 0
-                                        ? json.schemas().latest(subject, caller)
-                                        : json.schemas().resolve(SchemaKey.of(part.schemaId), caller));
+                        schemas.computeIfAbsent(part.schema(request), subject -> lookUpNext(subject, part.schemaId));
                     }
                 }
             }
         }
-        return CompletableFuture.allOf(schemas.values().toArray(CompletableFuture<?>[]::new))
-                .handle((none, failure) -> true);
+        return lastLookUp.handle((last, failure) -> true);
+    }
+
+    /** One look-up follows the other, so that none starts once the schemas fill their share of the heap. */
+    private CompletableFuture<ResolvedSchema> lookUpNext(String subject, int id) {
+        boolean required = schemas.size() < 2; // the key and the value of one record cannot be split
+        CompletableFuture<ResolvedSchema> next = lastLookUp
+                .thenCompose(previous -> {
+                    if (!required && schemasHeapBytes > json.schemasHeapBytesMax()) {
+                        throw FlotillaError.notApplied(
+                                        ErrorCode.INVALID_REQUEST,
+                                        "the request's schemas need more than " + json.schemasHeapBytesMax()
+                                                + " bytes of memory, 1/4 of network.memory.max.bytes; split it")
+                                .exception();
+                    }
+                    return id == 0
+                            ? json.schemas().latest(subject, caller)
+                            : json.schemas().resolve(SchemaKey.of(id), caller);
+                })
+                .thenApply(schema -> {
+                    schemasHeapBytes += schema.heapBytes();
+                    return schema;
+                });
+        lastLookUp = next;
+        return next;
     }
 
     private @Nullable String defect(RawPublishRequest request, Part part) {

@@ -83,7 +83,7 @@ public record ResolvedSchema(
     }
 
     /** With its references, which stay in memory while it does. */
-    long heapBytes() {
+    public long heapBytes() {
         return parsed.heapBytes()
                 + used.values().stream()
                         .mapToLong(reference -> reference.parsed.heapBytes())

@@ -71,6 +71,22 @@ class JsonPublishTest {
     }
 
     @Test
+    void noMoreSchemasAreLoadedOnceTheyFillTheirShareOfTheHeap() {
+        String large = "{\"type\":\"string\",\"doc\":\"" + "x".repeat(10_000) + "\"}";
+        var request = PublishRequest.newBuilder().setTopic(PublishFixture.TOPIC);
+        for (int id = 2; id < 32; id++) {
+            registry.register("large" + id, id, large);
+            request.addRecordsBuilder().setSchemaId(id).setValueJson("\"s\"");
+        }
+
+        var response = session.publish(RawPublishRequest.of(request.build()));
+        run();
+
+        assertRejected(response, ErrorCode.INVALID_REQUEST);
+        assertThat(registry.requests).hasSizeBetween(2, 20);
+    }
+
+    @Test
     void jsonNeedsItsFeatureLevel() {
         gateway.setFeatureLevel(FeatureRange.SCHEMAS - 1);
 
