@@ -18,6 +18,7 @@ import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.CreateQueueRequest;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.QueuesServiceGrpc;
+import io.flotilla.proto.v1.SchemaServiceGrpc;
 import io.flotilla.proto.v1.ShareGroupsServiceGrpc;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.server.config.HttpApiConfig;
@@ -119,6 +120,14 @@ class AuthorizationRulesTest {
             key.READ key.WRITE: KvService/Txn, KvService/TxnBatch
             authenticated: KvService/KeepAlive, KvService/RevokeLease
             id.WRITE key.WRITE: TransactionService/InitTransactions locked
+            topic.WRITE: SchemaService/RegisterSchema
+            topic.ALTER_CONFIGS: SchemaService/RegisterSchema forced, SchemaService/DeleteSchemas
+            topic.ALTER_CONFIGS: SchemaService/ConfigureSubject
+            cluster.ALTER_CONFIGS: SchemaService/ConfigureSubject defaults
+            topic.DESCRIBE: SchemaService/GetSchema, SchemaService/GetSchemaVersion, SchemaService/LookUpSchema
+            topic.DESCRIBE: SchemaService/DescribeSubject, SchemaService/CheckCompatibility
+            topic.DESCRIBE shows=subject-value: SchemaService/ListSubjects
+            authenticated: SchemaService/DescribeSubject defaults
             id.DESCRIBE: TransactionService/DescribeTransaction
             id.DESCRIBE shows=subject: TransactionService/ListTransactions
             cluster.DESCRIBE: MetadataService/DescribeQuorum, AdminService/ListPartitionReassignments
@@ -228,6 +237,21 @@ class AuthorizationRulesTest {
             topic.READ: GET /v1/topics/{topic}/records, GET /v1/topics/{topic}/offsets
             group.DESCRIBE: GET /v1/groups/{group}
             id.WRITE topic.WRITE: POST /v1/transactions
+            authenticated: GET /schemas/types, GET /contexts, GET /config, GET /mode
+            cluster.ALTER_CONFIGS: PUT /config, DELETE /config, PUT /mode
+            topic.DESCRIBE shows=subject-value: GET /subjects, GET /schemas
+            topic.DESCRIBE: POST /subjects/{subject}, GET /subjects/{subject}/versions
+            topic.DESCRIBE: GET /subjects/{subject}/versions/{version}, GET /config/{subject}, GET /mode/{subject}
+            topic.DESCRIBE: GET /subjects/{subject}/versions/{version}/schema
+            topic.DESCRIBE: GET /subjects/{subject}/versions/{version}/referencedby
+            topic.DESCRIBE: GET /schemas/ids/{id}, GET /schemas/ids/{id}/schema, GET /schemas/guids/{guid}
+            topic.DESCRIBE: GET /schemas/ids/{id}/subjects, GET /schemas/ids/{id}/versions
+            topic.DESCRIBE: POST /compatibility/subjects/{subject}/versions
+            topic.DESCRIBE: POST /compatibility/subjects/{subject}/versions/{version}
+            topic.WRITE: POST /subjects/{subject}/versions
+            topic.ALTER_CONFIGS: DELETE /subjects/{subject}, DELETE /subjects/{subject}/versions/{version}
+            topic.ALTER_CONFIGS: PUT /config/{subject}, DELETE /config/{subject}
+            topic.ALTER_CONFIGS: PUT /mode/{subject}, DELETE /mode/{subject}
             key.READ: GET /v1/kv/entry, GET /v1/kv/entries
             key.WRITE: PUT /v1/kv/entry, DELETE /v1/kv/entry
             cluster.DESCRIBE: GET /metrics, GET /v1/cluster/log-dirs, GET /v1/cluster/traffic
@@ -312,6 +336,9 @@ class AuthorizationRulesTest {
             // Transact waits until the coordinator has loaded.
             var transact = StreamServiceGrpc.getTransactMethod();
             GrpcSamples.first(channel, transact, new GrpcSamples(NAME, NAME, CLUSTER.raft()).request(transact, ""));
+            var register = SchemaServiceGrpc.getRegisterSchemaMethod();
+            GrpcSamples.first(
+                    channel, register, new GrpcSamples(NAME, NAME, CLUSTER.raft()).request(register, " forced"));
         } finally {
             channel.shutdownNow();
         }
@@ -454,7 +481,8 @@ class AuthorizationRulesTest {
                 "GET /health/caught-up",
                 "GET /health/safe-to-stop"));
         var api = new HttpApi(new HttpApiConfig(true, Set.of(), 2), true, Runnable::run, new SystemClock());
-        Stream.concat(api.routes().stream(), api.consoleRoutes().stream())
+        Stream.of(api.routes(), api.registryRoutes(), api.consoleRoutes())
+                .flatMap(List::stream)
                 .forEach(route -> routes.add(route.method() + " " + route.path()));
         Map<String, Call> calls = new TreeMap<>();
         routes.forEach(route -> calls.put(route, (client, group, variant) -> http(client, route, group)));
@@ -466,11 +494,46 @@ class AuthorizationRulesTest {
         String path = request[1]
                 .replace("{topic}", NAME)
                 .replace("{queue}", "chores")
+                .replace("/ids/{id}", "/ids/1")
+                .replace("{guid}", GrpcSamples.SCHEMA_GUID)
+                .replace("{subject}", NAME + "-value")
+                .replace("{version}", "1")
                 .replace("{id}", NAME)
                 .replace("{group}", group)
                 .replace("{file}", "main.js")
                 .replaceFirst("/entry$", "/entry?key=" + NAME);
-        String json = switch (route) {
+        if (!path.matches("/|/(v1|health|console|metrics).*")) {
+            path += "?defaultToGlobal=true&permanent=true"; // a version that is not soft-deleted then stays
+        }
+        String json = body(route);
+        Scrape.Response response = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
+        boolean admitted = response.status() == 200
+                || Stream.of(
+                                "not safe to stop",
+                                "TOPIC_ALREADY_EXISTS",
+                                "INVALID_PARTITIONS",
+                                "GROUP_ID_NOT_FOUND",
+                                "COORDINATOR_LOAD_IN_PROGRESS",
+                                "there is no queue",
+                                "the offset is missing",
+                                "the receipt is malformed",
+                                "INVALID_RECORD_STATE",
+                                "was not deleted first",
+                                "\"error_code\":404",
+                                "key 'subject' does not exist")
+                        .anyMatch(response.body()::contains);
+        Verdict verdict = admitted ? Verdict.ADMITTED : Verdict.NO_RESPONSE;
+        if (response.status() == 401) {
+            verdict = Verdict.UNAUTHENTICATED;
+        } else if (response.status() == 403
+                && Stream.of("_AUTHORIZATION_FAILED", "\"error_code\":403").anyMatch(response.body()::contains)) {
+            verdict = Verdict.DENIED;
+        }
+        return new Reply(verdict, response.toString());
+    }
+
+    private static String body(String route) throws IOException {
+        return switch (route) {
             case "POST /v1/topics" -> "{'name':'subject'}";
             case "POST /v1/topics/{topic}/records" -> "{'records':[{'value':'v'}]}";
             case "POST /v1/transactions" ->
@@ -486,29 +549,10 @@ class AuthorizationRulesTest {
             case "POST /v1/groups/{group}/acknowledge" -> "{'acknowledgements':[{}]}";
             case "POST /v1/receive" -> "{'queues':['listed']}";
             case "POST /v1/acknowledge" -> "{'acknowledgements':[{'receipt':'" + receipt("listed") + "'}]}";
-            default -> request[0].equals("POST") ? "{}" : "";
+            case "PUT /config", "PUT /config/{subject}" -> "{'compatibility':'BACKWARD'}";
+            case "PUT /mode", "PUT /mode/{subject}" -> "{'mode':'READWRITE'}";
+            default -> !route.startsWith("POST") ? "" : route.contains("{subject}") ? "{'schema':'\\'int\\''}" : "{}";
         };
-        Scrape.Response response = client.https(request[0], CLUSTER.http(), path, json.replace('\'', '"'));
-        boolean admitted = response.status() == 200
-                || Stream.of(
-                                "not safe to stop",
-                                "TOPIC_ALREADY_EXISTS",
-                                "INVALID_PARTITIONS",
-                                "GROUP_ID_NOT_FOUND",
-                                "COORDINATOR_LOAD_IN_PROGRESS",
-                                "there is no queue",
-                                "the offset is missing",
-                                "the receipt is malformed",
-                                "INVALID_RECORD_STATE",
-                                "key 'subject' does not exist")
-                        .anyMatch(response.body()::contains);
-        Verdict verdict = admitted ? Verdict.ADMITTED : Verdict.NO_RESPONSE;
-        if (response.status() == 401) {
-            verdict = Verdict.UNAUTHENTICATED;
-        } else if (response.status() == 403 && response.body().contains("_AUTHORIZATION_FAILED")) {
-            verdict = Verdict.DENIED;
-        }
-        return new Reply(verdict, response.toString());
     }
 
     private void check(Map<String, Rule> rules, Map<String, Call> served) throws Exception {

@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Lists a node's gRPC methods, and calls any of them with a request that names one topic and one group. */
 final class GrpcSamples {
+    static final String SCHEMA_GUID = "00000000-0000-0000-0000-000000000001";
+
+    private static final String SCHEMA = "subject: '$topic-value' schema { text: '\"int\"' }";
+
     /** Requests in protobuf text format, for methods whose generated request would be invalid or harmful. */
     private static final Map<String, String> OVERRIDES = Map.ofEntries(
             entry("ServerReflectionInfo", "list_services: '*'"),
@@ -101,6 +105,18 @@ final class GrpcSamples {
             entry(
                     "InitTransactions locked",
                     "transactional_id: '$topic' timeout_ms: 60000 lock { name: '$topic' token: 1 }"),
+            entry("RegisterSchema", SCHEMA),
+            entry("RegisterSchema forced", SCHEMA + " imported { id: 1 guid: '" + SCHEMA_GUID + "' force: true }"),
+            entry("LookUpSchema", SCHEMA),
+            entry("CheckCompatibility", SCHEMA),
+            entry("GetSchema", "id: 1"),
+            entry("GetSchemaVersion", "subject: '$topic-value'"),
+            entry("ListSubjects", ""),
+            entry("DescribeSubject", "subject: '$topic-value'"),
+            entry("DescribeSubject defaults", ""),
+            entry("DeleteSchemas", "subject: '$topic-key'"),
+            entry("ConfigureSubject", "subject: '$topic-value'"),
+            entry("ConfigureSubject defaults", ""),
             entry("AddController", "node_id: 1 endpoint: '$raft'"),
             entry("RemoveController", "node_id: 9"),
             entry(
