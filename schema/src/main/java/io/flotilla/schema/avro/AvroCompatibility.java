@@ -102,8 +102,11 @@ final class AvroCompatibility {
         };
     }
 
-    private static boolean resolves(Schema reader, Schema writer) {
+    private boolean resolves(Schema reader, Schema writer) {
         if (reader.getType() == writer.getType()) {
+            steps += reader.getName().equals(writer.getName())
+                    ? 0
+                    : reader.getAliases().size();
             return SchemaCompatibility.schemaNameEquals(reader, writer);
         }
         return PROMOTIONS.getOrDefault(List.of(reader.getType(), writer.getType()), false);

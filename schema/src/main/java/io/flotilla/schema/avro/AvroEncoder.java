@@ -49,6 +49,11 @@ final class AvroEncoder {
             return;
         }
         spend(value.isTextual() ? 1 + value.textValue().length() / CHARS_PER_STEP : 1);
+        if (value.isBigDecimal() || value.isBigInteger()) {
+            long digits = value.decimalValue().precision()
+                    + Math.abs((long) value.decimalValue().scale());
+            spend(digits * digits / 256);
+        }
         expect(hasShape(type, value), type, value);
         if (value.isContainerNode() && depth >= SchemaLimits.DEPTH_MAX) {
             throw new Mismatch("values are nested deeper than the limit of " + SchemaLimits.DEPTH_MAX);

@@ -18,7 +18,7 @@ final class Patterns {
     private static final int SIZE_MAX = 10_000;
 
     private static final int TOTAL_SIZE_MAX = 50_000;
-    private static final int BYTES_PER_UNIT = 250;
+    private static final int BYTES_PER_UNIT = 400;
 
     /** The size of a class such as {@code \p{L}}, which is a table of ranges. */
     private static final int UNICODE_CLASS_SIZE = 40;

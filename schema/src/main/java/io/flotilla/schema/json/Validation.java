@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One run of networknt's validator on a normalized schema, within a {@link Budget}. The library sees no URI, so it has
  * nothing to fetch. {@code enum}, {@code uniqueItems} and {@code multipleOf} are ours, because the library's round
- * large integers, or take quadratic time when hash codes collide.
+ * large integers, or take quadratic time when hash codes collide. Its {@code pattern} logs failures.
  */
 final class Validation extends ExecutionContext {
-    private static final Set<String> OWN_KEYWORDS = Set.of("$ref", "enum", "uniqueItems", "multipleOf");
+    private static final Set<String> OWN_KEYWORDS = Set.of("$ref", "enum", "uniqueItems", "multipleOf", "pattern");
     private static final Dialect DIALECT = Dialect.builder("urn:flotilla:normalized")
             .specificationVersion(SpecificationVersion.DRAFT_2020_12)
             .keywords(Dialects.getDraft202012().getKeywords().values().stream()
@@ -44,6 +44,7 @@ final class Validation extends ExecutionContext {
     private static final ExecutionConfig CONFIG =
             ExecutionConfig.builder().locale(Locale.ROOT).build();
     private static final int STEPS_PER_ERROR = 5;
+    private static final int TREE_BYTES_PER_STEP = 32;
 
     /** For {@code unevaluatedProperties}, the library keeps what each keyword has seen. */
     private static final int STEPS_PER_ANNOTATION = 20;
@@ -129,10 +130,6 @@ final class Validation extends ExecutionContext {
     private void charge(MeteredValidator keyword, JsonNode value, NodePath path) {
         JsonNode argument = keyword.argument();
         switch (keyword.name()) {
-            case "pattern" ->
-                budget.spendOn(
-                        value.isTextual() ? value.textValue() : "",
-                        patterns.get(argument.textValue()).size());
             case "minLength", "maxLength" -> budget.spendOn(value.isTextual() ? value.textValue() : "", 1);
             case "patternProperties", "additionalProperties" ->
                 value.forEachEntry((name, ignored) -> {
@@ -147,9 +144,7 @@ final class Validation extends ExecutionContext {
             default -> {}
         }
         if (value.isNumber() && !value.isInt() && !value.isLong()) {
-            budget.spend(value.decimalValue().precision()
-                            + Math.abs(value.decimalValue().scale())
-                    >> 2);
+            budget.spend(digits(value) * digits(value) / 256);
         } else if (keyword.name().startsWith("dependent")) {
             budget.spend(value.size());
         }
@@ -165,9 +160,12 @@ final class Validation extends ExecutionContext {
         if (keyword.equals("enum") && !argument.has(canonical(value))) {
             var values = argument.propertyStream().limit(5).map(entry -> JsonReader.abbreviate(entry.getKey()));
             return JsonReader.describe(value) + " is not an allowed value, such as " + values.toList();
+        } else if (keyword.equals("pattern") && value.isTextual()) {
+            Patterns.Regex regex = patterns.get(argument.textValue());
+            budget.spendOn(value.textValue(), regex.size());
+            return regex.find(value.textValue()) ? null : "does not match the pattern " + JsonReader.describe(argument);
         } else if (keyword.equals("multipleOf") && value.isNumber()) {
-            budget.spend(argument.decimalValue().precision()
-                    + Math.abs(argument.decimalValue().scale()));
+            budget.spend(4 * digits(argument));
             return value.decimalValue().remainder(argument.decimalValue()).signum() == 0
                     ? null
                     : "must be a multiple of " + argument;
@@ -178,10 +176,14 @@ final class Validation extends ExecutionContext {
         return null;
     }
 
+    private static long digits(JsonNode number) {
+        return number.decimalValue().precision()
+                + Math.abs((long) number.decimalValue().scale());
+    }
+
     private String canonical(JsonNode value) {
-        String text = CanonicalJson.text(value);
-        budget.spendOn(text, value.isTextual() ? 1 : 4);
-        return text;
+        budget.spend(JsonReader.heapBytes(value) / TREE_BYTES_PER_STEP);
+        return CanonicalJson.text(value);
     }
 
     private record MeteredKeyword(Keyword library) implements Keyword {

@@ -45,12 +45,24 @@ public final class CanonicalJson {
         } else if (value.isTextual()) {
             quote(value.textValue(), out);
         } else if (value.isNumber()) {
-            BigDecimal number = value.decimalValue().stripTrailingZeros();
-            boolean integer = number.scale() <= 0 && number.scale() >= -18;
-            out.append(integer ? number.toBigInteger().toString() : number.unscaledValue() + "e" + -number.scale());
+            out.append(number(value.decimalValue()));
         } else {
             out.append(value.isNull() ? "null" : String.valueOf(value.booleanValue()));
         }
+    }
+
+    /** {@link BigDecimal#stripTrailingZeros} would take quadratic time. */
+    private static String number(BigDecimal number) {
+        if (number.signum() == 0) {
+            return "0";
+        }
+        String digits = number.unscaledValue().toString();
+        int end = digits.length();
+        while (digits.charAt(end - 1) == '0') {
+            end--;
+        }
+        int exponent = digits.length() - end - number.scale();
+        return digits.substring(0, end) + (exponent >= 0 && exponent <= 18 ? "0".repeat(exponent) : "e" + exponent);
     }
 
     private static void quote(String text, StringBuilder out) {
