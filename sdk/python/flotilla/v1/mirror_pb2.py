@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 from flotilla.v1 import error_pb2 as flotilla_dot_v1_dot_error__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18\x66lotilla/v1/mirror.proto\x12\x0b\x66lotilla.v1\x1a\x17\x66lotilla/v1/error.proto\"\xd0\x02\n\x0eMirrorSettings\x12%\n\x18source_bootstrap_servers\x18\x01 \x01(\tH\x00\x88\x01\x01\x12\x13\n\x06topics\x18\x02 \x01(\tH\x01\x88\x01\x01\x12\x1b\n\x0e\x65xclude_topics\x18\x03 \x01(\tH\x02\x88\x01\x01\x12\x13\n\x06groups\x18\x04 \x01(\tH\x03\x88\x01\x01\x12\x16\n\tcopy_acls\x18\x05 \x01(\x08H\x04\x88\x01\x01\x12&\n\x19throttle_bytes_per_second\x18\x06 \x01(\x03H\x05\x88\x01\x01\x12\x13\n\x06paused\x18\x07 \x01(\x08H\x06\x88\x01\x01\x42\x1b\n\x19_source_bootstrap_serversB\t\n\x07_topicsB\x11\n\x0f_exclude_topicsB\t\n\x07_groupsB\x0c\n\n_copy_aclsB\x1c\n\x1a_throttle_bytes_per_secondB\t\n\x07_paused\"h\n\rMirrorFinding\x12\x10\n\x08resource\x18\x01 \x01(\t\x12\x0f\n\x07problem\x18\x02 \x01(\t\x12\x0e\n\x06remedy\x18\x03 \x01(\t\x12\x10\n\x08\x62locking\x18\x04 \x01(\x08\x12\x12\n\ndifference\x18\x05 \x01(\t\"C\n\x12\x43heckMirrorRequest\x12-\n\x08settings\x18\x01 \x01(\x0b\x32\x1b.flotilla.v1.MirrorSettings\"\xac\x01\n\x13\x43heckMirrorResponse\x12\x19\n\x11source_cluster_id\x18\x01 \x01(\t\x12\x0e\n\x06topics\x18\x02 \x01(\x05\x12\x12\n\npartitions\x18\x03 \x01(\x05\x12\x0e\n\x06groups\x18\x04 \x01(\x05\x12,\n\x08\x66indings\x18\x05 \x03(\x0b\x32\x1a.flotilla.v1.MirrorFinding\x12\x18\n\x10omitted_findings\x18\x06 \x01(\x05\"R\n\x13\x43reateMirrorRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12-\n\x08settings\x18\x02 \x01(\x0b\x32\x1b.flotilla.v1.MirrorSettings\"W\n\x14\x43reateMirrorResponse\x12\x0f\n\x07\x63reated\x18\x01 \x01(\x08\x12.\n\x06mirror\x18\x02 \x01(\x0b\x32\x1e.flotilla.v1.MirrorDescription\"6\n\x16\x44\x65scribeMirrorsRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06topics\x18\x02 \x03(\t\"J\n\x17\x44\x65scribeMirrorsResponse\x12/\n\x07mirrors\x18\x01 \x03(\x0b\x32\x1e.flotilla.v1.MirrorDescription\"\xec\x01\n\x11MirrorDescription\x12\x0c\n\x04name\x18\x01 \x01(\t\x12-\n\x08settings\x18\x02 \x01(\x0b\x32\x1b.flotilla.v1.MirrorSettings\x12\x19\n\x11source_cluster_id\x18\x03 \x01(\t\x12\'\n\x05state\x18\x04 \x01(\x0e\x32\x18.flotilla.v1.MirrorState\x12(\n\x06topics\x18\x05 \x03(\x0b\x32\x18.flotilla.v1.MirrorTopic\x12,\n\x08\x66indings\x18\x06 \x03(\x0b\x32\x1a.flotilla.v1.MirrorFinding\"\x9c\x01\n\x0bMirrorTopic\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\'\n\x05state\x18\x02 \x01(\x0e\x32\x18.flotilla.v1.MirrorState\x12\x17\n\x0fpartition_count\x18\x03 \x01(\x05\x12\x0b\n\x03lag\x18\x04 \x01(\x03\x12\x30\n\npartitions\x18\x05 \x03(\x0b\x32\x1c.flotilla.v1.MirrorPartition\"\xa8\x01\n\x0fMirrorPartition\x12\x11\n\tpartition\x18\x01 \x01(\x05\x12\'\n\x05state\x18\x02 \x01(\x0e\x32\x18.flotilla.v1.MirrorState\x12\x12\n\nend_offset\x18\x03 \x01(\x03\x12\x19\n\x11source_end_offset\x18\x04 \x01(\x03\x12\r\n\x05\x65rror\x18\x05 \x01(\t\x12\x1b\n\x13may_lack_tombstones\x18\x06 \x01(\x08\"Q\n\x12\x41lterMirrorRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12-\n\x08settings\x18\x02 \x01(\x0b\x32\x1b.flotilla.v1.MirrorSettings\"C\n\x13\x41lterMirrorResponse\x12,\n\x08\x66indings\x18\x01 \x03(\x0b\x32\x1a.flotilla.v1.MirrorFinding\"m\n\x14PromoteMirrorRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06topics\x18\x02 \x01(\t\x12\r\n\x05\x66orce\x18\x03 \x01(\x08\x12\x0e\n\x06\x61\x63\x63\x65pt\x18\x04 \x03(\t\x12\x18\n\x10list_differences\x18\x05 \x01(\x08\"\xac\x01\n\x15PromoteMirrorResponse\x12(\n\x06topics\x18\x01 \x03(\x0b\x32\x18.flotilla.v1.MirrorTopic\x12,\n\x08\x66indings\x18\x02 \x03(\x0b\x32\x1a.flotilla.v1.MirrorFinding\x12\x18\n\x10omitted_findings\x18\x03 \x01(\x05\x12!\n\x05\x65rror\x18\x04 \x01(\x0b\x32\x12.flotilla.v1.Error\"2\n\x13\x44\x65leteMirrorRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05\x66orce\x18\x02 \x01(\x08\"^\n\x14\x44\x65leteMirrorResponse\x12,\n\x08\x66indings\x18\x01 \x03(\x0b\x32\x1a.flotilla.v1.MirrorFinding\x12\x18\n\x10omitted_findings\x18\x02 \x01(\x05*\xae\x01\n\x0bMirrorState\x12\x1c\n\x18MIRROR_STATE_UNSPECIFIED\x10\x00\x12\x18\n\x14MIRROR_STATE_COPYING\x10\x01\x12\x17\n\x13MIRROR_STATE_PAUSED\x10\x02\x12\x19\n\x15MIRROR_STATE_RETRYING\x10\x03\x12\x18\n\x14MIRROR_STATE_STOPPED\x10\x04\x12\x19\n\x15MIRROR_STATE_PROMOTED\x10\x05\x32\x93\x04\n\rMirrorService\x12P\n\x0b\x43heckMirror\x12\x1f.flotilla.v1.CheckMirrorRequest\x1a .flotilla.v1.CheckMirrorResponse\x12S\n\x0c\x43reateMirror\x12 .flotilla.v1.CreateMirrorRequest\x1a!.flotilla.v1.CreateMirrorResponse\x12\\\n\x0f\x44\x65scribeMirrors\x12#.flotilla.v1.DescribeMirrorsRequest\x1a$.flotilla.v1.DescribeMirrorsResponse\x12P\n\x0b\x41lterMirror\x12\x1f.flotilla.v1.AlterMirrorRequest\x1a .flotilla.v1.AlterMirrorResponse\x12V\n\rPromoteMirror\x12!.flotilla.v1.PromoteMirrorRequest\x1a\".flotilla.v1.PromoteMirrorResponse\x12S\n\x0c\x44\x65leteMirror\x12 .flotilla.v1.DeleteMirrorRequest\x1a!.flotilla.v1.DeleteMirrorResponseB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x18\x66lotilla/v1/mirror.proto\x12\x0b\x66lotilla.v1\x1a\x17\x66lotilla/v1/error.proto\"\x82\x03\n\x0eMirrorSettings\x12%\n\x18source_bootstrap_servers\x18\x01 \x01(\tH\x00\x88\x01\x01\x12\x13\n\x06topics\x18\x02 \x01(\tH\x01\x88\x01\x01\x12\x1b\n\x0e\x65xclude_topics\x18\x03 \x01(\tH\x02\x88\x01\x01\x12\x13\n\x06groups\x18\x04 \x01(\tH\x03\x88\x01\x01\x12\x16\n\tcopy_acls\x18\x05 \x01(\x08H\x04\x88\x01\x01\x12&\n\x19throttle_bytes_per_second\x18\x06 \x01(\x03H\x05\x88\x01\x01\x12\x13\n\x06paused\x18\x07 \x01(\x08H\x06\x88\x01\x01\x12\x1c\n\x0fsource_registry\x18\x08 \x01(\tH\x07\x88\x01\x01\x42\x1b\n\x19_source_bootstrap_serversB\t\n\x07_topicsB\x11\n\x0f_exclude_topicsB\t\n\x07_groupsB\x0c\n\n_copy_aclsB\x1c\n\x1a_throttle_bytes_per_secondB\t\n\x07_pausedB\x12\n\x10_source_registry\"h\n\rMirrorFinding\x12\x10\n\x08resource\x18\x01 \x01(\t\x12\x0f\n\x07problem\x18\x02 \x01(\t\x12\x0e\n\x06remedy\x18\x03 \x01(\t\x12\x10\n\x08\x62locking\x18\x04 \x01(\x08\x12\x12\n\ndifference\x18\x05 \x01(\t\"C\n\x12\x43heckMirrorRequest\x12-\n\x08settings\x18\x01 \x01(\x0b\x32\x1b.flotilla.v1.MirrorSettings\"\xac\x01\n\x13\x43heckMirrorResponse\x12\x19\n\x11source_cluster_id\x18\x01 \x01(\t\x12\x0e\n\x06topics\x18\x02 \x01(\x05\x12\x12\n\npartitions\x18\x03 \x01(\x05\x12\x0e\n\x06groups\x18\x04 \x01(\x05\x12,\n\x08\x66indings\x18\x05 \x03(\x0b\x32\x1a.flotilla.v1.MirrorFinding\x12\x18\n\x10omitted_findings\x18\x06 \x01(\x05\"R\n\x13\x43reateMirrorRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12-\n\x08settings\x18\x02 \x01(\x0b\x32\x1b.flotilla.v1.MirrorSettings\"W\n\x14\x43reateMirrorResponse\x12\x0f\n\x07\x63reated\x18\x01 \x01(\x08\x12.\n\x06mirror\x18\x02 \x01(\x0b\x32\x1e.flotilla.v1.MirrorDescription\"6\n\x16\x44\x65scribeMirrorsRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06topics\x18\x02 \x03(\t\"J\n\x17\x44\x65scribeMirrorsResponse\x12/\n\x07mirrors\x18\x01 \x03(\x0b\x32\x1e.flotilla.v1.MirrorDescription\"\xec\x01\n\x11MirrorDescription\x12\x0c\n\x04name\x18\x01 \x01(\t\x12-\n\x08settings\x18\x02 \x01(\x0b\x32\x1b.flotilla.v1.MirrorSettings\x12\x19\n\x11source_cluster_id\x18\x03 \x01(\t\x12\'\n\x05state\x18\x04 \x01(\x0e\x32\x18.flotilla.v1.MirrorState\x12(\n\x06topics\x18\x05 \x03(\x0b\x32\x18.flotilla.v1.MirrorTopic\x12,\n\x08\x66indings\x18\x06 \x03(\x0b\x32\x1a.flotilla.v1.MirrorFinding\"\x9c\x01\n\x0bMirrorTopic\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\'\n\x05state\x18\x02 \x01(\x0e\x32\x18.flotilla.v1.MirrorState\x12\x17\n\x0fpartition_count\x18\x03 \x01(\x05\x12\x0b\n\x03lag\x18\x04 \x01(\x03\x12\x30\n\npartitions\x18\x05 \x03(\x0b\x32\x1c.flotilla.v1.MirrorPartition\"\xa8\x01\n\x0fMirrorPartition\x12\x11\n\tpartition\x18\x01 \x01(\x05\x12\'\n\x05state\x18\x02 \x01(\x0e\x32\x18.flotilla.v1.MirrorState\x12\x12\n\nend_offset\x18\x03 \x01(\x03\x12\x19\n\x11source_end_offset\x18\x04 \x01(\x03\x12\r\n\x05\x65rror\x18\x05 \x01(\t\x12\x1b\n\x13may_lack_tombstones\x18\x06 \x01(\x08\"Q\n\x12\x41lterMirrorRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12-\n\x08settings\x18\x02 \x01(\x0b\x32\x1b.flotilla.v1.MirrorSettings\"C\n\x13\x41lterMirrorResponse\x12,\n\x08\x66indings\x18\x01 \x03(\x0b\x32\x1a.flotilla.v1.MirrorFinding\"m\n\x14PromoteMirrorRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\x0e\n\x06topics\x18\x02 \x01(\t\x12\r\n\x05\x66orce\x18\x03 \x01(\x08\x12\x0e\n\x06\x61\x63\x63\x65pt\x18\x04 \x03(\t\x12\x18\n\x10list_differences\x18\x05 \x01(\x08\"\xac\x01\n\x15PromoteMirrorResponse\x12(\n\x06topics\x18\x01 \x03(\x0b\x32\x18.flotilla.v1.MirrorTopic\x12,\n\x08\x66indings\x18\x02 \x03(\x0b\x32\x1a.flotilla.v1.MirrorFinding\x12\x18\n\x10omitted_findings\x18\x03 \x01(\x05\x12!\n\x05\x65rror\x18\x04 \x01(\x0b\x32\x12.flotilla.v1.Error\"2\n\x13\x44\x65leteMirrorRequest\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\r\n\x05\x66orce\x18\x02 \x01(\x08\"^\n\x14\x44\x65leteMirrorResponse\x12,\n\x08\x66indings\x18\x01 \x03(\x0b\x32\x1a.flotilla.v1.MirrorFinding\x12\x18\n\x10omitted_findings\x18\x02 \x01(\x05*\xae\x01\n\x0bMirrorState\x12\x1c\n\x18MIRROR_STATE_UNSPECIFIED\x10\x00\x12\x18\n\x14MIRROR_STATE_COPYING\x10\x01\x12\x17\n\x13MIRROR_STATE_PAUSED\x10\x02\x12\x19\n\x15MIRROR_STATE_RETRYING\x10\x03\x12\x18\n\x14MIRROR_STATE_STOPPED\x10\x04\x12\x19\n\x15MIRROR_STATE_PROMOTED\x10\x05\x32\x93\x04\n\rMirrorService\x12P\n\x0b\x43heckMirror\x12\x1f.flotilla.v1.CheckMirrorRequest\x1a .flotilla.v1.CheckMirrorResponse\x12S\n\x0c\x43reateMirror\x12 .flotilla.v1.CreateMirrorRequest\x1a!.flotilla.v1.CreateMirrorResponse\x12\\\n\x0f\x44\x65scribeMirrors\x12#.flotilla.v1.DescribeMirrorsRequest\x1a$.flotilla.v1.DescribeMirrorsResponse\x12P\n\x0b\x41lterMirror\x12\x1f.flotilla.v1.AlterMirrorRequest\x1a .flotilla.v1.AlterMirrorResponse\x12V\n\rPromoteMirror\x12!.flotilla.v1.PromoteMirrorRequest\x1a\".flotilla.v1.PromoteMirrorResponse\x12S\n\x0c\x44\x65leteMirror\x12 .flotilla.v1.DeleteMirrorRequest\x1a!.flotilla.v1.DeleteMirrorResponseB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'flotilla.v1.mirror_pb2', globals())
@@ -22,42 +22,42 @@ if _descriptor._USE_C_DESCRIPTORS == False:
 
   DESCRIPTOR._options = None
   DESCRIPTOR._serialized_options = b'\n\024io.flotilla.proto.v1P\001Z\026flotilla/v1;flotillav1'
-  _MIRRORSTATE._serialized_start=2216
-  _MIRRORSTATE._serialized_end=2390
+  _MIRRORSTATE._serialized_start=2266
+  _MIRRORSTATE._serialized_end=2440
   _MIRRORSETTINGS._serialized_start=67
-  _MIRRORSETTINGS._serialized_end=403
-  _MIRRORFINDING._serialized_start=405
-  _MIRRORFINDING._serialized_end=509
-  _CHECKMIRRORREQUEST._serialized_start=511
-  _CHECKMIRRORREQUEST._serialized_end=578
-  _CHECKMIRRORRESPONSE._serialized_start=581
-  _CHECKMIRRORRESPONSE._serialized_end=753
-  _CREATEMIRRORREQUEST._serialized_start=755
-  _CREATEMIRRORREQUEST._serialized_end=837
-  _CREATEMIRRORRESPONSE._serialized_start=839
-  _CREATEMIRRORRESPONSE._serialized_end=926
-  _DESCRIBEMIRRORSREQUEST._serialized_start=928
-  _DESCRIBEMIRRORSREQUEST._serialized_end=982
-  _DESCRIBEMIRRORSRESPONSE._serialized_start=984
-  _DESCRIBEMIRRORSRESPONSE._serialized_end=1058
-  _MIRRORDESCRIPTION._serialized_start=1061
-  _MIRRORDESCRIPTION._serialized_end=1297
-  _MIRRORTOPIC._serialized_start=1300
-  _MIRRORTOPIC._serialized_end=1456
-  _MIRRORPARTITION._serialized_start=1459
-  _MIRRORPARTITION._serialized_end=1627
-  _ALTERMIRRORREQUEST._serialized_start=1629
-  _ALTERMIRRORREQUEST._serialized_end=1710
-  _ALTERMIRRORRESPONSE._serialized_start=1712
-  _ALTERMIRRORRESPONSE._serialized_end=1779
-  _PROMOTEMIRRORREQUEST._serialized_start=1781
-  _PROMOTEMIRRORREQUEST._serialized_end=1890
-  _PROMOTEMIRRORRESPONSE._serialized_start=1893
-  _PROMOTEMIRRORRESPONSE._serialized_end=2065
-  _DELETEMIRRORREQUEST._serialized_start=2067
-  _DELETEMIRRORREQUEST._serialized_end=2117
-  _DELETEMIRRORRESPONSE._serialized_start=2119
-  _DELETEMIRRORRESPONSE._serialized_end=2213
-  _MIRRORSERVICE._serialized_start=2393
-  _MIRRORSERVICE._serialized_end=2924
+  _MIRRORSETTINGS._serialized_end=453
+  _MIRRORFINDING._serialized_start=455
+  _MIRRORFINDING._serialized_end=559
+  _CHECKMIRRORREQUEST._serialized_start=561
+  _CHECKMIRRORREQUEST._serialized_end=628
+  _CHECKMIRRORRESPONSE._serialized_start=631
+  _CHECKMIRRORRESPONSE._serialized_end=803
+  _CREATEMIRRORREQUEST._serialized_start=805
+  _CREATEMIRRORREQUEST._serialized_end=887
+  _CREATEMIRRORRESPONSE._serialized_start=889
+  _CREATEMIRRORRESPONSE._serialized_end=976
+  _DESCRIBEMIRRORSREQUEST._serialized_start=978
+  _DESCRIBEMIRRORSREQUEST._serialized_end=1032
+  _DESCRIBEMIRRORSRESPONSE._serialized_start=1034
+  _DESCRIBEMIRRORSRESPONSE._serialized_end=1108
+  _MIRRORDESCRIPTION._serialized_start=1111
+  _MIRRORDESCRIPTION._serialized_end=1347
+  _MIRRORTOPIC._serialized_start=1350
+  _MIRRORTOPIC._serialized_end=1506
+  _MIRRORPARTITION._serialized_start=1509
+  _MIRRORPARTITION._serialized_end=1677
+  _ALTERMIRRORREQUEST._serialized_start=1679
+  _ALTERMIRRORREQUEST._serialized_end=1760
+  _ALTERMIRRORRESPONSE._serialized_start=1762
+  _ALTERMIRRORRESPONSE._serialized_end=1829
+  _PROMOTEMIRRORREQUEST._serialized_start=1831
+  _PROMOTEMIRRORREQUEST._serialized_end=1940
+  _PROMOTEMIRRORRESPONSE._serialized_start=1943
+  _PROMOTEMIRRORRESPONSE._serialized_end=2115
+  _DELETEMIRRORREQUEST._serialized_start=2117
+  _DELETEMIRRORREQUEST._serialized_end=2167
+  _DELETEMIRRORRESPONSE._serialized_start=2169
+  _DELETEMIRRORRESPONSE._serialized_end=2263
+  _MIRRORSERVICE._serialized_start=2443
+  _MIRRORSERVICE._serialized_end=2974
 # @@protoc_insertion_point(module_scope)

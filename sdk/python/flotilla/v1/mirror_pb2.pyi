@@ -142,12 +142,13 @@ class MirrorPartition(_message.Message):
     def __init__(self, partition: _Optional[int] = ..., state: _Optional[_Union[MirrorState, str]] = ..., end_offset: _Optional[int] = ..., source_end_offset: _Optional[int] = ..., error: _Optional[str] = ..., may_lack_tombstones: bool = ...) -> None: ...
 
 class MirrorSettings(_message.Message):
-    __slots__ = ["copy_acls", "exclude_topics", "groups", "paused", "source_bootstrap_servers", "throttle_bytes_per_second", "topics"]
+    __slots__ = ["copy_acls", "exclude_topics", "groups", "paused", "source_bootstrap_servers", "source_registry", "throttle_bytes_per_second", "topics"]
     COPY_ACLS_FIELD_NUMBER: _ClassVar[int]
     EXCLUDE_TOPICS_FIELD_NUMBER: _ClassVar[int]
     GROUPS_FIELD_NUMBER: _ClassVar[int]
     PAUSED_FIELD_NUMBER: _ClassVar[int]
     SOURCE_BOOTSTRAP_SERVERS_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_REGISTRY_FIELD_NUMBER: _ClassVar[int]
     THROTTLE_BYTES_PER_SECOND_FIELD_NUMBER: _ClassVar[int]
     TOPICS_FIELD_NUMBER: _ClassVar[int]
     copy_acls: bool
@@ -155,9 +156,10 @@ class MirrorSettings(_message.Message):
     groups: str
     paused: bool
     source_bootstrap_servers: str
+    source_registry: str
     throttle_bytes_per_second: int
     topics: str
-    def __init__(self, source_bootstrap_servers: _Optional[str] = ..., topics: _Optional[str] = ..., exclude_topics: _Optional[str] = ..., groups: _Optional[str] = ..., copy_acls: bool = ..., throttle_bytes_per_second: _Optional[int] = ..., paused: bool = ...) -> None: ...
+    def __init__(self, source_bootstrap_servers: _Optional[str] = ..., topics: _Optional[str] = ..., exclude_topics: _Optional[str] = ..., groups: _Optional[str] = ..., copy_acls: bool = ..., throttle_bytes_per_second: _Optional[int] = ..., paused: bool = ..., source_registry: _Optional[str] = ...) -> None: ...
 
 class MirrorTopic(_message.Message):
     __slots__ = ["lag", "name", "partition_count", "partitions", "state"]
