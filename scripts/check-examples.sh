@@ -124,6 +124,21 @@ install_kafka_clients() {
   done
 }
 
+# Confluent's serializers and kafkajs's registry client. The Python environment also has protoc.
+install_registry_clients() {
+  if ! command -v micromamba >/dev/null || ! command -v npm >/dev/null; then
+    skip SerializerProgramsTest "it needs micromamba and npm"
+    return
+  fi
+  [ -x target/python-schema-registry/bin/protoc ] ||
+    micromamba create -y -p "$PWD/target/python-schema-registry" --override-channels -c conda-forge python=3.12 \
+      python-confluent-kafka=2.14.0 fastavro=1.12.1 protobuf=7.35.1 libprotobuf jsonschema=4.26.0 httpx=0.28.1 authlib=1.6.9 \
+      googleapis-common-protos cachetools attrs orjson >/dev/null
+  [ -d target/node-schema-registry/node_modules/kafkajs ] ||
+    npm install --prefix target/node-schema-registry --ignore-scripts --no-audit --no-fund --loglevel error \
+      @confluentinc/schemaregistry@1.10.1 @kafkajs/confluent-schema-registry@4.1.0 kafkajs@2.2.4
+}
+
 # Debian's grpcio and protobuf are the oldest that the library supports, and these the newest.
 install_grpcio() {
   [ ! -x target/python-grpcio/bin/gunicorn ] || return 0
@@ -140,6 +155,7 @@ check_node
 check_go
 install_grpcio
 install_kafka_clients
+install_registry_clients
 install_grpcurl
 command -v curl >/dev/null || (ensure_debian_packages curl) || skip "the curl example" "curl is missing"
 command -v sqlite3 >/dev/null || (ensure_debian_packages sqlite3) || skip "the bulk writers" "sqlite3 is missing"
