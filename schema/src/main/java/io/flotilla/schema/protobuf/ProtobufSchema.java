@@ -195,6 +195,10 @@ public final class ProtobufSchema implements ParsedSchema {
     @Override
     public byte[] decode(ByteBuffer payload, int bytesMax) {
         try {
+            if (lacksIndexes(payload)) {
+                return JsonDecoder.write(
+                        payload.slice(), file().getMessageTypes().get(0), types, bytesMax);
+            }
             CodedInputStream in = CodedInputStream.newInstance(payload.slice());
             int count = in.readSInt32();
             if (count < 0 || count > SchemaLimits.DEPTH_MAX) {
@@ -209,6 +213,24 @@ public final class ProtobufSchema implements ParsedSchema {
         } catch (IOException | RuntimeException e) {
             throw refusal("the record does not match its Protobuf schema", e);
         }
+    }
+
+    /**
+     * kafkajs's registry client writes no indexes. A field's tag is at least 8, which as a count would name a message
+     * at least four levels deep.
+     */
+    private boolean lacksIndexes(ByteBuffer payload) {
+        return file().getMessageTypes().size() == 1
+                && payload.hasRemaining()
+                && Byte.toUnsignedInt(payload.get(payload.position())) >= 8
+                && depth(file().getMessageTypes()) < 4;
+    }
+
+    private static int depth(List<Descriptor> messages) {
+        return messages.stream()
+                .mapToInt(type -> 1 + depth(type.getNestedTypes()))
+                .max()
+                .orElse(0);
     }
 
     private static Descriptor at(List<Descriptor> messages, int index) {

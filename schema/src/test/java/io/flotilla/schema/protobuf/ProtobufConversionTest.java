@@ -55,6 +55,16 @@ class ProtobufConversionTest {
     }
 
     @Test
+    void recordWithoutIndexesIsDecodedOnlyIfTheSchemaHasOneMessage() {
+        ByteBuffer record = ByteBuffer.wrap(new byte[] {8, 7});
+        ParsedSchema one = ProtobufSchemaTest.parse("message A { optional int32 id = 1; }");
+        ParsedSchema two = ProtobufSchemaTest.parse("message A { optional int32 id = 1; } message B {}");
+
+        assertThat(one.decode(record, 100)).asString().isEqualTo("{\"id\":7}");
+        assertRefused(() -> two.decode(record, 100), "no message at index");
+    }
+
+    @Test
     void indexesAreZigzagVarintsAndCountMapEntries() {
         assertThat(SHOP.encode("{}", "Tree")).asHexString().isEqualTo("0202");
         assertThat(SHOP.encode("{\"count\":1}", "shop.Order.Line"))
