@@ -6,10 +6,10 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
 import io.flotilla.model.error.ErrorCode;
-import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.CheckCompatibilityRequest;
+import io.flotilla.proto.v1.CheckCompatibilityResponse;
 import io.flotilla.proto.v1.DeleteSchemasRequest;
 import io.flotilla.proto.v1.DescribeSubjectRequest;
 import io.flotilla.proto.v1.GetSchemaRequest;
@@ -25,6 +25,7 @@ import io.flotilla.server.http.Json;
 import io.flotilla.server.http.RegistryException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
@@ -33,6 +34,9 @@ import java.util.stream.Stream;
 /** Adapts SchemaApi to the routes of Confluent's REST API under /subjects, /schemas and /compatibility. */
 final class RegistryRoutes {
     private static final String EXAMPLE = "{\"schema\":\"\\\"string\\\"\"}";
+
+    private static final Set<ErrorCode> NOT_FOUND =
+            Set.of(ErrorCode.SUBJECT_NOT_FOUND, ErrorCode.SCHEMA_VERSION_NOT_FOUND, ErrorCode.SCHEMA_NOT_FOUND);
 
     private RegistryRoutes() {}
 
@@ -70,13 +74,23 @@ final class RegistryRoutes {
                 .setVersion(call.text("version").isEmpty() ? 0 : call.version());
         call.withBody(
                 EXAMPLE,
-                body -> call.schemas().check(request.setSchema(body.schema()).build(), call.caller()),
+                body -> compare(call, request.setSchema(body.schema()).build()),
                 response -> call.respond(json -> {
                     json.writeBooleanField("is_compatible", response.getIncompatibilitiesCount() == 0);
                     if (verbose) {
                         ProtoJson.writeArray(json, "messages", response.getIncompatibilitiesList());
                     }
                 }));
+    }
+
+    /** Builds compare with "latest" before they register a subject's first version, and expect to pass. */
+    private static CompletableFuture<CheckCompatibilityResponse> compare(
+            RegistryCall call, CheckCompatibilityRequest request) {
+        return call.schemas()
+                .check(request, call.caller())
+                .exceptionallyCompose(failure -> request.getVersion() == RegistryCall.LATEST && isNotFound(failure)
+                        ? compare(call, request.toBuilder().setVersion(0).build())
+                        : CompletableFuture.failedFuture(failure));
     }
 
     static void deleteSubject(RegistryCall call) {
@@ -133,8 +147,7 @@ final class RegistryRoutes {
                         (response, failure) -> {
                             if (failure == null) {
                                 return Json.object(json -> write(json, response.getVersion()));
-                            } else if (StatusErrors.unwrap(failure) instanceof FlotillaException e
-                                    && isGone(e.error())) {
+                            } else if (isNotFound(failure)) {
                                 return ByteString.EMPTY;
                             }
                             throw new CompletionException(failure);
@@ -142,8 +155,9 @@ final class RegistryRoutes {
                         call.api().workers());
     }
 
-    private static boolean isGone(FlotillaError error) {
-        return error.code() == ErrorCode.SUBJECT_NOT_FOUND || error.code() == ErrorCode.SCHEMA_VERSION_NOT_FOUND;
+    private static boolean isNotFound(Throwable failure) {
+        return StatusErrors.unwrap(failure) instanceof FlotillaException known
+                && NOT_FOUND.contains(known.error().code());
     }
 
     static void listVersions(RegistryCall call) {

@@ -111,6 +111,14 @@ class RegistryRestTest {
     }
 
     @Test
+    void theFirstSchemaOfASubjectIsCompatibleWithItsLatestVersion() {
+        String versions = "/compatibility/subjects/first/versions/";
+
+        assertThat(registry.ok("POST", versions + "latest", avro(STRING))).isEqualTo(json("{'is_compatible':true}"));
+        registry.fails(40401, "POST", versions + "1", avro(STRING));
+    }
+
+    @Test
     void aReferencedVersionCannotBeDeleted() {
         registry.register("item", record("Item", A));
         ObjectNode order = avro(record("Order", "{'name':'item','type':'Item'}"));
