@@ -146,7 +146,8 @@ final class Normalizer {
             case "multipleOf" -> checked(value, value.decimalValue().signum() > 0, path, "a number above 0");
             case "minLength", "maxLength", "minItems", "maxItems", "minContains", "maxContains" -> count(value, path);
             case "minProperties", "maxProperties" -> count(value, path);
-            case "allOf", "anyOf", "oneOf", "prefixItems" -> list(value, path, depth);
+            case "allOf", "prefixItems" -> list(value, path, depth);
+            case "anyOf", "oneOf" -> list(checked(value, !value.isEmpty(), path, "at least one schema"), path, depth);
             case "items" -> value.isArray() ? list(value, path, depth) : schema(value, path, depth);
             case "not", "if", "then", "else", "contains", "propertyNames", "additionalProperties" ->
                 schema(value, path, depth);
@@ -264,6 +265,9 @@ final class Normalizer {
             if (value != null) {
                 (out.has(alias.get(1)) ? out.withArrayProperty("allOf").addObject() : out).set(alias.get(1), value);
             }
+        }
+        if (out.path("prefixItems").isEmpty()) {
+            out.remove("prefixItems");
         }
         if (!out.has("if")) {
             out.remove(List.of("then", "else"));

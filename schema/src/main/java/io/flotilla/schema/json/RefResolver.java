@@ -104,7 +104,9 @@ final class RefResolver {
         Resource resource = outer;
         String id =
                 node.path(outer.draft() == 4 && node.has("id") ? "id" : "$id").textValue();
-        if (id != null && !withoutFragment(id).isEmpty()) {
+        // Until draft 7, an id beside a $ref has no effect. Generators still rely on that of a document.
+        boolean ignored = outer.draft() <= 7 && node.has("$ref") && owners.containsKey(outer.root());
+        if (id != null && !ignored && !withoutFragment(id).isEmpty()) {
             String base = resolveUri(outer.base(), withoutFragment(id));
             resource = new Resource(node, base, draftOf(node, outer.draft()), new HashMap<>(), outer.names());
             outer.names().putIfAbsent(base, resource);

@@ -27,7 +27,7 @@ final class DecodeBenchmark {
     private static final String ORDER = """
             {"id":"7f9c24e8-3b12-4fef-91e0-56a2d5a246ec","customer_id":48213377,"created_at":1799082000123,
              "state":"PAID","total":"184.35","address":"Hauptstraße 128, 10827 Berlin, Germany",
-             "note":"Please ring twice, and leave the parcel with the neighbour",
+             "note":"Please ring twice, and leave the parcel with the neighbour in number 130 b",
              "labels":{"channel":"web","campaign":"winter-sale","region":"eu-central"},
              "lines":[{"sku":"KB-2041-BLK","title":"Mechanical keyboard, black","count":1,"price":119.9,"gift":false},
                {"sku":"MS-0310-GRY","title":"Wireless mouse, grey","count":1,"price":34.5,"gift":false},

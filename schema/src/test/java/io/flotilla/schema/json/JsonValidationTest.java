@@ -63,6 +63,8 @@ class JsonValidationTest {
             {"format":"email","maxLength":1} | "x" | "xx" | at most 1
             {"minimum":1,"exclusiveMinimum":true} | 2 | 1 | exclusive minimum
             {"items":[{"type":"null"}],"additionalItems":false} | [null] | [null,1] | $
+            {"items":[],"additionalItems":false} | [] | [1] | $
+            {"items":{"$id":"b","$ref":"#/c"},"c":{"type":"null"}} | [null] | [1] | null expected
             {"dependencies":{"a":["b"]}} | {"b":1} | {"a":1} | 'b'
             {"$ref":"#/definitions/a%20b","type":"null","definitions":{"a b":{"type":"string"}}} | "a" | null | string
             {"$ref":"#a","definitions":{"x":{"$id":"#a","type":"string"}}} | "a" | 1 | string expected
@@ -87,6 +89,7 @@ class JsonValidationTest {
             {"type":"object" | invalid JSON at line 1
             {"properties":{"a":{"type":"text"}}} | #/properties/a/type: expected null, boolean
             {"properties":{"a":{"required":true}}} | #/properties/a/required: expected an array
+            {"anyOf":[]} | #/anyOf: expected at least one schema
             {"multipleOf":0} | a number above 0
             {"pattern":"(a"} | the regular expression is invalid
             {"$ref":"#"} | remove the cycle
