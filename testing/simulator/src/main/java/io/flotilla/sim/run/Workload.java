@@ -142,7 +142,7 @@ public record Workload(
 
     /** The topics that the run creates besides those of {@link #topics}. */
     int otherTopics() {
-        return internalTopics() + (jobs ? 2 : queues || mirror ? 1 : 0);
+        return internalTopics() + (jobs ? 2 : queues || mirror || schemas ? 1 : 0);
     }
 
     int internalTopics() {

@@ -10,6 +10,7 @@ import io.flotilla.proto.v1.GetSchemaVersionRequest;
 import io.flotilla.proto.v1.RegisterSchemaRequest;
 import io.flotilla.proto.v1.Schema;
 import io.flotilla.proto.v1.SchemaServiceGrpc;
+import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.schema.SchemaHash;
 import io.flotilla.schema.Schemas;
 import io.flotilla.schema.api.SchemaFormat;
@@ -22,7 +23,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 
-/** A client that calls SchemaService through a plain stub, one call at a time, and never retries. */
+/** A client that calls the registry through a plain stub, one call at a time, and never retries. */
 final class SchemaClient {
     /** Writers start their calls at multiples of this, so that they race for the same subject. */
     private static final long TICK_NANOS = 250 * World.MS;
@@ -70,7 +71,7 @@ final class SchemaClient {
     }
 
     private void write() {
-        String subject = subject(random.nextInt(8) == 0 ? 1 : 0);
+        String subject = random.nextInt(10) == 0 ? ValidatedTopic.SUBJECT : subject(random.nextInt(8) == 0 ? 1 : 0);
         Schema schema = RecordSchema.drawn(random).spelled(random);
         var register = RegisterSchemaRequest.newBuilder().setSubject(subject).setSchema(schema);
         switch (random.nextInt(12)) {
@@ -141,6 +142,28 @@ final class SchemaClient {
             var request = DescribeSubjectRequest.newBuilder().setSubject(subject);
             call(broker, SchemaServiceGrpc.getDescribeSubjectMethod(), request.build(), then);
         }
+    }
+
+    /** Publishes records with the ids of the topic's subject, deleted or not, and with those of other subjects. */
+    void publishForever() {
+        client.within(READ_PAUSE_MS_MAX, this::publish);
+    }
+
+    private void publish() {
+        RegistryState state = committed.get();
+        var versions = state.subject(random.nextInt(3) > 0 ? ValidatedTopic.SUBJECT : subject(0))
+                .getVersionsList();
+        if (versions.isEmpty()) {
+            publishForever();
+            return;
+        }
+        int id = versions.get(versions.size() - 1 - random.nextInt(Math.min(3, versions.size())))
+                .getId();
+        call(
+                random.nextInt(60),
+                StreamServiceGrpc.getPublishMethod(),
+                ValidatedTopic.request(id),
+                this::publishForever);
     }
 
     /** All clients move on to a new subject every few seconds, before its versions rule out most schemas. */

@@ -11,6 +11,7 @@ import io.flotilla.proto.v1.GetSchemaRequest;
 import io.flotilla.proto.v1.GetSchemaResponse;
 import io.flotilla.proto.v1.GetSchemaVersionRequest;
 import io.flotilla.proto.v1.GetSchemaVersionResponse;
+import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.RegisterSchemaRequest;
 import io.flotilla.proto.v1.RegisterSchemaResponse;
 import io.flotilla.proto.v1.SchemaVersion;
@@ -30,6 +31,8 @@ final class SchemaResponses {
             return response instanceof RegisterSchemaResponse added
                     ? isRegistered(request, added.getVersion(), state)
                     : isRefused(request, error, state);
+        } else if (call.request instanceof PublishRequest request) {
+            return !ValidatedTopic.isRejected(call) || ValidatedTopic.mayReject(request, state);
         } else if (call.request instanceof GetSchemaRequest request) {
             return state.schema(request.getId())
                     .map(schema -> response instanceof GetSchemaResponse found

@@ -58,12 +58,15 @@ public final class SimulatedSchemas implements Predicate {
         this.world = context.world();
         this.logs = new CommittedLogs(cluster);
         operator.override(InternalTopics.SCHEMAS, Map.of("segment.ms", "4000", "min.cleanable.dirty.ratio", "0.1"));
+        operator.want(ValidatedTopic.PLAN); // its creation is refused until the upgrade
+        operator.override(ValidatedTopic.PLAN.name(), Map.of("confluent.value.schema.validation", "true"));
         for (int i = 0; i < WRITERS; i++) {
             newClient("schema-writer" + i).writeForever();
         }
         for (int i = 0; i < context.bootstrap().size(); i++) {
             newClient("schema-reader" + i).readForever(i);
         }
+        newClient("schema-publisher").publishForever();
     }
 
     private SchemaClient newClient(String name) {
@@ -125,6 +128,9 @@ public final class SimulatedSchemas implements Predicate {
         if (!lossy && !behind) {
             ended.forEach(this::check);
             ended.clear();
+            logs.partitionOf(ValidatedTopic.PLAN.name(), "")
+                    .ifPresent(partition -> logs.poll(partition)
+                            .forEach(batch -> ValidatedTopic.check(batch, states, this::increment)));
         }
     }
 
@@ -156,7 +162,10 @@ public final class SimulatedSchemas implements Predicate {
                     call + " agrees with no state after " + call.firstState + " to " + (states.size() - 1)
                             + " records");
         }
-        increment(call.error == null ? "schemas: responses checked" : "schemas: " + call.error.code());
+        increment(
+                ValidatedTopic.isRejected(call)
+                        ? "schemas: records rejected"
+                        : call.error == null ? "schemas: responses checked" : "schemas: " + call.error.code());
     }
 
     /** Describes the lack of a new version since the given time, unless the registry may have lost records. */

@@ -8,6 +8,7 @@
  *   <li>{@code SchemaVersionKept}: a version never changes its id. A late duplicate of a call that has succeeded
  *       neither adds nor deletes one, unless the subject has had a permanent deletion.
  *   <li>{@code SchemasLinearizable}: each response agrees with a state that the registry had during the call.
+ *   <li>{@code SchemaIdsValidated}: a topic with validation stores only ids that its subject has had.
  *   <li>{@code SchemasAvailable}: after the faults, registrations succeed.
  * </ul>
  */
