@@ -3,6 +3,7 @@ package io.flotilla.model.record.payload;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.record.BatchView;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.UUID;
@@ -16,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 public final class SchemaIdScan {
     /** The most distinct ids of keys, and of values, in one produce request to a partition. */
     public static final int DISTINCT_MAX = 1_000;
+
+    private static final HeaderName KEY_HEADER = HeaderName.of(SchemaKey.KEY_HEADER);
+    private static final HeaderName VALUE_HEADER = HeaderName.of(SchemaKey.VALUE_HEADER);
 
     private final @Nullable Field keys;
     private final @Nullable Field values;
@@ -34,8 +38,8 @@ public final class SchemaIdScan {
     }
 
     private SchemaIdScan(boolean ofKeys, boolean ofValues, Predicate<SchemaKey> filter, int distinctMax) {
-        this.keys = ofKeys ? new Field(SchemaKey.KEY_HEADER) : null;
-        this.values = ofValues ? new Field(SchemaKey.VALUE_HEADER) : null;
+        this.keys = ofKeys ? new Field() : null;
+        this.values = ofValues ? new Field() : null;
         this.filter = filter;
         this.distinctMax = distinctMax;
     }
@@ -76,8 +80,10 @@ public final class SchemaIdScan {
 
     /** Takes a header of the next record. Here and below, a length of -1 stands for null. */
     void onHeader(ByteBuffer bytes, int name, int nameLength, int value, int valueLength) {
-        Field field = nameLength == SchemaKey.KEY_HEADER.length() ? keys : values;
-        if (field != null && field.isHeader(bytes, name, nameLength)) {
+        Field field = VALUE_HEADER.isAt(bytes, name, nameLength)
+                ? values
+                : KEY_HEADER.isAt(bytes, name, nameLength) ? keys : null;
+        if (field != null) {
             field.header = value;
             field.headerLength = valueLength;
         }
@@ -93,9 +99,24 @@ public final class SchemaIdScan {
         records++;
     }
 
+    /** A name of 9 to 17 bytes, which three reads compare. */
+    private record HeaderName(int length, long first, byte ninth, long last) {
+        static HeaderName of(String name) {
+            ByteBuffer bytes = ByteBuffer.wrap(name.getBytes(StandardCharsets.US_ASCII));
+            return new HeaderName(
+                    name.length(), bytes.getLong(0), bytes.get(Long.BYTES), bytes.getLong(name.length() - Long.BYTES));
+        }
+
+        boolean isAt(ByteBuffer bytes, int at, int actualLength) {
+            return actualLength == length
+                    && bytes.getLong(at) == first
+                    && bytes.get(at + Long.BYTES) == ninth
+                    && bytes.getLong(at + length - Long.BYTES) == last;
+        }
+    }
+
     /** The ids of either the keys or the values. */
     public final class Field {
-        private final String headerName;
         private final Map<SchemaKey, Integer> firstRecords = new LinkedHashMap<>(2);
         private int firstWithoutId = -1;
         private @Nullable SchemaKey last;
@@ -105,9 +126,7 @@ public final class SchemaIdScan {
 
         private int headerLength = -1;
 
-        private Field(String headerName) {
-            this.headerName = headerName;
-        }
+        private Field() {}
 
         /** The first record that has each id, in the order of the records. Do not modify it. */
         public Map<SchemaKey, Integer> firstRecords() {
@@ -117,14 +136,6 @@ public final class SchemaIdScan {
         /** The first record in which this field is not null and has no id, or -1. */
         public int firstWithoutId() {
             return firstWithoutId;
-        }
-
-        private boolean isHeader(ByteBuffer bytes, int name, int length) {
-            boolean equal = length == headerName.length();
-            for (int i = 0; equal && i < length; i++) {
-                equal = bytes.get(name + i) == headerName.charAt(i);
-            }
-            return equal;
         }
 
         private void add(ByteBuffer bytes, int position, int length) {

@@ -18,8 +18,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class SchemaIdScanTest {
-    private static final List<String> HEADERS =
-            List.of(SchemaKey.KEY_HEADER, SchemaKey.VALUE_HEADER, "__value_schema_iD", "__kex_schema_id", "é");
+    private static final List<String> HEADERS = List.of(
+            SchemaKey.KEY_HEADER,
+            SchemaKey.VALUE_HEADER,
+            "__value_schema_iD",
+            "__kex_schema_id",
+            "__value_Schema_id",
+            "é");
 
     /** What a deserializer finds in the keys or the values. */
     private static final class Expected {
