@@ -142,6 +142,7 @@ final class PurityRules {
                                 "io.flotilla.broker.coordinator.group.core",
                                 "io.flotilla.broker.coordinator.kv.core",
                                 "io.flotilla.broker.coordinator.manifest.core",
+                                "io.flotilla.broker.coordinator.schema.core",
                                 "io.flotilla.broker.coordinator.share.core",
                                 "io.flotilla.broker.coordinator.transaction.core",
                                 "io.flotilla.mirror.compare",
