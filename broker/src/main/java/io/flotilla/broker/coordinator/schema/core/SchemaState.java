@@ -6,6 +6,7 @@ import io.flotilla.proto.internal.v1.StoredSchema;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -20,7 +21,7 @@ final class SchemaState {
     /** Heap estimates, besides the serialized size. */
     private static final int ENTRY_BYTES = 384;
 
-    private static final int ELEMENT_BYTES = 192;
+    private static final int ELEMENT_BYTES = 240;
 
     /** Includes the ids whose schema was removed. */
     final NavigableMap<Integer, StoredSchema> schemas = new TreeMap<>();
@@ -28,9 +29,10 @@ final class SchemaState {
     /** Includes the defaults, under the empty name. */
     final NavigableMap<String, Subject> subjects = new TreeMap<>();
 
-    private final Index<String, Integer> idsByGuid = new Index<>();
-    private final Index<Integer, String> subjectsById = new Index<>();
-    private final Index<String, Integer> referrers = new Index<>();
+    private final Index<String, Integer> idsByGuid = new Index<>(Integer::compare);
+    private final Index<Integer, SchemaVersion> versionsById =
+            new Index<>(Comparator.comparing(SchemaVersion::getSubject).thenComparingInt(SchemaVersion::getVersion));
+    private final Index<String, Integer> referrers = new Index<>(Integer::compare);
     private long bytes;
 
     long bytes() {
@@ -53,14 +55,11 @@ final class SchemaState {
 
     /** The versions that have the id, with their subjects' names. */
     Stream<SchemaVersion> versionsOf(int id) {
-        return subjectsById.get(id).stream()
-                .flatMap(name -> subject(name).getVersionsList().stream()
-                        .filter(version -> version.getId() == id)
-                        .map(version -> version.toBuilder().setSubject(name).build()));
+        return versionsById.get(id).stream();
     }
 
     boolean isUsed(int id) {
-        return !subjectsById.get(id).isEmpty();
+        return !versionsById.get(id).isEmpty();
     }
 
     boolean hasLiveVersion(int id) {
@@ -96,10 +95,16 @@ final class SchemaState {
             idsByGuid.add(schema.getGuid(), schema.getId());
         } else {
             String name = record.getSubject().getName();
-            subject(name).getVersionsList().forEach(version -> subjectsById.remove(version.getId(), name));
+            named(subject(name)).forEach(version -> versionsById.remove(version.getId(), version));
             subjects.put(name, record.getSubject());
-            subject(name).getVersionsList().forEach(version -> subjectsById.add(version.getId(), name));
+            named(subject(name)).forEach(version -> versionsById.add(version.getId(), version));
         }
+    }
+
+    private static Stream<SchemaVersion> named(Subject subject) {
+        return subject.getVersionsList().stream()
+                .map(version ->
+                        version.toBuilder().setSubject(subject.getName()).build());
     }
 
     private static Stream<String> references(StoredSchema schema) {
@@ -121,13 +126,18 @@ final class SchemaState {
 
     private static final class Index<K, V> {
         private final Map<K, SortedSet<V>> sets = new TreeMap<>();
+        private final Comparator<V> order;
+
+        Index(Comparator<V> order) {
+            this.order = order;
+        }
 
         SortedSet<V> get(K key) {
             return sets.getOrDefault(key, Collections.emptySortedSet());
         }
 
         void add(K key, V value) {
-            sets.computeIfAbsent(key, absent -> new TreeSet<>()).add(value);
+            sets.computeIfAbsent(key, absent -> new TreeSet<>(order)).add(value);
         }
 
         void remove(K key, V value) {

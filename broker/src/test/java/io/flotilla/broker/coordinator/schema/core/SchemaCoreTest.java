@@ -10,6 +10,7 @@ import io.flotilla.proto.internal.v1.AddVersion;
 import io.flotilla.proto.internal.v1.FoundSchema;
 import io.flotilla.proto.internal.v1.ReadSubject;
 import io.flotilla.proto.internal.v1.RemoveVersions;
+import io.flotilla.proto.internal.v1.SchemaRecord;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.internal.v1.SchemaStoreResponse;
 import io.flotilla.proto.internal.v1.StoredSchema;
@@ -17,6 +18,7 @@ import io.flotilla.proto.v1.Compatibility;
 import io.flotilla.proto.v1.ConfigureSubjectRequest;
 import io.flotilla.proto.v1.DescribeSubjectResponse;
 import io.flotilla.proto.v1.GetSchemaRequest;
+import io.flotilla.proto.v1.GetSchemaVersionRequest;
 import io.flotilla.proto.v1.ListSubjectsRequest;
 import io.flotilla.proto.v1.ListSubjectsResponse;
 import io.flotilla.proto.v1.Schema;
@@ -24,6 +26,8 @@ import io.flotilla.proto.v1.SchemaImport;
 import io.flotilla.proto.v1.SchemaReference;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
+import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -227,6 +231,37 @@ class SchemaCoreTest {
         assertThat(add(version("a", "two")).getVersion()).isEqualTo(2);
         copying = true;
         assertThat(subject("a").getMirror()).as("a client has changed it").isEmpty();
+    }
+
+    /** The coordinators share their loops, so a read must not scan a subject once for each of its versions. */
+    @Test
+    void aVersionThatThousandsReferenceIsReadQuickly() {
+        int common = add(version("common", "common")).getId();
+        var subject = Subject.newBuilder().setName("a");
+        for (int id = 1; id <= Subjects.VERSIONS_MAX; id++) {
+            subject.addVersionsBuilder().setVersion(id).setId(id);
+            replay(SchemaRecord.newBuilder()
+                    .setSchema(referencing(version("a", "v" + id), "common", common)
+                            .getSchemaBuilder()
+                            .setId(id)));
+        }
+        replay(SchemaRecord.newBuilder().setSubject(subject));
+        var request = GetSchemaVersionRequest.newBuilder().setSubject("common");
+        long startNanos = ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime();
+
+        for (int i = 0; i < 20; i++) {
+            assertThat(run(SchemaStoreRequest.newBuilder().setVersion(request))
+                            .getVersion()
+                            .getReferencedByCount())
+                    .isEqualTo(Subjects.VERSIONS_MAX);
+        }
+
+        assertThat(Duration.ofNanos(ManagementFactory.getThreadMXBean().getCurrentThreadCpuTime() - startNanos))
+                .isLessThan(Duration.ofSeconds(2));
+    }
+
+    private void replay(SchemaRecord.Builder record) {
+        core.replay(new CoordinatorRecord(new byte[0], record.build().toByteArray()));
     }
 
     private SchemaCore newCore() {
