@@ -38,9 +38,10 @@ final class StreamSchemas {
     private long windowStartNanos;
     private boolean waiting;
 
-    /** Set from a look-up that timed out until the registry responds again. No record waits for it in between. */
+    /** Set by a look-up that timed out. No record waits for the registry until it responds, or this is outdated. */
     private @Nullable Lookup outage;
 
+    private long outageSeenNanos;
     private boolean probing;
 
     /**
@@ -78,6 +79,9 @@ final class StreamSchemas {
             missesBySubject.clear();
             windowStartNanos = nowNanos;
         }
+        if (!probing && nowNanos - outageSeenNanos >= WINDOW_NANOS) {
+            outage = null;
+        }
         Misses misses = missesBySubject.get(subject);
         Lookup failed = misses == null ? null : misses.failures().get(key);
         CallContext limited = caller.until(nowNanos + TimeUnit.MILLISECONDS.toNanos(WAIT_MS));
@@ -108,6 +112,7 @@ final class StreamSchemas {
     private CompletableFuture<Lookup> onFailure(
             SchemaKey key, String subject, FlotillaError error, CallContext limited) {
         if (error.code().mayPass()) {
+            outageSeenNanos = clock.nanos();
             outage = new Lookup(null, "the schema registry is unavailable: " + error.message(), false);
             return CompletableFuture.completedFuture(outage);
         }
@@ -136,6 +141,7 @@ final class StreamSchemas {
                     .whenCompleteAsync(
                             (schema, failure) -> {
                                 probing = false;
+                                outageSeenNanos = clock.nanos();
                                 if (failure == null
                                         || !StatusErrors.ofFailure(failure)
                                                 .code()

@@ -126,6 +126,21 @@ class DecodedReadTest {
     }
 
     @Test
+    void anOutageThatHasLongEndedMarksNoRecord() {
+        append(framed(1, 14));
+        CompletableFuture<Boolean> outage = registry.pause();
+        var sink = read(ReadRequest.newBuilder());
+        outage.completeExceptionally(TIMED_OUT.exception());
+        registry.pause().complete(true);
+        IntStream.range(0, 60).forEach(second -> gateway.pass(1_000));
+
+        append(framed(1, 14));
+        gateway.pass(1_000);
+
+        assertThat(records(sink)).extracting(ConsumedRecord::getValueJson).containsExactly("", "7");
+    }
+
+    @Test
     void aLargeValueIsConvertedOnAWorkerAndChargedWhileItsClientIsNotReading() {
         registry.register("nulls", 4, "{\"type\":\"array\",\"items\":\"null\"}");
         append(framed(4, 0x80, 0x80, 0x20, 0)); // 2^18 elements
