@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Bounds the heap of one conversion before it is allocated: two bytes of input can become a message of hundreds. For
@@ -74,6 +75,7 @@ final class HeapBudget {
                     var extension = extensions.findImmutableExtensionByNumber(type, number);
                     field = extension == null ? null : extension.descriptor;
                 }
+                checkWireType(field, WireFormat.getTagWireType(tag));
                 int start = in.getTotalBytesRead();
                 if (field != null && WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_LENGTH_DELIMITED) {
                     scanDelimited(field, in, extensions, depth);
@@ -89,6 +91,17 @@ final class HeapBudget {
             throw e;
         } catch (IOException e) {
             throw new InvalidProtocolBufferException(e);
+        }
+    }
+
+    /** The parser would take such a field for an unknown one, and the JSON would show its zero value. */
+    private static void checkWireType(@Nullable FieldDescriptor field, int wireType)
+            throws InvalidProtocolBufferException {
+        if (field != null
+                && wireType != field.getLiteType().getWireType()
+                && wireType != WireFormat.WIRETYPE_END_GROUP
+                && !(field.isPackable() && wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED)) {
+            throw new InvalidProtocolBufferException(field.getFullName() + " was written with another type");
         }
     }
 

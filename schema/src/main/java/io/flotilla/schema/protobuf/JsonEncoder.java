@@ -20,6 +20,8 @@ import io.flotilla.schema.api.SchemaLimits;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.Deque;
@@ -181,7 +183,7 @@ final class JsonEncoder {
             }
             case STRING -> {
                 expect(isKey || in.hasToken(JsonToken.VALUE_STRING), "a string");
-                expect(text.codePoints().noneMatch(c -> c >= 0xD800 && c <= 0xDFFF), "valid Unicode");
+                expectUnicode(text);
                 budget.charge(2L * text.length());
                 yield text;
             }
@@ -254,6 +256,11 @@ final class JsonEncoder {
             open += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
             budget.chargeMessage(charged, depth + 3 * open);
             budget.charge(HeapBudget.MESSAGE_BYTES + 4L * in.getTextLength());
+            if (token.isNumeric()) {
+                floating(in.getText(), false);
+            } else if (token == JsonToken.VALUE_STRING || token == JsonToken.FIELD_NAME) {
+                expectUnicode(in.getText());
+            }
             if (open == 0) {
                 break;
             }
@@ -265,7 +272,18 @@ final class JsonEncoder {
         } catch (InvalidProtocolBufferException e) {
             throw error("not a valid " + type.getFullName() + ": " + e.getMessage());
         }
+        if (type.getFullName().equals("google.protobuf.Timestamp")) {
+            try {
+                OffsetDateTime.parse(in.getText()); // JsonFormat takes February 30 for a day in March
+            } catch (DateTimeParseException e) {
+                throw mismatch("a timestamp such as \"1970-01-01T00:00:00Z\"");
+            }
+        }
         return message.buildPartial();
+    }
+
+    private void expectUnicode(String text) throws IOException {
+        expect(text.codePoints().noneMatch(c -> c >= 0xD800 && c <= 0xDFFF), "valid Unicode");
     }
 
     private void expect(boolean condition, String expected) throws IOException {

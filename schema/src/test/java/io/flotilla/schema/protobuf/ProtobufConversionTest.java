@@ -130,6 +130,11 @@ class ProtobufConversionTest {
             Scalars | {"ratio":1e39}                    | Scalars.ratio: expected a number in the range of float
             Scalars | {"salt":"!"}                      | Scalars.salt: expected a string in Base64
             Known   | {"at":"today"}                    | Known.at: not a valid google.protobuf.Timestamp
+            Known   | {"at":"2027-02-30T00:00:00Z"}     | Known.at: expected a timestamp
+            Known   | {"at":"2027-25-12T00:00:00Z"}     | Known.at: expected a timestamp
+            Known   | {"at":"2027-01-04T10:00:00 PMZ"}  | Known.at: expected a timestamp
+            Known   | {"value":[1e999]}                 | Known.value[0]: expected a number in the range of double
+            Known   | {"struct":{"a":"\\ud800"}}        | expected valid Unicode
             Known   | {"any":{"@type":"x/Other"}}       | Known.any: not a valid google.protobuf.Any
             Known   | {"any":{"@type":"x/shop.Scalars","big":"1e99999999"}} | Known.any
             Line    | {}                                | 2 messages named 'Line'; use one of [shop.Order.Line, shop.Sc
@@ -158,6 +163,14 @@ class ProtobufConversionTest {
     })
     void corruptRecordIsRefused(String hex, String error) {
         assertRefused(() -> decode(hex), error);
+    }
+
+    @Test
+    void fieldOfAnotherWireTypeIsNotShownAsZero() {
+        assertRefused(() -> decode("000A0137"), "shop.Order.id");
+        assertRefused(() -> decode("0022030A0137"), "shop.Order.Line.count");
+        assertRefused(() -> decode("001007"), "shop.Order.customer_name");
+        assertThat(decode("020218011A0102")).contains("[\"1\",\"2\"]");
     }
 
     @Test
