@@ -85,6 +85,14 @@ final class AvroCompatibility {
                                     + "' to the reader's aliases"
                             : "keep the type, give the reader a union of both, or add a new field with a default");
         }
+        String readUnit = LogicalValues.unit(reader);
+        String writtenUnit = LogicalValues.unit(writer);
+        if (readUnit != null && writtenUnit != null && !readUnit.equals(writtenUnit)) {
+            return problem(
+                    "the reader's unit is " + readUnit + ", and the writer's is " + writtenUnit
+                            + ", but Avro does not convert values",
+                    "keep the logical type and its scale, or add a new field with a default");
+        }
         return switch (reader.getType()) {
             case ARRAY ->
                 add(new ArrayList<>(), "[]", compare(reader.getElementType(), writer.getElementType(), depth + 1));

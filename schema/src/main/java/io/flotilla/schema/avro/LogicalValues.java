@@ -61,6 +61,18 @@ final class LogicalValues {
                 : null;
     }
 
+    /** What the stored number counts, such as "micros" or "10^-2". Null if the type does not say. */
+    static @Nullable String unit(Schema type) {
+        LogicalType logical = type.getLogicalType();
+        if (logical instanceof LogicalTypes.Decimal decimal) {
+            return "10^" + -decimal.getScale();
+        } else if (logical == null || type.getType() == Schema.Type.FIXED) {
+            return null;
+        }
+        String name = logical.getName();
+        return name.equals("date") ? "days" : name.substring(name.lastIndexOf('-') + 1);
+    }
+
     /** Null for a time of day that is out of range. */
     static @Nullable String formatTime(LogicalType type, long value) {
         String name = type.getName();

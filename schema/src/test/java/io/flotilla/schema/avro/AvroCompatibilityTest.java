@@ -37,6 +37,23 @@ class AvroCompatibilityTest {
                 .contains(message);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            bytes | "decimal","precision":9,"scale":4 | bytes | "decimal","precision":9,"scale":2 | false
+            bytes | "decimal","precision":9,"scale":2 | bytes | "decimal","precision":5,"scale":2 | true
+            long  | "timestamp-micros"                | long  | "timestamp-millis"                | false
+            long  | "time-micros"                     | int   | "time-millis"                     | false
+            long  | "timestamp-millis"                | int   | "date"                            | false
+            long  | "timestamp-millis"                | long  | "local-timestamp-millis"          | true
+            long  | "timestamp-millis"                | long  | "unknown"                         | true
+            """)
+    void unitOfALogicalTypeMustStay(String reader, String read, String writer, String written, boolean compatible) {
+        String type = "[\"null\",{\"type\":\"%s\",\"logicalType\":%s}]";
+        assertThat(check(record("R", type.formatted(reader, read)), record("R", type.formatted(writer, written))))
+                .hasSize(compatible ? 0 : 1)
+                .allMatch(found -> found.toString().startsWith("R.x: the reader's unit is"));
+    }
+
     /** Aiven-Open/karapace#98, confluentinc/schema-registry#391 */
     @Test
     void fieldAddedInsideAUnionIsNamed() {
