@@ -7,6 +7,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.SchemaValidation;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.security.AclOperation;
@@ -117,11 +118,12 @@ final class OrderedSession implements PublishSession {
     }
 
     @Override
-    public int batchBytesMax(String topic) {
+    public int sharedBytesMax(String topic) {
         return context.image()
                 .get()
                 .topics()
                 .named(topic)
+                .filter(found -> SchemaValidation.of(found.configs()).equals(SchemaValidation.NONE))
                 .map(router::batchBytesMax)
                 .orElse(0);
     }

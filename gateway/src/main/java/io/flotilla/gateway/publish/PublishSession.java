@@ -11,8 +11,11 @@ public interface PublishSession {
     /** Estimates the heap that the request takes beyond its bytes, until its response has been sent. */
     long overheadBytes(RawPublishRequest request);
 
-    /** The size at which records for the topic are split into batches; 0 if this broker does not know the topic. */
-    int batchBytesMax(String topic);
+    /**
+     * The size of a batch that several requests may share. 0 if this broker does not know the topic, or if one
+     * request's schema id could fail the others.
+     */
+    int sharedBytesMax(String topic);
 
     /** The client is gone: drops the records that were not sent yet. */
     void cancel();

@@ -44,7 +44,7 @@ public final class RequestGroup {
                 && request.hasKey(0) == first.hasKey(0)
                 && request.timeoutMs() == first.timeoutMs()
                 && request.topic().equals(first.topic())
-                && (requests.size() > 1 || session.batchBytesMax(first.topic()) >= 4 * BYTES_MAX);
+                && (requests.size() > 1 || session.sharedBytesMax(first.topic()) >= 4 * BYTES_MAX);
         if (joins) {
             add(request);
         }

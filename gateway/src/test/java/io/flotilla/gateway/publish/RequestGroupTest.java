@@ -84,6 +84,13 @@ class RequestGroupTest {
         assertThat(new RequestGroup(session, parse(PLAIN)).tryAdd(parse(PLAIN))).isFalse();
     }
 
+    @Test
+    void aTopicWithSchemaValidationGetsNoGroups() throws Exception {
+        gateway.configure("confluent.value.schema.validation", "true");
+
+        assertThat(new RequestGroup(session, parse(PLAIN)).tryAdd(parse(PLAIN))).isFalse();
+    }
+
     private static PublishSession open(PublishFixture fixture) {
         return fixture.api.open(CallContext.internal("test"));
     }

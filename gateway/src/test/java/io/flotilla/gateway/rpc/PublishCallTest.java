@@ -157,7 +157,7 @@ class PublishCallTest {
         }
 
         @Override
-        public int batchBytesMax(String topic) {
+        public int sharedBytesMax(String topic) {
             return 1 << 20;
         }
 
