@@ -140,7 +140,7 @@ export function newRecord(value: Data | null, options: RecordOptions = {}): Publ
 
 function jsonFields(value: Data | null, options: RecordOptions): PublishRecord {
   const { schemaId, messageName, keySchemaId, keyMessageName } = options;
-  const [valueJson, keyJson] = [JSON.stringify(options.json), JSON.stringify(options.keyJson ?? undefined)];
+  const [valueJson, keyJson] = [options.json, options.keyJson ?? undefined].map((json) => JSON.stringify(json, intact));
   // An undefined `json` must not become a tombstone.
   if (valueJson ? value !== null : schemaId || messageName || ("json" in options && value === null)) {
     throw new TypeError("pass either a value, or null and json with its optional schemaId and messageName");
@@ -150,6 +150,14 @@ function jsonFields(value: Data | null, options: RecordOptions): PublishRecord {
   checkRange("schemaId", schemaId, 1);
   checkRange("keySchemaId", keySchemaId, 1);
   return { valueJson, schemaId, messageName, keyJson, keySchemaId, keyMessageName };
+}
+
+/** JSON.stringify would write these as null or {}, which many schemas accept. */
+function intact(name: string, value: unknown): unknown {
+  if (typeof value === "number" ? !Number.isFinite(value) : value instanceof Map || value instanceof Set) {
+    throw new TypeError(`JSON cannot hold the ${inspect(value, { depth: -1 })} in '${name}'; convert it first`);
+  }
+  return value;
 }
 
 export function hasJson({ keyJson, valueJson }: PublishRecord): boolean {

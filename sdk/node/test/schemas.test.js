@@ -98,6 +98,13 @@ test("contradicting options are refused", async () => {
   await rejects(publish(undefined), TypeError);
 });
 
+test("what JSON.stringify would turn into null or {} is refused", async () => {
+  for (const value of [NaN, -Infinity, new Map([["a", 1]]), new Set([1])]) {
+    await rejects(publish({ id: value }), TypeError);
+    await rejects(publish({ id: 1 }, { keyJson: [value] }), TypeError);
+  }
+});
+
 test("a broker without a registry gets no JSON", async (context) => {
   const server = new Server();
   let writes = 0;
