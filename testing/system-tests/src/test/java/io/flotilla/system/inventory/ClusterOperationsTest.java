@@ -78,6 +78,7 @@ class ClusterOperationsTest {
 
             assertNoDifferences(check);
         }
+        SchemaHistory.write(cluster.bootstrap()); // the release had no registry
     }
 
     @Test

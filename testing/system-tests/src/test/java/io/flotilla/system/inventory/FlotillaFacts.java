@@ -6,11 +6,13 @@ import io.flotilla.chaos.workload.GrpcBrokers;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Kv;
 import io.flotilla.client.QueueDescription;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.ReceiveStreamRequest;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.system.support.Subjects;
 import io.grpc.Channel;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +27,11 @@ final class FlotillaFacts {
         try (Admin admin = new Admin(cluster.config(Map.of()));
                 Kv kv = new Kv(cluster.config(Map.of()));
                 GrpcBrokers brokers = new GrpcBrokers(cluster.servers())) {
-            facts.put("feature level", "" + admin.describeFeatures().level());
+            int level = admin.describeFeatures().level();
+            facts.put("feature level", "" + level);
+            if (level >= FeatureRange.SCHEMAS) {
+                facts.putAll(new Subjects(admin.schemas()).facts());
+            }
             admin.describeQuorum().voters().forEach(voter -> facts.put("voter " + voter.id(), voter.endpoint()));
             admin.mirrors()
                     .describeMirrors("", List.of())

@@ -32,7 +32,7 @@ public final class InventoryCheck implements AutoCloseable {
     private final Bootstrap cluster;
     private final Inventory before;
     private final Journal journal = new Journal(InstantSource.system());
-    private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(3);
+    private final ScheduledExecutorService threads = Executors.newScheduledThreadPool(4);
     private final List<Running> clients = new ArrayList<>();
 
     private InventoryCheck(Bootstrap cluster, Inventory before) {
@@ -53,6 +53,9 @@ public final class InventoryCheck implements AutoCloseable {
             check.start(new KcatApplication(cluster, check.journal, folder));
             if (cluster.has(Bootstrap.Features.FLOTILLA)) {
                 check.start(new StubApplication(cluster, check.journal));
+            }
+            if (before.facts().containsKey("topic " + SchemaHistory.VALIDATED)) {
+                check.start(new SchemaApplication(cluster, check.journal));
             }
             check.awaitProgress();
             return check;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.Subjects;
 import io.flotilla.testkit.internal.Await;
 import java.nio.file.Path;
 import java.util.List;
@@ -40,6 +41,7 @@ class InventoryCheckTest {
 
             try (var check = InventoryCheck.begin(cluster, folder)) {
                 loseRecordOffsetJobAndConfig(cluster);
+                new Subjects(nodes.admin().schemas()).purge("inventory-value");
 
                 assertThat(check.differences())
                         .map(InventoryCheckTest::withoutReason)
@@ -47,6 +49,7 @@ class InventoryCheckTest {
                                 "record orders user-1-0=day-0: is absent",
                                 "start orders-1: is 1",
                                 "offset billing orders-2: is absent",
+                                "schema inventory-value 1: is absent",
                                 "job emails failed-once: is absent",
                                 "queue emails: is ready=1 delayed=1 dead=1 warnings=[]",
                                 "config topic payments message.timestamp.type: is CreateTime from DEFAULT_CONFIG");
@@ -80,6 +83,15 @@ class InventoryCheckTest {
         assertThat(inventory.facts().keySet())
                 .filteredOn(fact -> fact.startsWith("acl "))
                 .hasSize(3);
+        assertThat(inventory.facts())
+                .containsEntry("compatibility ", "COMPATIBILITY_FULL")
+                .containsEntry("mode place", "SUBJECT_MODE_READONLY")
+                .containsEntry(
+                        "config topic invoices confluent.value.schema.validation", "true from DYNAMIC_TOPIC_CONFIG");
+        assertThat(inventory.get("schema invoices-value 1")).contains("id: 7 ", "AVRO", "references");
+        assertThat(inventory.get("schema invoices-value 2")).contains("deleted: true");
+        assertThat(inventory.get("schema customers-value 1")).contains("JSON", "references");
+        assertThat(inventory.get("schema inventory-value 1")).contains("PROTOBUF", "references");
         assertThat(inventory.get("transaction checkout")).startsWith("Ongoing");
         assertThat(inventory.get("record payments payment=open")).endsWith("uncommitted");
     }

@@ -106,6 +106,7 @@ public final class LivedInCluster implements AutoCloseable {
             transactions();
             if (kv != null) {
                 FlotillaHistory.write(cluster, kv);
+                SchemaHistory.write(cluster);
                 Canaries.awaitTiered(admin, partitions(TIERED), DAYS - 1);
             }
         }

@@ -117,8 +117,9 @@ class PromotionInventoryTest {
     /** Returns once the standby has an offset that the running Java consumer committed after the topics were copied. */
     private void createMirror(InProcessCluster source, InProcessCluster target) {
         printed.setLength(0);
-        String settings =
-                " --copy-acls --source-bootstrap-server " + source.layout().bootstrapServers();
+        String settings = " --copy-acls --source-bootstrap-server "
+                + source.layout().bootstrapServers() + " --source-registry http://"
+                + source.layout().http(source.layout().ids().get(0));
         mirror(target, "--check" + settings);
         mirror(target, "--create --name old" + settings);
         Await.untilNoneMissing(Bootstrap.TIMEOUT, () -> {
@@ -149,9 +150,9 @@ class PromotionInventoryTest {
     private InProcessCluster startCluster() throws IOException {
         int first = 10 * clusters++ + 1;
         List<Integer> ids = IntStream.range(first, first + NODES).boxed().toList();
-        return address.start(
-                new ClusterLayout(ids, ids, ids, false),
-                LivedInCluster.serverProperties(Files.createTempDirectory(folder, "bucket")));
+        Map<String, String> properties = LivedInCluster.serverProperties(Files.createTempDirectory(folder, "bucket"));
+        properties.put("http.api.enable", "true");
+        return address.start(new ClusterLayout(ids, ids, ids, false), properties);
     }
 
     private void mirror(InProcessCluster target, String arguments) {

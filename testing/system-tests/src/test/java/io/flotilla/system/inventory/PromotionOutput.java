@@ -23,6 +23,8 @@ record PromotionOutput(String text) {
             "key .*",
             "key-value store: .*ACLs",
             "acl .*KEY.*",
+            "schema registry: its modes are not copied",
+            "mode .*",
             "user (\\w+): its password is not copied",
             "user $1",
             "quota \\w+ of \\{(.*?)}: it is not copied",

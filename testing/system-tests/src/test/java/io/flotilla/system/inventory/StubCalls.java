@@ -1,9 +1,11 @@
 package io.flotilla.system.inventory;
 
+import com.google.common.collect.Streams;
 import com.google.protobuf.ByteString;
 import io.flotilla.chaos.workload.GrpcBrokers;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeType;
+import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.CreateProducerTokenRequest;
 import io.flotilla.proto.v1.DescribeQueueRequest;
 import io.flotilla.proto.v1.KvServiceGrpc;
@@ -12,6 +14,7 @@ import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResult;
 import io.flotilla.proto.v1.PutRequest;
 import io.flotilla.proto.v1.QueuesServiceGrpc;
+import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.StreamServiceGrpc;
@@ -71,6 +74,18 @@ final class StubCalls implements AutoCloseable {
                 .setSequence(sequence++)
                 .build();
         return retry(() -> streams().publish(request)).getResults(0);
+    }
+
+    /** Reads a topic to its end, with the values as JSON. */
+    List<ConsumedRecord> decode(String topic) {
+        var request = ReadRequest.newBuilder()
+                .setTopic(topic)
+                .setStopAtEnd(true)
+                .setDecode(true)
+                .build();
+        return retry(() -> Streams.stream(streams().read(request))
+                .flatMap(response -> response.getRecordsList().stream())
+                .toList());
     }
 
     List<ReceivedRecord> receive(String queue, int maxRecords) {
