@@ -189,10 +189,14 @@ final class Delivery {
         return record.build();
     }
 
-    /** Direct memory is copied: it is pooled, and may be reused before the response is sent. */
+    /**
+     * Direct memory is copied: it is pooled, and may be reused before the response is sent. So is a small field, which
+     * would keep a far larger batch alive.
+     */
     private static void share(@Nullable ByteBuffer bytes, Consumer<ByteString> field) {
         if (bytes != null) {
-            field.accept(bytes.isDirect() ? ByteString.copyFrom(bytes) : UnsafeByteOperations.unsafeWrap(bytes));
+            boolean copied = bytes.isDirect() || bytes.remaining() <= ResponseArrays.ARRAY_BYTES;
+            field.accept(copied ? ByteString.copyFrom(bytes) : UnsafeByteOperations.unsafeWrap(bytes));
         }
     }
 

@@ -4,6 +4,7 @@ import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.gateway.json.RecordDecoder;
 import io.flotilla.gateway.stream.AbstractSession;
+import io.flotilla.gateway.stream.ResponseArrays;
 import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.proto.v1.ConsumedRecord;
 import java.util.concurrent.CompletableFuture;
@@ -20,7 +21,11 @@ final class FeedDecoder {
     private long chargedBytes;
 
     private record Held(
-            PartitionPosition partition, long offset, int epoch, CompletableFuture<ConsumedRecord> decoded) {}
+            PartitionPosition partition,
+            long offset,
+            int epoch,
+            int bytes,
+            CompletableFuture<ConsumedRecord> decoded) {}
 
     FeedDecoder(AbstractSession<?> session, JsonContext json) {
         this.decoder = new RecordDecoder(json, session.caller, session.context.clock(), session::execute);
@@ -43,10 +48,14 @@ final class FeedDecoder {
             int bytesMax = delivery.recordBytesMax(partition);
             ConsumedRecord record = Delivery.decode(partition, stored);
             next = new Held(
-                    partition, stored.offset(), epoch, decoder.decode(record, partition.name.topic(), bytesMax));
+                    partition,
+                    stored.offset(),
+                    epoch,
+                    record.getSerializedSize(),
+                    decoder.decode(record, partition.name.topic(), bytesMax));
             if (!next.decoded().isDone()) {
                 held = next;
-                charge(record.getSerializedSize());
+                charge(next.bytes());
                 var unused = next.decoded().thenAccept(decoded -> charge(decoded.getSerializedSize()));
                 return false;
             }
@@ -56,6 +65,13 @@ final class FeedDecoder {
         held = added ? null : next;
         charge(added ? 0 : decoded.getSerializedSize());
         return added;
+    }
+
+    /** Drops a large record, since it shares the memory of its batch. It is decoded again once that is refetched. */
+    void onBatchesDropped() {
+        if (held != null && held.bytes() > ResponseArrays.ARRAY_BYTES) {
+            close();
+        }
     }
 
     private void charge(long bytes) {

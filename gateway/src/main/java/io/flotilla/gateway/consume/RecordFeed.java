@@ -264,6 +264,9 @@ final class RecordFeed {
         }
         buffered.stream().map(FetchedBatches::partition).distinct().forEach(this::add);
         dropBuffered();
+        if (decoder != null) {
+            decoder.onBatchesDropped();
+        }
         return Long.MAX_VALUE;
     }
 

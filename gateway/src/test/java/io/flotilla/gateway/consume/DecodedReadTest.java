@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Iterators;
 import com.google.common.primitives.Longs;
+import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.json.FakeRegistry;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.payload.RecordBatchBuilder;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
@@ -138,6 +141,22 @@ class DecodedReadTest {
         gateway.pass(1_000);
 
         assertThat(records(sink)).extracting(ConsumedRecord::getValueJson).containsExactly("", "7");
+    }
+
+    /** A stalled stream yields its batches, but keeps the record that did not fit its last response. */
+    @Test
+    void aSmallRecordDoesNotKeepItsBatchAlive() {
+        ByteBuffer batch = new RecordBatchBuilder(Codec.NONE, 0)
+                .add(0, new byte[] {7}, framed(1, 14))
+                .build();
+        RecordReader stored = RecordReader.of(BatchView.at(batch, 0));
+        assertThat(stored.next()).isTrue();
+        var partition = new PartitionPosition(new PartitionName("orders", 0), new TopicId(new UUID(9, 9)));
+
+        ConsumedRecord record = Delivery.decode(partition, stored);
+        batch.put(batch.position(), new byte[batch.remaining()]);
+
+        assertThat(record.getKey().toByteArray()).containsExactly(7);
     }
 
     @Test
