@@ -11,13 +11,16 @@ import java.util.function.Function;
  * What the conversions of one broker share. Thread-safe.
  *
  * @param workers run the conversions that could hold up a loop
- * @param encoding a separate pool, since its leases can last until their records are replicated
+ * @param growth holds what encoded records exceed their JSON by, until they are replicated. Separate, since a large
+ *     conversion waits until its pool is empty
  */
-public record JsonContext(SchemaSource schemas, Executor workers, MemoryPool encoding, MemoryPool decoding) {
+public record JsonContext(
+        SchemaSource schemas, Executor workers, MemoryPool encoding, MemoryPool growth, MemoryPool decoding) {
     public static JsonContext of(SchemaSource schemas, Executor workers, MemoryBudget budget) {
         return new JsonContext(
                 schemas,
                 workers,
+                new MemoryPool(budget.limitBytes() / 16, budget::addPooled),
                 new MemoryPool(budget.limitBytes() / 16, budget::addPooled),
                 new MemoryPool(budget.limitBytes() / 16, budget::addPooled));
     }

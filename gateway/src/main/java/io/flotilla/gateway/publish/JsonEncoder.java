@@ -118,7 +118,11 @@ final class JsonEncoder {
                                     .map(request -> encode(request, lease))
                                     .toList();
                     lease.tryResize(Math.max(0, encodedBytes - requestBytes));
-                    var unused = done.whenComplete((result, failure) -> lease.release());
+                    MemoryPool.Lease growth = json.growth().acquire(lease.bytes(), lease::release);
+                    var unused = done.whenComplete((result, failure) -> {
+                        growth.release();
+                        lease.release();
+                    });
                     return encoded;
                 }));
     }

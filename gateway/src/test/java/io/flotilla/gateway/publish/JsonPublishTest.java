@@ -65,6 +65,16 @@ class JsonPublishTest {
     }
 
     @Test
+    void aRecordThatAwaitsItsLeaderDoesNotHoldUpTheEncodingOfOthers() {
+        var unacknowledged = publish(json(), 0);
+
+        var other = publish(json().setValueJson("7"), 0);
+
+        assertThat(unacknowledged).isNotDone();
+        assertRejected(other, ErrorCode.INVALID_RECORD);
+    }
+
+    @Test
     void aMismatchReleasesItsMemory() {
         assertRejected(publish(json().setValueJson("7"), 0), ErrorCode.INVALID_RECORD);
         assertThat(gateway.budget.usedBytes()).isZero();
