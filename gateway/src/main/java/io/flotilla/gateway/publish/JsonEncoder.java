@@ -14,6 +14,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.api.SchemaLimits;
@@ -63,6 +64,7 @@ final class JsonEncoder {
     private static final class Part {
         final String name;
         final String prefix;
+        final String header;
         final int bytesField;
         boolean hasBytes;
 
@@ -73,9 +75,10 @@ final class JsonEncoder {
         String messageName = "";
 
         /** @param prefix of the names of the schema's fields */
-        Part(String name, String prefix, int bytesField) {
+        Part(String name, String prefix, String header, int bytesField) {
             this.name = name;
             this.prefix = prefix;
+            this.header = header;
             this.bytesField = bytesField;
         }
 
@@ -132,7 +135,7 @@ final class JsonEncoder {
         for (RawPublishRequest request : requests) {
             List<ByteString> records = request.serializedRecords();
             for (int i = 0; i < records.size(); i++) {
-                for (Part part : read(records.get(i), null)) {
+                for (Part part : read(records.get(i))) {
                     String defect = defect(request, part);
                     if (defect != null) {
                         throw error(request, i, ErrorCode.INVALID_REQUEST, defect);
@@ -198,7 +201,9 @@ final class JsonEncoder {
         for (ByteString given : request.serializedRecords()) {
             int i = records.size();
             var record = new ByteArrayOutputStream();
-            for (Part part : read(given, record)) {
+            List<Part> parts = read(given);
+            copyOtherFields(given, parts, record);
+            for (Part part : parts) {
                 if (part.text != null) {
                     writeField(record, part.bytesField, encode(request, i, part, part.text));
                 }
@@ -246,15 +251,14 @@ final class JsonEncoder {
         }
     }
 
-    /** Returns the record's key and value, and copies its fields other than those for JSON. */
-    private static List<Part> read(ByteString record, @Nullable OutputStream otherFields) {
-        var key = new Part("key", "key_", PublishRecord.KEY_FIELD_NUMBER);
-        var value = new Part("value", "", PublishRecord.VALUE_FIELD_NUMBER);
+    /** Returns the record's key and value. */
+    private static List<Part> read(ByteString record) {
+        var key = new Part("key", "key_", SchemaKey.KEY_HEADER, PublishRecord.KEY_FIELD_NUMBER);
+        var value = new Part("value", "", SchemaKey.VALUE_HEADER, PublishRecord.VALUE_FIELD_NUMBER);
         CodedInputStream input = record.newCodedInput();
         input.enableAliasing(true);
         try {
             while (!input.isAtEnd()) {
-                int start = input.getTotalBytesRead();
                 int tag = input.readTag();
                 int field = WireFormat.getTagFieldNumber(tag);
                 switch (field) {
@@ -268,9 +272,6 @@ final class JsonEncoder {
                         key.hasBytes |= field == key.bytesField;
                         value.hasBytes |= field == value.bytesField;
                         input.skipField(tag);
-                        if (otherFields != null) {
-                            record.substring(start, input.getTotalBytesRead()).writeTo(otherFields);
-                        }
                     }
                 }
             }
@@ -278,6 +279,32 @@ final class JsonEncoder {
             throw new UncheckedIOException(e);
         }
         return List.of(key, value);
+    }
+
+    /** Omits the JSON fields, and a header that names a schema for the JSON: readers would prefer it to the new id. */
+    private static void copyOtherFields(ByteString record, List<Part> parts, OutputStream output) {
+        CodedInputStream input = record.newCodedInput();
+        input.enableAliasing(true);
+        try {
+            while (!input.isAtEnd()) {
+                int start = input.getTotalBytesRead();
+                int tag = input.readTag();
+                int field = WireFormat.getTagFieldNumber(tag);
+                boolean omitted = field >= PublishRecord.VALUE_JSON_FIELD_NUMBER
+                        && field <= PublishRecord.KEY_MESSAGE_NAME_FIELD_NUMBER;
+                if (field == PublishRecord.HEADERS_FIELD_NUMBER) {
+                    String name = Header.parseFrom(input.readBytes()).getKey();
+                    omitted = parts.stream().anyMatch(part -> part.text != null && part.header.equals(name));
+                } else {
+                    input.skipField(tag);
+                }
+                if (!omitted) {
+                    record.substring(start, input.getTotalBytesRead()).writeTo(output);
+                }
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 
     private static void writeField(OutputStream record, int field, ByteString bytes) {

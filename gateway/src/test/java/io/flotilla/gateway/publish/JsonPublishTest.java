@@ -2,16 +2,21 @@ package io.flotilla.gateway.publish;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.gateway.json.FakeRegistry;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.record.RecordHeader;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -72,6 +77,20 @@ class JsonPublishTest {
 
         assertThat(unacknowledged).isNotDone();
         assertRejected(other, ErrorCode.INVALID_RECORD);
+    }
+
+    @Test
+    void aForwardedHeaderCannotNameAnotherSchemaThanTheEncodedValue() {
+        PublishRecord.Builder record = json();
+        for (String name : List.of("before", SchemaKey.VALUE_HEADER, SchemaKey.KEY_HEADER)) {
+            record.addHeadersBuilder().setKey(name).setValue(ByteString.copyFrom(new byte[] {0, 0, 0, 0, 9}));
+        }
+
+        var unused = publish(record, 0);
+
+        RecordReader stored = RecordReader.of(gateway.sent.get(0).batches().get(0));
+        assertThat(stored.next()).isTrue();
+        assertThat(stored.headers()).extracting(RecordHeader::key).containsExactly("before", SchemaKey.KEY_HEADER);
     }
 
     @Test
