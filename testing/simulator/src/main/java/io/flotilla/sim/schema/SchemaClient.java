@@ -15,8 +15,8 @@ import io.flotilla.schema.SchemaHash;
 import io.flotilla.schema.Schemas;
 import io.flotilla.schema.api.SchemaFormat;
 import io.flotilla.sim.rpc.StubClient;
+import io.flotilla.sim.rpc.StubMethod;
 import io.flotilla.sim.world.World;
-import io.grpc.MethodDescriptor;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
@@ -98,14 +98,18 @@ final class SchemaClient {
     }
 
     private void register(RegisterSchemaRequest.Builder request, Runnable then) {
-        call(random.nextInt(60), SchemaServiceGrpc.getRegisterSchemaMethod(), request.build(), then);
+        call(random.nextInt(60), new StubMethod<>(SchemaServiceGrpc.getRegisterSchemaMethod()), request.build(), then);
     }
 
     private void configure(String subject) {
         var request = ConfigureSubjectRequest.newBuilder()
                 .setSubject(subject)
                 .setCompatibilityValue(random.nextInt(Compatibility.COMPATIBILITY_FULL_TRANSITIVE_VALUE + 1));
-        call(random.nextInt(60), SchemaServiceGrpc.getConfigureSubjectMethod(), request.build(), this::writeForever);
+        call(
+                random.nextInt(60),
+                new StubMethod<>(SchemaServiceGrpc.getConfigureSubjectMethod()),
+                request.build(),
+                this::writeForever);
     }
 
     private void delete(String subject) {
@@ -120,7 +124,11 @@ final class SchemaClient {
             var version = versions.get(random.nextInt(versions.size()));
             request.setVersion(version.getVersion()).setPermanent(version.getDeleted());
         }
-        call(random.nextInt(60), SchemaServiceGrpc.getDeleteSchemasMethod(), request.build(), this::writeForever);
+        call(
+                random.nextInt(60),
+                new StubMethod<>(SchemaServiceGrpc.getDeleteSchemasMethod()),
+                request.build(),
+                this::writeForever);
     }
 
     /** Stays with one broker, and so keeps reading from a coordinator that is cut off from the writers. */
@@ -134,13 +142,13 @@ final class SchemaClient {
         int kind = random.nextInt(3);
         if (kind == 0 && !ids.isEmpty()) {
             var request = GetSchemaRequest.newBuilder().setId(ids.get(random.nextInt(ids.size())));
-            call(broker, SchemaServiceGrpc.getGetSchemaMethod(), request.build(), then);
+            call(broker, new StubMethod<>(SchemaServiceGrpc.getGetSchemaMethod()), request.build(), then);
         } else if (kind == 1) {
             var request = GetSchemaVersionRequest.newBuilder().setSubject(subject);
-            call(broker, SchemaServiceGrpc.getGetSchemaVersionMethod(), request.build(), then);
+            call(broker, new StubMethod<>(SchemaServiceGrpc.getGetSchemaVersionMethod()), request.build(), then);
         } else {
             var request = DescribeSubjectRequest.newBuilder().setSubject(subject);
-            call(broker, SchemaServiceGrpc.getDescribeSubjectMethod(), request.build(), then);
+            call(broker, new StubMethod<>(SchemaServiceGrpc.getDescribeSubjectMethod()), request.build(), then);
         }
     }
 
@@ -161,7 +169,7 @@ final class SchemaClient {
                 .getId();
         call(
                 random.nextInt(60),
-                StreamServiceGrpc.getPublishMethod(),
+                new StubMethod<>(StreamServiceGrpc.getPublishMethod()),
                 ValidatedTopic.request(id),
                 this::publishForever);
     }
@@ -176,13 +184,14 @@ final class SchemaClient {
     }
 
     private <Q extends Message, R extends Message> void call(
-            int broker, MethodDescriptor<Q, R> method, Q request, Runnable then) {
+            int broker, StubMethod<Q, R> method, Q request, Runnable then) {
         SchemaCall call = listener.onStart(request);
-        StubClient.Call<Q> stream = client.call(broker, method, name, response -> call.response = response, error -> {
-            call.error = call.response == null ? error.orElseThrow() : null;
-            listener.onEnd(name, call);
-            then.run();
-        });
+        StubClient.Call<Q> stream =
+                client.call(broker, method.descriptor(), name, response -> call.response = response, error -> {
+                    call.error = call.response == null ? error.orElseThrow() : null;
+                    listener.onEnd(name, call);
+                    then.run();
+                });
         stream.send(request);
         stream.halfClose();
         client.process().at(TIMEOUT_NANOS, () -> {
