@@ -15,19 +15,20 @@ import java.util.function.Function;
  *     conversion waits until its pool is empty
  */
 public record JsonContext(
-        SchemaSource schemas, Executor workers, MemoryPool encoding, MemoryPool growth, MemoryPool decoding) {
+        SchemaSource schemas,
+        Executor workers,
+        MemoryPool encoding,
+        MemoryPool growth,
+        MemoryPool decoding,
+        HeldSchemas held) {
     public static JsonContext of(SchemaSource schemas, Executor workers, MemoryBudget budget) {
         return new JsonContext(
                 schemas,
                 workers,
                 new MemoryPool(budget.limitBytes() / 16, budget::addPooled),
                 new MemoryPool(budget.limitBytes() / 16, budget::addPooled),
-                new MemoryPool(budget.limitBytes() / 16, budget::addPooled));
-    }
-
-    /** How much the parsed schemas of one request may take: as much as their cache. */
-    public long schemasHeapBytesMax() {
-        return 4 * encoding.capacityBytes();
+                new MemoryPool(budget.limitBytes() / 16, budget::addPooled),
+                new HeldSchemas(budget.limitBytes() / 4));
     }
 
     /**

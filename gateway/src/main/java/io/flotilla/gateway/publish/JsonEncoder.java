@@ -56,8 +56,9 @@ final class JsonEncoder {
     /** By id or subject. */
     private final Map<String, CompletableFuture<ResolvedSchema>> schemas = new LinkedHashMap<>();
 
+    private final List<ResolvedSchema> held = new ArrayList<>();
     private CompletableFuture<?> lastLookUp = CompletableFuture.completedFuture(true);
-    private long schemasHeapBytes;
+
     private long encodedBytes;
 
     /** The fields of a record that describe its key or its value. */
@@ -127,7 +128,12 @@ final class JsonEncoder {
                         lease.release();
                     });
                     return encoded;
-                }));
+                }))
+                // An invalid record can end the request during the look-up for an earlier one.
+                .whenComplete((result, failure) -> {
+                    var unused = lastLookUp.whenComplete(
+                            (last, missing) -> json.held().release(held));
+                });
     }
 
     /** Completes once every look-up has ended. A failed one is reported with the first record that needs it. */
@@ -150,22 +156,12 @@ final class JsonEncoder {
 
     /** One look-up follows the other, so that none starts once the schemas fill their share of the heap. */
     private CompletableFuture<ResolvedSchema> lookUpNext(String subject, int id) {
-        boolean required = schemas.size() < 2; // the key and the value of one record cannot be split
         CompletableFuture<ResolvedSchema> next = lastLookUp
-                .thenCompose(previous -> {
-                    if (!required && schemasHeapBytes > json.schemasHeapBytesMax()) {
-                        throw FlotillaError.notApplied(
-                                        ErrorCode.INVALID_REQUEST,
-                                        "the request's schemas need more than " + json.schemasHeapBytesMax()
-                                                + " bytes of memory, 1/4 of network.memory.max.bytes; split it")
-                                .exception();
-                    }
-                    return id == 0
-                            ? json.schemas().latest(subject, caller)
-                            : json.schemas().resolve(SchemaKey.of(id), caller);
-                })
+                .thenCompose(previous -> id == 0
+                        ? json.schemas().latest(subject, caller)
+                        : json.schemas().resolve(SchemaKey.of(id), caller))
                 .thenApply(schema -> {
-                    schemasHeapBytes += schema.heapBytes();
+                    json.held().hold(held, schema);
                     return schema;
                 });
         lastLookUp = next;

@@ -43,6 +43,9 @@ final class SchemaChecker {
     /** @param stored without id and GUID, and with the references' versions as numbers */
     record Candidate(ParsedSchema parsed, StoredSchema stored) {}
 
+    /** The references exceed what the request has reserved for them, so it starts again with the whole pool. */
+    private static final class LargeReferencesException extends RuntimeException {}
+
     SchemaChecker(RegistryCalls calls, SchemaResolver resolver) {
         this.calls = calls;
         this.resolver = resolver;
@@ -82,35 +85,56 @@ final class SchemaChecker {
             Schema schema, boolean includeDeleted, CallContext caller, Function<Candidate, CompletableFuture<T>> step) {
         long bytes =
                 (long) HEAP_PER_BYTE * schema.getText().length() + HEAP_PER_SCHEMA * (1L + schema.getReferencesCount());
-        return calls.leased(parsing, bytes, caller, () -> {
-            Schema.Builder numbered = Schema.newBuilder()
-                    .setText(schema.getText())
-                    .setTypeValue(
-                            schema.getTypeValue() == 0 ? SchemaType.SCHEMA_TYPE_AVRO_VALUE : schema.getTypeValue());
-            List<ResolvedSchema> references = new ArrayList<>();
-            int textBytes = schema.getTextBytes().size();
-            return RegistryCalls.inOrder(
-                            schema.getReferencesList(),
-                            reference -> find(reference, includeDeleted, caller)
-                                    .thenCompose(version -> {
-                                        numbered.addReferences(SchemaReference.newBuilder()
-                                                .setName(reference.getName())
-                                                .setSubject(reference.getSubject())
-                                                .setVersion(version.getVersion()));
-                                        return resolver.load(version.getId(), caller);
-                                    })
-                                    .thenAccept(used -> {
-                                        references.add(used);
-                                        ResolvedSchema.checkLimits(textBytes, references);
-                                    }))
-                    .thenApplyAsync(done -> parse(numbered, references), calls.workers)
-                    .exceptionally(failure -> {
-                        throw StatusErrors.unwrap(failure) instanceof SchemaException e
-                                ? invalid(e.getMessage())
-                                : new CompletionException(StatusErrors.unwrap(failure));
-                    })
-                    .thenCompose(step);
-        });
+        long referencesBytes = (long) HEAP_PER_SCHEMA * schema.getReferencesCount();
+        return calls.leased(
+                        parsing,
+                        bytes,
+                        caller,
+                        () -> resolve(schema, includeDeleted, referencesBytes, caller)
+                                .thenCompose(step))
+                .exceptionallyCompose(failure -> StatusErrors.unwrap(failure) instanceof LargeReferencesException
+                        ? calls.leased(
+                                parsing,
+                                parsing.capacityBytes(),
+                                caller,
+                                () -> resolve(schema, includeDeleted, Long.MAX_VALUE, caller)
+                                        .thenCompose(step))
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private CompletableFuture<Candidate> resolve(
+            Schema schema, boolean includeDeleted, long referencesBytesMax, CallContext caller) {
+        Schema.Builder numbered = Schema.newBuilder()
+                .setText(schema.getText())
+                .setTypeValue(schema.getTypeValue() == 0 ? SchemaType.SCHEMA_TYPE_AVRO_VALUE : schema.getTypeValue());
+        List<ResolvedSchema> references = new ArrayList<>();
+        int textBytes = schema.getTextBytes().size();
+        return RegistryCalls.inOrder(
+                        schema.getReferencesList(),
+                        reference -> find(reference, includeDeleted, caller)
+                                .thenCompose(version -> {
+                                    numbered.addReferences(SchemaReference.newBuilder()
+                                            .setName(reference.getName())
+                                            .setSubject(reference.getSubject())
+                                            .setVersion(version.getVersion()));
+                                    return resolver.load(version.getId(), caller);
+                                })
+                                .thenAccept(used -> {
+                                    references.add(used);
+                                    ResolvedSchema.checkLimits(textBytes, references);
+                                    if (references.stream()
+                                                    .mapToLong(ResolvedSchema::heapBytes)
+                                                    .sum()
+                                            > referencesBytesMax) {
+                                        throw new LargeReferencesException();
+                                    }
+                                }))
+                .thenApplyAsync(done -> parse(numbered, references), calls.workers)
+                .exceptionally(failure -> {
+                    throw StatusErrors.unwrap(failure) instanceof SchemaException e
+                            ? invalid(e.getMessage())
+                            : new CompletionException(StatusErrors.unwrap(failure));
+                });
     }
 
     private CompletableFuture<SchemaVersion> find(

@@ -1,9 +1,12 @@
 package io.flotilla.gateway.publish;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.gateway.json.FakeRegistry;
+import io.flotilla.gateway.json.HeldSchemas;
+import io.flotilla.gateway.schema.ResolvedSchema;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -16,6 +19,7 @@ import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
@@ -113,6 +117,26 @@ class JsonPublishTest {
 
         assertRejected(response, ErrorCode.INVALID_REQUEST);
         assertThat(registry.requests).hasSizeBetween(2, 20);
+    }
+
+    @Test
+    void aLargeSchemaIsRefusedOnlyWhileOtherRequestsHoldAnother() {
+        for (int id = 2; id < 4; id++) {
+            registry.register("large" + id, id, "{\"type\":\"int\",\"doc\":\"" + "x".repeat(100_000) + "\"}");
+        }
+        HeldSchemas held = registry.context(gateway.budget).held();
+        CallContext caller = CallContext.internal("test");
+        ResolvedSchema one = registry.latest("large2", caller).join();
+        ResolvedSchema other = registry.latest("large3", caller).join();
+        List<ResolvedSchema> first = new ArrayList<>();
+        List<ResolvedSchema> second = new ArrayList<>();
+        held.hold(first, one);
+        held.hold(second, one);
+
+        held.release(first);
+        assertThatThrownBy(() -> held.hold(new ArrayList<>(), other)).hasMessageContaining("retry later");
+        held.release(second);
+        held.hold(new ArrayList<>(), other);
     }
 
     @Test
