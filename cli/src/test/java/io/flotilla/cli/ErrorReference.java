@@ -91,7 +91,21 @@ final class ErrorReference {
             case KEY_AUTHORIZATION_FAILED -> "No ACL allows it on the key, or the lease belongs to another principal";
             case LEASE_NOT_FOUND -> "The lease has ended, and its keys and locks with it. Grant a new one";
             case REVISION_COMPACTED -> "The store's history no longer reaches that revision. Read the current keys";
-            case STORE_FULL -> "Delete keys or revoke leases; the message names the [limit](../develop/kv.md#limits)";
+            case STORE_FULL -> "Delete keys, leases or schemas; the message names the [limit](limits.md)";
+            default -> schemaRemedy(code);
+        };
+    }
+
+    private static String schemaRemedy(ErrorCode code) {
+        return switch (code) {
+            case SUBJECT_NOT_FOUND, SCHEMA_VERSION_NOT_FOUND, SCHEMA_NOT_FOUND ->
+                "It was never [registered](../develop/schemas.md), or was deleted";
+            case INVALID_SCHEMA -> "The message names the mistake, or the [limit](limits.md#schemas)";
+            case INCOMPATIBLE_SCHEMA -> "Change the field that the message names, or the subject's compatibility";
+            case SCHEMA_CHANGE_NOT_PERMITTED -> "The subject is read-only, or an imported id or version is taken";
+            case SCHEMA_REFERENCED -> "First delete the schemas that reference this version";
+            case SCHEMA_SOFT_DELETED -> "It is soft-deleted already. Set `permanent` to remove it";
+            case SCHEMA_NOT_SOFT_DELETED -> "Delete it without `permanent` first";
             default -> transactionRemedy(code);
         };
     }
