@@ -127,12 +127,18 @@ public record BrokerPorts(
                 new ScheduledControlLoop(threads.single("mirror-fetcher")),
                 threads.onDemand("mirror-converter", sizes.decompressors()),
                 threads.pool("mirror-admin"),
-                threads.onDemand("schema-worker", Math.max(2, sizes.decompressors())),
+                threads.onDemand("schema-worker", schemaWorkers(sizes)),
                 UnaryOperator.identity(),
                 UnaryOperator.identity(),
                 config.remote()
                         .map(remote ->
                                 remotePorts(remote, threads, config.storage().logDirs())));
+    }
+
+    /** One for each 256 MiB of heap, since the densest schema takes 70 MB to parse. Two keep small work moving. */
+    private static int schemaWorkers(ThreadsConfig sizes) {
+        return (int)
+                Math.max(2, Math.min(sizes.decompressors(), Runtime.getRuntime().maxMemory() >> 28));
     }
 
     private static RemotePorts remotePorts(RemoteConfig config, NodeThreads threads, List<Path> logDirs) {
