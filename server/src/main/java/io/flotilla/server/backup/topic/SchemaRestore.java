@@ -173,8 +173,9 @@ final class SchemaRestore {
         Set<Integer> own = created.computeIfAbsent(subject, first -> new HashSet<>());
         List<SchemaVersion> existing = versionsIn(subject);
         boolean taken = existing.stream().anyMatch(other -> other.getVersion() == version.getVersion());
+        // A version that loses its number goes last, where it would also displace those that this run has created.
         int latest = existing.stream()
-                .filter(other -> !other.getDeleted() && !own.contains(other.getVersion()))
+                .filter(other -> !other.getDeleted() && (taken || !own.contains(other.getVersion())))
                 .mapToInt(SchemaVersion::getVersion)
                 .max()
                 .orElse(0);

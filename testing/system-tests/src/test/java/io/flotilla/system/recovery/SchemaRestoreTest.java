@@ -148,6 +148,23 @@ class SchemaRestoreTest extends RestoreFixture {
     }
 
     @Test
+    void olderVersionWhoseNumberIsTakenDoesNotBecomeTheLatest() {
+        String checkpoint = awaitCheckpoint("0-");
+        InProcessCluster target = open(InProcessCluster.ofNodes(1)).start();
+        int other = register(target, "orders-value", record("Other", "")).getId();
+        target.admin()
+                .schemas()
+                .delete(DeleteSchemasRequest.newBuilder()
+                        .setSubject("orders-value")
+                        .build());
+
+        succeeds(restore(target, checkpoint));
+
+        assertThat(versions(target, "orders-value"))
+                .containsExactly("1=" + other + " deleted", "3=" + third, "4=" + first + " deleted");
+    }
+
+    @Test
     void idThatHasAnotherSchemaStopsTheRestoreUnlessSchemasAreSkipped() {
         String checkpoint = awaitCheckpoint("0-");
         InProcessCluster target = open(InProcessCluster.ofNodes(1)).start();
