@@ -32,7 +32,8 @@ final class LogicalValues {
     /** Gives a type the logical type that its definition names. The specification says to ignore an invalid one. */
     static void annotate(Schema type, JsonNode definition) {
         int precision = definition.path("precision").intValue();
-        int scale = definition.path("scale").intValue();
+        JsonNode given = definition.path("scale");
+        int scale = given.isNumber() || !definition.hasNonNull("scale") ? given.intValue() : -1;
         LogicalType logical = switch (type.getType().getName() + " "
                 + definition.path("logicalType").asText()) {
             case "int date" -> LogicalTypes.date();

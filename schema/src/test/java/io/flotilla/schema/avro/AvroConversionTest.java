@@ -75,6 +75,7 @@ class AvroConversionTest {
             [{"type":"bytes","logicalType":"decimal","precision":4,"scale":2}] | "12.30" | 000404ce
             {"type":"fixed","name":"D","size":3,"logicalType":"decimal","precision":4,"scale":2} | "-0.01" | ffffff
             {"type":"fixed","name":"D","size":1,"logicalType":"decimal","precision":3} | "AQ==" | 01
+            {"type":"bytes","logicalType":"decimal","precision":4,"scale":"2"} | "AQ==" | 01
             {"type":"fixed","name":"U","size":16,"logicalType":"uuid"} | \
                 "00000000-0000-0001-0000-0000000000ff" | 000000000000000100000000000000ff
             "bytes" | "AQI=" | 0102
