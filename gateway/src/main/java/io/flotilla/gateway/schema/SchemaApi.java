@@ -103,6 +103,8 @@ public final class SchemaApi {
         SchemaChecker.checkSize(request.getSchema());
         var template = AddVersion.newBuilder().setSubject(name);
         if (request.hasImported()) {
+            // An imported id or GUID is taken for good, in every principal's subjects.
+            calls.authorizer.require(caller, AclOperation.ALTER, Resource.CLUSTER);
             template.setImported(checked(request.getImported()));
         }
         return calls.run(

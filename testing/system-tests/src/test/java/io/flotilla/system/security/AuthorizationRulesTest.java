@@ -121,8 +121,8 @@ class AuthorizationRulesTest {
             authenticated: KvService/KeepAlive, KvService/RevokeLease
             id.WRITE key.WRITE: TransactionService/InitTransactions locked
             topic.WRITE: SchemaService/RegisterSchema
-            topic.ALTER_CONFIGS: SchemaService/RegisterSchema forced, SchemaService/DeleteSchemas
-            topic.ALTER_CONFIGS: SchemaService/ConfigureSubject
+            topic.ALTER_CONFIGS cluster.ALTER: SchemaService/RegisterSchema forced
+            topic.ALTER_CONFIGS: SchemaService/DeleteSchemas, SchemaService/ConfigureSubject
             cluster.ALTER_CONFIGS: SchemaService/ConfigureSubject defaults
             topic.DESCRIBE: SchemaService/GetSchema, SchemaService/GetSchemaVersion, SchemaService/LookUpSchema
             topic.DESCRIBE: SchemaService/DescribeSubject, SchemaService/CheckCompatibility

@@ -146,6 +146,10 @@ class SchemaAclTest {
             assertThatThrownBy(() -> alice.schemas().register(imported)).hasMessageContaining("AUTHORIZATION_FAILED");
 
             grant(AclOperation.ALTER_CONFIGS, "drafts");
+            assertThatThrownBy(() -> alice.schemas().register(imported))
+                    .hasMessageContaining("CLUSTER_AUTHORIZATION_FAILED");
+
+            grantClusterAlter();
             assertThat(alice.schemas().register(imported).getVersion().getId()).isEqualTo(5);
         }
         assertThat(send("DELETE", "/subjects/drafts-key", "").status()).isEqualTo(200);
@@ -154,6 +158,7 @@ class SchemaAclTest {
     @Test
     void refusedChangesDoNotNameOtherSubjects() {
         grant(AclOperation.ALL, "addresses");
+        grantClusterAlter();
         var imported = request("addresses", "Other", "int")
                 .setImported(SchemaImport.newBuilder().setId(salary.getId()).setForce(true))
                 .build();
@@ -217,6 +222,11 @@ class SchemaAclTest {
 
         grant(AclOperation.DESCRIBE, "salaries");
         assertThat(get(records + "?offset=1&decode=true").body()).contains("\"value_json\":{\"x\":7}");
+    }
+
+    private void grantClusterAlter() {
+        granted.add(SecureCluster.acl("CN=alice", AclOperation.ALTER, Resource.CLUSTER));
+        CLUSTER.grant(granted);
     }
 
     private void grant(AclOperation operation, String topic) {
