@@ -9,6 +9,7 @@ import io.flotilla.schema.avro.AvroSchema;
 import io.flotilla.schema.json.JsonSchema;
 import io.flotilla.schema.protobuf.ProtobufSchema;
 import java.nio.charset.StandardCharsets;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -33,10 +34,14 @@ public final class Schemas {
         if (source.isBlank()) {
             throw new SchemaException("the schema is empty");
         }
+        // As in the hash, so that equal schemas also agree on a name that two references define.
+        List<Reference> sorted = references.stream()
+                .sorted(Comparator.comparing(Reference::name))
+                .toList();
         return switch (format) {
-            case AVRO -> AvroSchema.parse(source, references);
-            case JSON -> JsonSchema.parse(source, references);
-            case PROTOBUF -> ProtobufSchema.parse(source, references);
+            case AVRO -> AvroSchema.parse(source, sorted);
+            case JSON -> JsonSchema.parse(source, sorted);
+            case PROTOBUF -> ProtobufSchema.parse(source, sorted);
         };
     }
 

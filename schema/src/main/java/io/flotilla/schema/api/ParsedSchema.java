@@ -35,7 +35,7 @@ public interface ParsedSchema {
     List<Incompatibility> checkReads(ParsedSchema writer);
 
     /**
-     * Converts plain JSON to what follows the schema id in a record. For Protobuf, that starts with the message indexes.
+     * Converts plain JSON to what follows the schema id in a record, including the message indexes of Protobuf.
      *
      * @param messageName which message of a Protobuf schema, by its full or its unambiguous simple name; empty for the
      *     first, and for the other formats
