@@ -179,7 +179,7 @@ record ParkedPage(long number, ParkedRecords stored) {
 
     ParkedRecords withoutExpiredLockIds() {
         List<ShareRecord> packed = unpack();
-        packed.forEach(record -> record.lockId = Math.max(0, record.lockId));
+        packed.forEach(record -> record.lock = record.lock.expired() ? AcquisitionLock.NONE : record.lock);
         return stored.toBuilder().setPacked(pack(packed)).build();
     }
 
@@ -206,7 +206,7 @@ record ParkedPage(long number, ParkedRecords stored) {
                     record.sizeBytes,
                     record.deliveries,
                     record.deadlineMs,
-                    record.lockId,
+                    record.lock.encode(),
                     record.reopened ? 1 : 0
                 };
                 for (int i = 0; i < PACKED_FIELDS; i++) {
@@ -235,7 +235,7 @@ record ParkedPage(long number, ParkedRecords stored) {
                 var record = new ShareRecord(offset, offset, fields[1], fields[2], (int) fields[3]);
                 record.deliveries = (int) fields[4];
                 record.deadlineMs = fields[5];
-                record.lockId = fields[6];
+                record.lock = AcquisitionLock.decode(fields[6]);
                 record.reopened = fields[7] != 0;
                 records.add(record);
             }

@@ -85,7 +85,7 @@ public final class SharePages {
                 && next.deliveries == previous.deliveries
                 && next.sinceMs == previous.sinceMs
                 && next.deadlineMs == previous.deadlineMs
-                && next.lockId == previous.lockId
+                && next.lock.equals(previous.lock)
                 && (next.member == null) == (previous.member == null)
                 && next.sizeBytes == previous.sizeBytes
                 && next.isOrdered() == previous.isOrdered()
@@ -100,7 +100,7 @@ public final class SharePages {
                 .setDeliveries(first.deliveries)
                 .setSinceMs(first.sinceMs)
                 .setDeadlineMs(first.deadlineMs)
-                .setLockId(first.lockId)
+                .setLockId(first.lock.encode())
                 .setSessionLock(first.member != null)
                 .setRecordBytes(first.sizeBytes)
                 .setReopened(first.reopened)
@@ -114,7 +114,7 @@ public final class SharePages {
         var record = new ShareRecord(
                 run.getFirstOffset() + index, run.getFirstOffset(), run.getSinceMs(), keyHash, run.getRecordBytes());
         record.deliveries = run.getDeliveries();
-        record.lockId = run.getLockId();
+        record.lock = AcquisitionLock.decode(run.getLockId());
         record.reopened = run.getReopened();
         record.cause = run.getCause();
         record.reason = run.getReason();

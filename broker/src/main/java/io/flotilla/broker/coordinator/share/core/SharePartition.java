@@ -66,7 +66,7 @@ public final class SharePartition {
     private final ShareProgress.Builder progress;
 
     /** The locks that ended last without an ACCEPT, oldest first. Tells a stale acknowledgement from a repeated one. */
-    private final Map<Lock, LockAction> revoked = new LinkedHashMap<>();
+    private final Map<DeliveryId, LockAction> revoked = new LinkedHashMap<>();
 
     private ShareGroupConfig config;
     private FailurePolicy failurePolicy;
@@ -102,7 +102,7 @@ public final class SharePartition {
     /** Failed records that were dropped, with the offset and cause of the last one. */
     public record Drops(long count, long offset, String cause) {}
 
-    private record Lock(long offset, long id) {}
+    private record DeliveryId(long offset, long lockId) {}
 
     /** For a topic that is not retained for the group. */
     public SharePartition(LoadedShareState stored, ShareGroupConfig config, EventTime now) {
@@ -339,7 +339,7 @@ public final class SharePartition {
 
     public boolean isDeadLettering(long offset) {
         ShareRecord record = records.byOffset.get(offset);
-        return record != null && record.state == ShareState.SHARE_STATE_DEAD_LETTERING;
+        return record != null && record.isDeadLettering();
     }
 
     /** Makes a finished record deliverable again, with a delivery count of 0. False if it is not finished. */
@@ -463,7 +463,7 @@ public final class SharePartition {
      * @param readableEnd a new leader's can be below records that its predecessor has scanned
      */
     public Acquisition acquire(AcquireParams params, int recordsMax, long readableEnd, EventTime now) {
-        long lockId = ++lastLockId;
+        AcquisitionLock lock = AcquisitionLock.held(++lastLockId);
         long deadlineMs = now.wallMs() + lockMs(params);
         List<Acquisition.Delivery> acquired = new ArrayList<>();
         long bytes = 0;
@@ -484,16 +484,16 @@ public final class SharePartition {
                 break;
             }
             countDelivery(record);
-            record.lockId = lockId;
+            record.lock = lock;
             record.member = params.member();
-            records.move(record, ShareState.SHARE_STATE_LOCKED, deadlineMs);
+            records.move(record, Transition.ACQUIRE, deadlineMs);
             acquired.add(new Acquisition.Delivery(record.offset, record.deliveries, record.sizeBytes));
             bytes += record.sizeBytes;
             batchOffset = record.batchOffset;
             sinceMs = record.sinceMs;
             ordered |= record.isOrdered();
         }
-        return new Acquisition(lockId, acquired, ordered, sinceMs);
+        return new Acquisition(lock.id(), acquired, ordered, sinceMs);
     }
 
     private void countDelivery(ShareRecord record) {
@@ -514,9 +514,9 @@ public final class SharePartition {
             ShareRecord record = records.byOffset.get(delivery.offset());
             if (record != null
                     && record.isLocked()
-                    && record.lockId == acquisition.lockId()
+                    && record.lock.isUnexpired(acquisition.lockId())
                     && deadlineMs - record.deadlineMs > lockMs(params) / 10) {
-                records.move(record, ShareState.SHARE_STATE_LOCKED, deadlineMs);
+                records.move(record, Transition.EXTEND, deadlineMs);
             }
         }
     }
@@ -526,9 +526,9 @@ public final class SharePartition {
         long deadlineMs = now.wallMs() + Math.min(config.lockMs(), RECONNECT_MS);
         records.locked.stream()
                 .filter(record ->
-                        record.deadlineMs < deadlineMs && Math.abs(record.lockId) >>> Integer.SIZE >= baseEpoch)
+                        record.deadlineMs < deadlineMs && AcquisitionLock.stateEpochOf(record.lock.id()) >= baseEpoch)
                 .toList()
-                .forEach(record -> records.move(record, ShareState.SHARE_STATE_LOCKED, deadlineMs));
+                .forEach(record -> records.move(record, Transition.EXTEND, deadlineMs));
     }
 
     /** Whether this state epoch is about to run out of lock ids, so that the state must be loaded again. */
@@ -541,7 +541,7 @@ public final class SharePartition {
     /** Applies an acknowledgement, or returns an error and changes nothing. Repeating one succeeds. */
     public Optional<FlotillaError> acknowledge(LockAck ack, EventTime now) {
         ShareRecord record = records.find(ack.offset());
-        long epoch = ack.lockId() >>> Integer.SIZE;
+        long epoch = AcquisitionLock.stateEpochOf(ack.lockId());
         if (epoch > stateEpoch) {
             return Optional.of(ShareErrors.unloaded("another leader issued the receipt"));
         } else if (ack.action() == LockAction.RENEW && !config.renewEnabled()) {
@@ -549,13 +549,13 @@ public final class SharePartition {
         } else if (epoch < baseEpoch || ack.lockId() > lastLockId) {
             return Optional.of(
                     ShareErrors.notLocked(ack.offset(), "the group was reset or deleted since its delivery"));
-        } else if (record != null && record.isLocked() && record.lockId == ack.lockId()) {
+        } else if (record != null && record.isLocked() && record.lock.isUnexpired(ack.lockId())) {
             apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
             return Optional.empty();
         } else if (record != null && appliesAfterLock(ack, record)) {
             records.makeResident(record);
-            record.lockId = ack.lockId();
-            if (revoked.remove(new Lock(ack.offset(), ack.lockId())) == LockAction.UNDO) {
+            record.lock = AcquisitionLock.held(ack.lockId());
+            if (revoked.remove(new DeliveryId(ack.offset(), ack.lockId())) == LockAction.UNDO) {
                 countDelivery(record); // it has reached its consumer after all
             }
             apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
@@ -576,15 +576,17 @@ public final class SharePartition {
      * stream releases what its consumer may still be processing. A renewal must not undo a release that overtook it.
      */
     private boolean appliesAfterLock(LockAck ack, ShareRecord record) {
-        if (Math.abs(record.lockId) != ack.lockId() || record.state == ShareState.SHARE_STATE_DEAD_LETTERING) {
+        if (record.lock.id() != ack.lockId() || record.isDeadLettering()) {
             return false;
         }
-        boolean expired = record.lockId < 0;
+        boolean expired = record.lock.expired();
         return switch (ack.action()) {
             case ACCEPT, REJECT -> !isRepeated(ack, record);
             case RELEASE -> expired;
             case POSTPONE ->
-                expired || revoked.getOrDefault(new Lock(ack.offset(), ack.lockId()), ack.action()) != ack.action();
+                expired
+                        || revoked.getOrDefault(new DeliveryId(ack.offset(), ack.lockId()), ack.action())
+                                != ack.action();
             case RENEW ->
                 expired
                         && (record.isLocked()
@@ -598,7 +600,7 @@ public final class SharePartition {
      * remembers the postponement, the delay applies from now, and the delivery count stays.
      */
     private void ensurePostponed(ShareRecord record, LockAck ack, EventTime now) {
-        if (!revoked.containsKey(new Lock(ack.offset(), ack.lockId()))) {
+        if (!revoked.containsKey(new DeliveryId(ack.offset(), ack.lockId()))) {
             long delayMs = ack.delayMs() < 0 ? config.backoffMsAfter(record.deliveries) : ack.delayMs();
             changedByClient = true;
             records.makeResident(record);
@@ -611,15 +613,13 @@ public final class SharePartition {
         if (record == null) {
             return isFinished(ack.offset())
                     && (ack.action() == LockAction.ACCEPT || ack.action() == LockAction.REJECT)
-                    && revoked.getOrDefault(new Lock(ack.offset(), ack.lockId()), ack.action()) == ack.action();
+                    && revoked.getOrDefault(new DeliveryId(ack.offset(), ack.lockId()), ack.action()) == ack.action();
         }
-        return record.lockId == ack.lockId()
+        return record.lock.isUnexpired(ack.lockId())
                 && (ack.action() == LockAction.RELEASE
-                        || (ack.action() == LockAction.POSTPONE
-                                && record.state != ShareState.SHARE_STATE_DEAD_LETTERING)
+                        || (ack.action() == LockAction.POSTPONE && !record.isDeadLettering())
                         || (ack.action() == LockAction.REJECT
-                                && (record.state == ShareState.SHARE_STATE_DEAD_LETTERING
-                                        || applies(FailurePolicy.RETRY))));
+                                && (record.isDeadLettering() || applies(FailurePolicy.RETRY))));
     }
 
     /**
@@ -687,10 +687,7 @@ public final class SharePartition {
             case ACCEPT -> records.remove(record);
             case GAP -> remove(record, Kind.LOST);
             case RENEW ->
-                records.move(
-                        record,
-                        ShareState.SHARE_STATE_LOCKED,
-                        now.wallMs() + (delayMs < 0 ? config.lockMs() : delayMs));
+                records.move(record, Transition.RENEW, now.wallMs() + (delayMs < 0 ? config.lockMs() : delayMs));
             case RELEASE -> retry(record, delayMs, reason, now);
             case REJECT -> {
                 unlock(record, action);
@@ -707,7 +704,7 @@ public final class SharePartition {
 
     private void unlock(ShareRecord record, LockAction action) {
         record.member = null;
-        if (revoked.put(new Lock(record.offset, Math.abs(record.lockId)), action) == null
+        if (revoked.put(new DeliveryId(record.offset, record.lock.id()), action) == null
                 && revoked.size() > REVOKED_MAX) {
             revoked.remove(revoked.keySet().iterator().next());
         }
@@ -715,17 +712,20 @@ public final class SharePartition {
 
     /** Ends a lock without its holder's acknowledgement. */
     private void revoke(ShareRecord record, long delayMs, EventTime now) {
-        long expiredId = record.member == null ? -Math.abs(record.lockId) : 0;
+        AcquisitionLock ended = record.member == null ? record.lock.expire() : AcquisitionLock.NONE;
         retry(record, delayMs, "", now);
-        record.lockId = expiredId;
+        record.lock = ended;
     }
 
     /** A dead letter cannot be taken back, so a last attempt stays locked for the back-off that a retry would have. */
     private void onLockExpired(ShareRecord record, EventTime now) {
-        if (record.deliveries >= config.deliveriesMax() && record.member == null && record.lockId > 0) {
+        if (record.deliveries >= config.deliveriesMax()
+                && record.member == null
+                && record.lock.id() != 0
+                && !record.lock.expired()) {
             long graceMs = Math.min(config.lockMs(), config.backoffMsAfter(record.deliveries));
-            record.lockId = -record.lockId;
-            records.move(record, ShareState.SHARE_STATE_LOCKED, now.wallMs() + graceMs);
+            record.lock = record.lock.expire();
+            records.move(record, Transition.EXTEND, now.wallMs() + graceMs);
         } else {
             revoke(record, LockAck.DEFAULT_DELAY, now);
         }
@@ -743,9 +743,9 @@ public final class SharePartition {
     private void makeAvailable(ShareRecord record, long delayMs, EventTime now) {
         long waitMs = delayMs < 0 ? config.backoffMsAfter(record.deliveries) : delayMs;
         if (waitMs > 0) {
-            records.move(record, ShareState.SHARE_STATE_WAITING, now.wallMs() + waitMs);
+            records.move(record, Transition.BACK_OFF, now.wallMs() + waitMs);
         } else {
-            records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
+            records.move(record, Transition.RELEASE, 0);
         }
     }
 
@@ -761,11 +761,11 @@ public final class SharePartition {
             remove(record, Kind.DROPPED);
             drops = new Drops(drops == null ? 1 : drops.count() + 1, record.offset, DeadLetter.describe(cause));
         } else if (applies(FailurePolicy.RETRY)) {
-            records.move(record, ShareState.SHARE_STATE_WAITING, now.wallMs() + REJECTED_WAIT_MS);
+            records.move(record, Transition.RETRY_FAILED, now.wallMs() + REJECTED_WAIT_MS);
         } else {
             record.cause = cause;
             record.reason = records.deadLettering.size() < REASONS_MAX ? reason : "";
-            records.move(record, ShareState.SHARE_STATE_DEAD_LETTERING, 0);
+            records.move(record, Transition.DEAD_LETTER, 0);
         }
     }
 
@@ -795,7 +795,7 @@ public final class SharePartition {
     /** @param written false if the record is gone from the log */
     public void finishDeadLetter(long offset, boolean written) {
         ShareRecord record = records.byOffset.get(offset);
-        if (record != null && record.state == ShareState.SHARE_STATE_DEAD_LETTERING) {
+        if (record != null && record.isDeadLettering()) {
             remove(record, written ? Kind.DEAD_LETTERED : Kind.LOST);
         }
     }
@@ -812,8 +812,7 @@ public final class SharePartition {
 
     private Stream<ShareRecord> expirable() {
         return hasTtl()
-                ? records.byOffset.values().stream()
-                        .filter(record -> record.state != ShareState.SHARE_STATE_DEAD_LETTERING)
+                ? records.byOffset.values().stream().filter(record -> !record.isDeadLettering())
                 : Stream.empty();
     }
 
@@ -885,7 +884,7 @@ public final class SharePartition {
             onLockExpired(records.locked.first(), now);
         }
         while (firstDeadlineMs(records.waiting) <= now.wallMs()) {
-            records.move(records.waiting.first(), ShareState.SHARE_STATE_AVAILABLE, 0);
+            records.move(records.waiting.first(), Transition.END_WAIT, 0);
         }
     }
 
@@ -897,7 +896,7 @@ public final class SharePartition {
             if (record.isLocked() && leftMs > ShareGroupConfig.LOCK_MS_MAX) {
                 revoke(record, 0, now);
             } else if (hasBackoffOfWrongClock(record, now)) {
-                records.move(record, ShareState.SHARE_STATE_AVAILABLE, 0);
+                records.move(record, Transition.END_WAIT, 0);
             }
         }
         for (ParkedPage page : records.parked.byNumber.values()) {

@@ -19,10 +19,7 @@ final class ShareRecord {
     ShareState state = ShareState.SHARE_STATE_AVAILABLE;
     long deadlineMs;
     int deliveries;
-
-    /** Negated once the lock has expired. */
-    long lockId;
-
+    AcquisitionLock lock = AcquisitionLock.NONE;
     boolean reopened;
 
     /** The Kafka member that holds the lock; null for a lock with a receipt, and after a load. */
@@ -52,9 +49,13 @@ final class ShareRecord {
         return state == ShareState.SHARE_STATE_LOCKED;
     }
 
+    boolean isDeadLettering() {
+        return state == ShareState.SHARE_STATE_DEAD_LETTERING;
+    }
+
     /** Includes deliveries that were not counted. */
     boolean wasDelivered() {
-        return deliveries > 0 || lockId != 0;
+        return deliveries > 0 || lock.id() != 0;
     }
 
     boolean isOrdered() {

@@ -80,8 +80,9 @@ final class UnfinishedRecords {
         enter(record, key, state, deadlineMs);
     }
 
-    void move(ShareRecord record, ShareState state, long deadlineMs) {
-        enter(record, leave(record), state, deadlineMs);
+    void move(ShareRecord record, Transition transition, long deadlineMs) {
+        transition.validate(record);
+        enter(record, leave(record), transition.target, deadlineMs);
     }
 
     void remove(ShareRecord record) {

@@ -57,7 +57,7 @@ class LateReceiptTest {
 
         assertThat(ParkedPage.of(page).unpack())
                 .isNotEmpty()
-                .allMatch(record -> record.lockId == 0 && record.deliveries == 1);
+                .allMatch(record -> record.lock.equals(AcquisitionLock.NONE) && record.deliveries == 1);
     }
 
     @Test
