@@ -65,12 +65,12 @@ final class DeadLetterWriter {
     }
 
     void advance(ShareLogReader reader, ShareGroupConfig config) {
-        if (busy || !state.hasDeadLetters()) {
+        if (busy || !state.failures().hasDeadLetters()) {
             return;
         }
         if (config.deadLetterTopic().isEmpty()) {
-            state.cancelDeadLetters(context.now());
-            if (state.hasDeadLetters()) {
+            state.failures().cancelDeadLetters(context.now());
+            if (state.failures().hasDeadLetters()) {
                 busy = true;
                 onFailure("the topic is retained for the group; set errors.deadletterqueue.topic.name");
             }
@@ -97,9 +97,9 @@ final class DeadLetterWriter {
 
     private List<DeadLetter> nextLetters() {
         long revision = context.ports.image().get().revision();
-        stuck.removeIf(offset -> revision != stuckRevision || !state.isDeadLettering(offset));
+        stuck.removeIf(offset -> revision != stuckRevision || !state.failures().isDeadLettering(offset));
         stuckRevision = revision;
-        return state.deadLetters(stuck.size() + RECORDS_MAX).stream()
+        return state.failures().deadLetters(stuck.size() + RECORDS_MAX).stream()
                 .filter(letter -> !stuck.contains(letter.offset()))
                 .limit(Math.min(RECORDS_MAX, STUCK_MAX - stuck.size()))
                 .toList();
@@ -182,8 +182,8 @@ final class DeadLetterWriter {
     private void onWritten(ShareLogReader.Read read, Map<Long, DeadLetterSink.Failure> failed) {
         Stream.concat(read.records().stream().map(ConsumedRecord.Builder::getOffset), read.tooLarge().stream())
                 .filter(offset -> !failed.containsKey(offset))
-                .forEach(offset -> state.finishDeadLetter(offset, true));
-        read.missing().forEach(offset -> state.finishDeadLetter(offset, false));
+                .forEach(offset -> state.failures().finishDeadLetter(offset, true));
+        read.missing().forEach(offset -> state.failures().finishDeadLetter(offset, false));
         if (failed.isEmpty()) {
             busy = false;
             failures = 0;

@@ -56,7 +56,7 @@ final class PendingCancels {
                         context + " has no offset " + cancel.offset() + ", since its log ends at " + logEnd
                                 + "; use the partition and offset that the producer got"));
                 continue;
-            } else if (state.isLockedInOrder(cancel.offset())) {
+            } else if (state.locks().isLockedInOrder(cancel.offset())) {
                 cancel.fail(FlotillaError.notApplied(
                         ErrorCode.INVALID_RECORD_STATE,
                         "a worker holds offset " + cancel.offset() + " of " + context
@@ -64,7 +64,7 @@ final class PendingCancels {
                                 + " no other job of its key meanwhile; cancel it when its lock has ended"));
                 continue;
             }
-            ShareState before = state.cancel(cancel.offset());
+            ShareState before = state.progress().cancel(cancel.offset());
             if (before != null) {
                 var response = CancelledRecord.newBuilder().setState(before).build();
                 writer.afterCommit(() -> cancel.result().complete(response), cancel::fail);
@@ -83,10 +83,11 @@ final class PendingCancels {
                     ErrorCode.INVALID_TXN_STATE,
                     subject + " waits for an open transaction at offset " + reader.readableEnd()
                             + "; cancel it when the transaction has ended");
-        } else if (offset >= state.nextOffset() && !state.canScanAhead()) {
+        } else if (offset >= state.progress().nextOffset() && !state.canScanAhead()) {
             return FlotillaError.notApplied(
                     ErrorCode.POLICY_VIOLATION,
-                    subject + " is beyond offset " + state.nextOffset() + ", where the leader's memory for unfinished"
+                    subject + " is beyond offset " + state.progress().nextOffset()
+                            + ", where the leader's memory for unfinished"
                             + " records ends; cancel it when the backlog is shorter");
         }
         return FlotillaError.notApplied(

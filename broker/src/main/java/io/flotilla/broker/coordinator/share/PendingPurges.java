@@ -68,10 +68,12 @@ final class PendingPurges {
                 continue;
             }
             purge.end = Math.min(purge.end, reader.log().highWatermark());
-            long reached = Math.min(purge.end, Math.max(reader.readableEnd(), state.nextOffset()));
-            boolean last =
-                    purge.end <= state.nextOffset() || context.ports.clock().nanos() >= purge.scanUntilNanos;
-            purge.count += state.purge(last ? reached : state.nextOffset(), context.leaderEpoch);
+            long reached = Math.min(
+                    purge.end, Math.max(reader.readableEnd(), state.progress().nextOffset()));
+            boolean last = purge.end <= state.progress().nextOffset()
+                    || context.ports.clock().nanos() >= purge.scanUntilNanos;
+            purge.count +=
+                    state.progress().purge(last ? reached : state.progress().nextOffset(), context.leaderEpoch);
             if (last) {
                 purges.remove(purge);
                 LOG.info("Purging {} records below offset {} from {}", purge.count, reached, context);

@@ -241,7 +241,8 @@ public final class Redrives {
             SharePartition state, ReopenRecords request, Found found, EventTime now) {
         for (long offset : request.getOffsetsList()) {
             // Skipping either kind of record would move the group's position past its only dead letter.
-            if (state.isDeadLettering(offset) || (offset >= found.readableEnd() && offset < found.logEnd())) {
+            if (state.failures().isDeadLettering(offset)
+                    || (offset >= found.readableEnd() && offset < found.logEnd())) {
                 return Optional.empty();
             }
         }
@@ -260,7 +261,10 @@ public final class Redrives {
         int count = 0;
         for (ScannedRecord record : found.records()) {
             if (failed.contains(record.offset())) {
-                count += (request.getDryRun() ? state.isFinished(record.offset()) : state.reopen(record, now)) ? 1 : 0;
+                count +=
+                        (request.getDryRun() ? state.progress().isFinished(record.offset()) : state.reopen(record, now))
+                                ? 1
+                                : 0;
             }
         }
         return Optional.of(

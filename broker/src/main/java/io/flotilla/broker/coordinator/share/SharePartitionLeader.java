@@ -6,6 +6,7 @@ import io.flotilla.broker.coordinator.share.core.Acquisition;
 import io.flotilla.broker.coordinator.share.core.FailurePolicy;
 import io.flotilla.broker.coordinator.share.core.LockAck;
 import io.flotilla.broker.coordinator.share.core.LockAction;
+import io.flotilla.broker.coordinator.share.core.RecordFailures;
 import io.flotilla.broker.coordinator.share.core.ScannedRecord;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
@@ -368,15 +369,15 @@ final class SharePartitionLeader {
             return;
         }
         var state = new SharePartition(loaded.state(), config, failurePolicy, context.now());
-        if (loaded.logEnd() < state.nextOffset()) {
+        if (loaded.logEnd() < state.progress().nextOffset()) {
             LOG.warn(
                     "Rewinding {} from offset {} to {}: the log does not have those records",
                     context,
-                    state.nextOffset(),
+                    state.progress().nextOffset(),
                     loaded.logEnd());
-            state.truncateTo(loaded.logEnd());
+            state.progress().truncateTo(loaded.logEnd());
         }
-        state.extendLoadedLocks(context.now());
+        state.locks().extendLoadedLocks(context.now());
         var writer = new ShareStateWriter(context, state, this::unload);
         running = new Running(state, writer, new DeadLetterWriter(context, state, writer, shared.largeLetters()));
         limitMemory(running, context.now());
@@ -388,12 +389,12 @@ final class SharePartitionLeader {
     private void run(Running loaded, ShareLogReader reader, EventTime now) {
         SharePartition state = loaded.state();
         state.configure(config);
-        state.setFailurePolicy(failurePolicy);
-        state.tick(uncommitted.isEmpty() ? now : uncommitted.element());
+        state.failures().setPolicy(failurePolicy);
+        state.locks().tick(uncommitted.isEmpty() ? now : uncommitted.element());
         for (Update update : takeUpdates()) {
             loaded.writer().afterCommit(update.operation().apply(state, now), update.onFailure(), update.deferrable());
         }
-        state.advanceLogStart(reader.log().logStart());
+        state.progress().advanceLogStart(reader.log().logStart());
         purges.advance(state, loaded.writer(), reader);
         cancels.advance(state, loaded.writer(), reader);
         boolean wanted = !waiting.isEmpty();
@@ -422,21 +423,21 @@ final class SharePartitionLeader {
         long writeNanos = loaded.writer().advance(now.nanos(), lastUsedNanos);
         memory.charge(state.heapBytes(), state.parkedBytes());
         boolean idle = now.nanos() - lastUsedNanos > IDLE_NANOS
-                && !state.hasLocks()
-                && !state.hasDeadLetters()
+                && !state.locks().hasLocks()
+                && !state.failures().hasDeadLetters()
                 && loaded.writer().isIdle();
-        if (idle || state.isExhausted()) {
+        if (idle || state.locks().isExhausted()) {
             unload(ShareErrors.unloaded("it has to be loaded again"));
         } else {
             long waitNanos = TimeUnit.MILLISECONDS.toNanos(
-                    state.nextDeadlineMs() - (uncommitted.isEmpty() ? now : uncommitted.element()).wallMs());
+                    state.locks().nextDeadlineMs() - (uncommitted.isEmpty() ? now : uncommitted.element()).wallMs());
             long tickNanos = woken.isEmpty() ? TICK_NANOS : woken.element() - now.nanos();
             schedule(now, Math.min(writeNanos, now.nanos() + Math.min(waitNanos, tickNanos)));
         }
     }
 
     private void logDrops(SharePartition state) {
-        SharePartition.Drops drops = state.takeDrops();
+        RecordFailures.Drops drops = state.failures().takeDrops();
         if (drops != null) {
             shared.dropWarning()
                     .warn("Dropped " + drops.count() + " failed records of " + context + ", the last at offset "
@@ -451,19 +452,19 @@ final class SharePartitionLeader {
      */
     private void serve(Running loaded, ShareLogReader reader, EventTime now) {
         SharePartition state = loaded.state();
-        if (state.acquirable(reader.readableEnd()) == 0) {
+        if (state.locks().acquirable(reader.readableEnd()) == 0) {
             return;
         }
         List<AcquireRequest> requests = new ArrayList<>(waiting);
         requests.sort(Comparator.comparing(request -> !id().equals(request.wokenBy)));
         for (AcquireRequest request : requests) {
-            int available = state.acquirable(reader.readableEnd());
+            int available = state.locks().acquirable(reader.readableEnd());
             if (downloading || available <= (id().equals(request.wokenBy) ? 0 : woken.size())) {
                 return;
             } else if (request.params.recordsMax() > 0) {
                 int share =
                         Math.min(request.params.recordsMax(), Math.max(1, available / (waiting.size() + woken.size())));
-                Acquisition acquisition = state.acquire(request.params, share, reader.readableEnd(), now);
+                Acquisition acquisition = state.locks().acquire(request.params, share, reader.readableEnd(), now);
                 if (!acquisition.records().isEmpty()) {
                     deliverOrDownload(loaded, request, acquisition, reader, now);
                 }
@@ -495,7 +496,8 @@ final class SharePartitionLeader {
 
     private void undo(SharePartition state, Acquisition acquisition) {
         for (Acquisition.Delivery record : acquisition.records()) {
-            state.acknowledge(new LockAck(record.offset(), acquisition.lockId(), LockAction.UNDO), context.now());
+            state.locks()
+                    .acknowledge(new LockAck(record.offset(), acquisition.lockId(), LockAction.UNDO), context.now());
         }
     }
 
@@ -512,7 +514,7 @@ final class SharePartitionLeader {
             uncommitted.add(now);
             Runnable onCommitted = () -> {
                 uncommitted.remove();
-                loaded.state().restartLocks(locked.acquisition(), request.params, context.now());
+                loaded.state().locks().restartLocks(locked.acquisition(), request.params, context.now());
                 respond.run();
             };
             loaded.writer().afterCommit(onCommitted, error -> {
@@ -532,7 +534,7 @@ final class SharePartitionLeader {
             // Without parking, a share would hide ready records while memory is free.
             residentBytes = Math.max(residentBytes, loaded.state().limitBytesInUse() + memory.growthBytesMax());
         }
-        loaded.state().setOverdrawn(full || memory.areSummariesOverdrawn());
+        loaded.state().setOverQuota(full || memory.areSummariesOverQuota());
         loaded.state()
                 .limitMemory(
                         Math.min(residentBytes, full ? COORDINATOR_FULL_BYTES : Long.MAX_VALUE),
@@ -543,7 +545,8 @@ final class SharePartitionLeader {
     /** Starts the most urgent scan. Returns whether waiting requests may still get records from a scan. */
     private boolean scanNext(Running loaded, ShareLogReader reader, boolean wanted, EventTime now) {
         SharePartition state = loaded.state();
-        boolean cancelsFirst = !cancels.isEmpty() && cancels.firstOffset() < state.nextOffset();
+        boolean cancelsFirst =
+                !cancels.isEmpty() && cancels.firstOffset() < state.progress().nextOffset();
         if (!cancelsFirst && (wanted || !purges.isEmpty()) && scan(state, reader, now)) {
             return true;
         }
@@ -570,8 +573,10 @@ final class SharePartitionLeader {
             }
         }
         sweep = null;
-        state.expire(now);
-        long nextMs = state.nextOffset() < reader.readableEnd() ? 0 : state.nextExpiryMs();
+        state.failures().expire(now);
+        long nextMs = state.progress().nextOffset() < reader.readableEnd()
+                ? 0
+                : state.failures().nextExpiryMs();
         loaded.writer()
                 .afterCommit(
                         () -> current.result().complete(nextMs),
@@ -593,7 +598,7 @@ final class SharePartitionLeader {
 
     private boolean scanForCancel(SharePartition state, ShareLogReader reader, EventTime now) {
         long offset = cancels.firstOffset();
-        if (offset >= state.nextOffset()) {
+        if (offset >= state.progress().nextOffset()) {
             return state.canScanAhead() ? scanAhead(state, reader) : scan(state, reader, now);
         }
         SharePartition.Rescan rescan = state.rescanOf(offset);
@@ -632,7 +637,7 @@ final class SharePartitionLeader {
     private boolean scanNew(
             SharePartition state, ShareLogReader reader, int recordsMax, Consumer<ShareLogReader.Scan> onScanned) {
         ShareGroupConfig current = config;
-        long from = state.nextOffset();
+        long from = state.progress().nextOffset();
         int limit = (int) Math.min(recordsMax, reader.readableEnd() - from);
         if (limit > 0) {
             startScan(
@@ -643,8 +648,10 @@ final class SharePartitionLeader {
                     () -> reader.readAt(context.ports.readers(), from, part -> part.scan(from, limit, current)),
                     scan -> {
                         // A purge or retention may have counted some of it meanwhile.
-                        if (state.nextOffset() == from && current.equals(config)) {
-                            state.onCompacted(scan.end() - from - scan.records().size() - scan.hidden(), scan.end());
+                        if (state.progress().nextOffset() == from && current.equals(config)) {
+                            state.progress()
+                                    .onCompacted(
+                                            scan.end() - from - scan.records().size() - scan.hidden(), scan.end());
                             onScanned.accept(scan);
                         }
                     });

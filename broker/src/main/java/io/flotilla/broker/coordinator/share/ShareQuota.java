@@ -139,7 +139,7 @@ public final class ShareQuota {
         }
 
         /** Whether evictions, which no limit refuses, have taken the summaries well past their half. */
-        boolean areSummariesOverdrawn() {
+        boolean areSummariesOverQuota() {
             synchronized (ShareQuota.this) {
                 return total.parkedBytes >= limitBytes / 8 * 5;
             }

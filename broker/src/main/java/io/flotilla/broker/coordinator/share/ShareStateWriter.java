@@ -66,7 +66,7 @@ final class ShareStateWriter {
     }
 
     void afterCommit(Runnable onCommitted, Consumer<FlotillaError> onFailure, boolean deferrable) {
-        if (state.hasChanges()) {
+        if (state.progress().hasChanges()) {
             urgent |= !deferrable;
             waitingForNext.add(new Waiter(onCommitted, onFailure));
         } else if (!writes.isEmpty()) {
@@ -84,7 +84,7 @@ final class ShareStateWriter {
         if (!writes.isEmpty()) {
             return NEVER;
         }
-        if (lingerUntilNanos == NEVER && state.hasChanges()) {
+        if (lingerUntilNanos == NEVER && state.progress().hasChanges()) {
             lingerUntilNanos = nowNanos + LINGER_NANOS;
         }
         long checkNanos = lastUsedNanos > startedNanos ? startedNanos + CHECK_NANOS : NEVER;
@@ -92,7 +92,7 @@ final class ShareStateWriter {
         if (nowNanos < dueNanos) {
             return dueNanos;
         }
-        writes.addAll(state.takeWrites());
+        writes.addAll(state.progress().takeWrites());
         waitingForCurrent = waitingForNext;
         waitingForNext = new ArrayList<>();
         lingerUntilNanos = NEVER;
@@ -148,7 +148,7 @@ final class ShareStateWriter {
     }
 
     boolean isIdle() {
-        return writes.isEmpty() && !state.hasChanges();
+        return writes.isEmpty() && !state.progress().hasChanges();
     }
 
     boolean isCoordinatorFull() {

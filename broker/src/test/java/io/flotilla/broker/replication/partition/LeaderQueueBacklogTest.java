@@ -330,7 +330,8 @@ class LeaderQueueBacklogTest {
     private void acknowledge(Acquisition lock, LockAction action) {
         for (long offset : offsets(lock)) {
             var ack = new LockAck(offset, lock.lockId(), action);
-            var error = await(queues.update(GROUP, ORDERS_0, (state, now) -> state.acknowledge(ack, now)));
+            var error = await(
+                    queues.update(GROUP, ORDERS_0, (state, now) -> state.locks().acknowledge(ack, now)));
             assertThat(error).isEmpty();
         }
     }

@@ -122,7 +122,8 @@ class LeaderQueueTest {
             Acquisition lock = locked(receive());
             var ack = new LockAck(lock.records().get(0).offset(), lock.lockId(), LockAction.ACCEPT);
 
-            var accepted = queues.update(GROUP, ORDERS_0, true, (state, now) -> state.acknowledge(ack, now));
+            var accepted = queues.update(
+                    GROUP, ORDERS_0, true, (state, now) -> state.locks().acknowledge(ack, now));
             assertThat(settled(accepted)).isNotDone();
 
             trigger.run();
@@ -347,7 +348,8 @@ class LeaderQueueTest {
             for (Acquisition.Delivery record : lock.records()) {
                 delivered.add(record.offset());
                 var ack = new LockAck(record.offset(), lock.lockId(), LockAction.ACCEPT);
-                var unused = queues.update(GROUP, ORDERS_0, (state, now) -> state.acknowledge(ack, now));
+                var unused = queues.update(
+                        GROUP, ORDERS_0, (state, now) -> state.locks().acknowledge(ack, now));
             }
         }
         assertThat(delivered).hasSize(5_999).isSorted().doesNotContain(5_000L);
@@ -513,11 +515,13 @@ class LeaderQueueTest {
 
     private CompletableFuture<Optional<FlotillaError>> acknowledge(Acquisition lock, LockAction action) {
         var ack = new LockAck(lock.records().get(0).offset(), lock.lockId(), action);
-        return settled(queues.update(GROUP, ORDERS_0, (state, now) -> state.acknowledge(ack, now)));
+        return settled(
+                queues.update(GROUP, ORDERS_0, (state, now) -> state.locks().acknowledge(ack, now)));
     }
 
     private CompletableFuture<Long> startOffset() {
-        return settled(queues.update(GROUP, ORDERS_0, (state, now) -> state.startOffset()));
+        return settled(
+                queues.update(GROUP, ORDERS_0, (state, now) -> state.progress().startOffset()));
     }
 
     private CompletableFuture<ShareResponse> coordinate(ShareRequest.Builder request) {

@@ -89,7 +89,7 @@ final class SessionWorker extends WorkerProcess {
                                 .update(
                                         group.name(),
                                         partition,
-                                        (state, now) -> state.acknowledge(member, ranges, now)))
+                                        (state, now) -> state.locks().acknowledge(member, ranges, now)))
                 .send(
                         refusal -> refusal.ifPresentOrElse(error -> close(partition, deliveries, error), () -> {
                             acks.forEach(checker::onConfirmed);
@@ -111,7 +111,7 @@ final class SessionWorker extends WorkerProcess {
         calls.api(
                         Optional.of(partition),
                         broker -> broker.sharePartitions().update(group.name(), partition, (state, now) -> {
-                            state.releaseAll(member, now);
+                            state.locks().releaseAll(member, now);
                             return member;
                         }))
                 .send(closed -> say("has closed session %s", closed), this::onError);

@@ -138,7 +138,7 @@ public record KafkaShareApi(
                 .toList();
         if (!unsent.isEmpty()) {
             var unused = partitions.update(group, locked.partition(), (state, now) -> {
-                unsent.forEach(ack -> state.acknowledge(ack, now));
+                unsent.forEach(ack -> state.locks().acknowledge(ack, now));
                 return Nothing.NOTHING;
             });
         }
@@ -151,14 +151,14 @@ public record KafkaShareApi(
         return denied.isPresent() || ranges.isEmpty()
                 ? CompletableFuture.completedFuture(denied)
                 : partitions
-                        .update(group, id, (state, now) -> state.acknowledge(member, ranges, now))
+                        .update(group, id, (state, now) -> state.locks().acknowledge(member, ranges, now))
                         .exceptionally(failure -> Optional.of(StatusErrors.ofFailure(failure)));
     }
 
     /** Ends a member's locks. As in Kafka, their deliveries stay counted. If this fails, the locks expire. */
     public void release(String group, String member, PartitionId id) {
         var unused = partitions.update(group, id, (state, now) -> {
-            state.releaseAll(member, now);
+            state.locks().releaseAll(member, now);
             return Nothing.NOTHING;
         });
     }

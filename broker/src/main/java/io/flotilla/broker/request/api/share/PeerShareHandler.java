@@ -102,7 +102,8 @@ public record PeerShareHandler(
                 group, ShareGroups.partitionId(request.getPartition()), request.getDeferrable(), (state, now) -> {
                     AcknowledgeResponse.Builder response = AcknowledgeResponse.newBuilder();
                     for (LockAcknowledgement ack : request.getAcknowledgementsList()) {
-                        response.addResults(state.acknowledge(
+                        response.addResults(state.locks()
+                                .acknowledge(
                                         new LockAck(
                                                 ack.getOffset(),
                                                 ack.getLockId(),

@@ -199,9 +199,11 @@ final class RecordDelivery {
     private void end(AcquireResult.Locked locked, List<Long> offsets, LockAction action, String reason) {
         if (!offsets.isEmpty()) {
             var unused = partitions.update(group, locked.partition(), (state, now) -> {
-                offsets.forEach(offset -> state.acknowledge(
-                        new LockAck(offset, locked.acquisition().lockId(), action, LockAck.DEFAULT_DELAY, reason),
-                        now));
+                offsets.forEach(offset -> state.locks()
+                        .acknowledge(
+                                new LockAck(
+                                        offset, locked.acquisition().lockId(), action, LockAck.DEFAULT_DELAY, reason),
+                                now));
                 return offsets;
             });
         }

@@ -31,7 +31,7 @@ class LateReceiptTest {
         queue.failOver();
         assertThat(queue.ack(lock, 2, LockAction.ACCEPT)).isEmpty();
 
-        assertThat(queue.partition.startOffset()).isEqualTo(3);
+        assertThat(queue.partition.progress().startOffset()).isEqualTo(3);
     }
 
     @Test
@@ -44,7 +44,7 @@ class LateReceiptTest {
                 .forEach(offset ->
                         assertThat(queue.ack(lock, offset, LockAction.ACCEPT)).isEmpty());
 
-        assertThat(queue.partition.startOffset()).isEqualTo(100);
+        assertThat(queue.partition.progress().startOffset()).isEqualTo(100);
     }
 
     @Test
@@ -53,7 +53,7 @@ class LateReceiptTest {
         queue.partition.limitMemory(0, 1 << 20, queue.now());
 
         var page = SharePages.withoutExpiredLockIds(
-                queue.partition.takeWrites().get(0).getPages(0));
+                queue.partition.progress().takeWrites().get(0).getPages(0));
 
         assertThat(ParkedPage.of(page).unpack())
                 .isNotEmpty()
@@ -112,10 +112,10 @@ class LateReceiptTest {
         queue.failOver();
         var postpone = new LockAck(0, lock.lockId(), LockAction.POSTPONE, 60_000, "");
 
-        assertThat(queue.partition.acknowledge(postpone, queue.now())).isEmpty();
+        assertThat(queue.partition.locks().acknowledge(postpone, queue.now())).isEmpty();
         queue.after(59_999);
         assertThat(queue.acquire(1).records()).isEmpty();
-        assertThat(queue.partition.acknowledge(postpone, queue.now()))
+        assertThat(queue.partition.locks().acknowledge(postpone, queue.now()))
                 .as("repeated")
                 .isEmpty();
         queue.after(1);
@@ -134,7 +134,7 @@ class LateReceiptTest {
         assertThat(queue.ack(first, 0, LockAction.ACCEPT)).isEmpty();
         queue.after(1);
         assertThat(queue.ack(second, 1, LockAction.ACCEPT)).contains(ErrorCode.INVALID_RECORD_STATE);
-        assertThat(queue.partition.deadLetters(9))
+        assertThat(queue.partition.failures().deadLetters(9))
                 .extracting(DeadLetter::offset)
                 .containsExactly(1L);
     }
@@ -145,8 +145,9 @@ class LateReceiptTest {
         queue.acquire("member", 1);
         queue.after(LOCK_MS);
 
-        assertThat(queue.partition.acknowledge(
-                        "member", List.of(new RangeAck(0, 0, List.of(LockAction.ACCEPT))), queue.now()))
+        assertThat(queue.partition
+                        .locks()
+                        .acknowledge("member", List.of(new RangeAck(0, 0, List.of(LockAction.ACCEPT))), queue.now()))
                 .isPresent();
     }
 

@@ -21,7 +21,7 @@ class ParkedRecordsTest {
     ParkedRecordsTest() {
         partition.limitMemory(0, Long.MAX_VALUE, queue.now());
         partition.onScanned(log, log.size(), 1, queue.now());
-        partition.purge(50, 1); // only parked ones are left
+        partition.progress().purge(50, 1); // only parked ones are left
     }
 
     @Test
@@ -40,10 +40,10 @@ class ParkedRecordsTest {
     void rescanDoesNotUndoAPurge() {
         queue.after(DELAY_MS);
         var rescan = partition.nextRescan(log.size(), queue.now());
-        partition.purge(70, 1);
+        partition.progress().purge(70, 1);
 
         partition.onRescanned(rescan, log.subList(50, 100), queue.now());
 
-        assertThat(partition.startOffset()).isEqualTo(70);
+        assertThat(partition.progress().startOffset()).isEqualTo(70);
     }
 }

@@ -108,7 +108,7 @@ class ParkingModelTest {
     }
 
     private void reopen() {
-        var entry = log.lowerEntry(random.nextLong(queue.partition.nextOffset() + 1));
+        var entry = log.lowerEntry(random.nextLong(queue.partition.progress().nextOffset() + 1));
         if (entry != null) {
             boolean finished = !jobs.containsKey(entry.getKey());
             assertThat(queue.partition.reopen(entry.getValue(), queue.now())).isEqualTo(finished);
@@ -126,7 +126,7 @@ class ParkingModelTest {
 
     private void expire() {
         SharePartition partition = queue.partition;
-        partition.expire(queue.now());
+        partition.failures().expire(queue.now());
         finishDeadLetters();
         for (var page = partition.nextExpiryRescan(queue.now());
                 page != null;
@@ -134,22 +134,22 @@ class ParkingModelTest {
             partition.expireParked(page, page.offsets().stream().map(log::get).toList(), queue.now());
             finishDeadLetters();
         }
-        long nextMs = partition.nextExpiryMs();
-        assertThat(jobs.headMap(partition.nextOffset()).values())
+        long nextMs = partition.failures().nextExpiryMs();
+        assertThat(jobs.headMap(partition.progress().nextOffset()).values())
                 .allMatch(job -> job.lockId != 0 || queue.nowMs - job.sinceMs <= TTL_MS)
                 .allMatch(job -> nextMs <= job.sinceMs + TTL_MS);
     }
 
     private void cancel() {
-        Long offset = jobs.lowerKey(random.nextLong(queue.partition.nextOffset() + 1));
+        Long offset = jobs.lowerKey(random.nextLong(queue.partition.progress().nextOffset() + 1));
         if (offset == null) {
             return;
         }
-        if (queue.partition.cancel(offset) == null) {
+        if (queue.partition.progress().cancel(offset) == null) {
             SharePartition.Rescan rescan = queue.partition.rescanOf(offset);
             queue.partition.admit(
                     offset, rescan, rescan.offsets().stream().map(log::get).toList(), queue.now());
-            assertThat(queue.partition.cancel(offset)).isNotNull();
+            assertThat(queue.partition.progress().cancel(offset)).isNotNull();
         }
         jobs.remove(offset);
         removed++;
@@ -161,12 +161,12 @@ class ParkingModelTest {
     }
 
     private void disrupt() {
-        long offset = random.nextLong(queue.partition.nextOffset() + 1);
+        long offset = random.nextLong(queue.partition.progress().nextOffset() + 1);
         int before = jobs.size();
         switch (random.nextInt(10)) {
             case 0 -> {
                 jobs.headMap(offset).clear();
-                assertThat(queue.partition.purge(offset, 1)).isEqualTo(before - jobs.size());
+                assertThat(queue.partition.progress().purge(offset, 1)).isEqualTo(before - jobs.size());
                 removed += before - jobs.size();
             }
             case 1 -> {
@@ -174,14 +174,14 @@ class ParkingModelTest {
                 removed += jobs.headMap(offset).size();
                 jobs.headMap(offset).clear();
                 log.headMap(offset).clear();
-                queue.partition.advanceLogStart(offset);
+                queue.partition.progress().advanceLogStart(offset);
             }
             case 2 -> {
                 failOver();
                 jobs.tailMap(offset).clear();
                 log.tailMap(offset).clear();
                 logEnd = offset;
-                queue.partition.truncateTo(offset);
+                queue.partition.progress().truncateTo(offset);
             }
             default -> failOver();
         }
@@ -212,10 +212,10 @@ class ParkingModelTest {
         partition.limitMemory(residentBytes, Long.MAX_VALUE, queue.now());
         inFlight = partition.nextRescan(logEnd, queue.now());
         int limit = partition.scanLimit();
-        if (inFlight != null || limit == 0 || partition.nextOffset() == logEnd) {
+        if (inFlight != null || limit == 0 || partition.progress().nextOffset() == logEnd) {
             return inFlight != null;
         }
-        var scanned = log.tailMap(partition.nextOffset()).values().stream()
+        var scanned = log.tailMap(partition.progress().nextOffset()).values().stream()
                 .limit(limit)
                 .toList();
         partition.onScanned(
@@ -240,11 +240,11 @@ class ParkingModelTest {
 
     private boolean receive() {
         finishDeadLetters();
-        for (int scans = 0; queue.partition.acquirable(logEnd) == 0 && scan(); scans++) {
+        for (int scans = 0; queue.partition.locks().acquirable(logEnd) == 0 && scan(); scans++) {
             assertThat(scans).as("scans without a result").isLessThan(5_000);
         }
         Set<Long> deliverable = deliverable();
-        if (queue.partition.acquirable(logEnd) == 0) {
+        if (queue.partition.locks().acquirable(logEnd) == 0) {
             if (jobs.values().stream().filter(job -> job.lockId != 0).count() < 16) { // more can use up the memory
                 assertThat(deliverable).as("held up").isEmpty();
             }
@@ -264,10 +264,10 @@ class ParkingModelTest {
     }
 
     private void finishDeadLetters() {
-        for (DeadLetter letter : queue.partition.deadLetters(Integer.MAX_VALUE)) {
+        for (DeadLetter letter : queue.partition.failures().deadLetters(Integer.MAX_VALUE)) {
             assertThat(jobs.remove(letter.offset()))
                     .matches(job -> job.deliveries == DELIVERIES_MAX || queue.nowMs - job.sinceMs > TTL_MS);
-            queue.partition.finishDeadLetter(letter.offset(), true);
+            queue.partition.failures().finishDeadLetter(letter.offset(), true);
         }
     }
 
@@ -282,22 +282,24 @@ class ParkingModelTest {
                 job.lockId = 0;
             }
         }
-        acks.forEach(
-                ack -> assertThat(queue.partition.acknowledge(ack, queue.now())).isEmpty());
+        acks.forEach(ack -> assertThat(queue.partition.locks().acknowledge(ack, queue.now()))
+                .isEmpty());
         scan(); // may park the released records
         for (LockAck ack : acks) {
-            assertThat(queue.partition.acknowledge(ack, queue.now()))
+            assertThat(queue.partition.locks().acknowledge(ack, queue.now()))
                     .as("repeated")
                     .isEmpty();
             if (ack.action() == LockAction.ACCEPT) {
                 jobs.remove(ack.offset());
-            } else if (random.nextInt(4) == 0 && !queue.partition.isDeadLettering(ack.offset())) {
+            } else if (random.nextInt(4) == 0 && !queue.partition.failures().isDeadLettering(ack.offset())) {
                 var late = new LockAck(ack.offset(), ack.lockId(), LockAction.ACCEPT);
-                assertThat(queue.partition.acknowledge(late, queue.now())).isEmpty();
+                assertThat(queue.partition.locks().acknowledge(late, queue.now()))
+                        .isEmpty();
                 jobs.remove(ack.offset());
             } else {
                 var stale = new LockAck(ack.offset(), ack.lockId(), LockAction.RENEW);
-                assertThat(queue.partition.acknowledge(stale, queue.now())).isPresent();
+                assertThat(queue.partition.locks().acknowledge(stale, queue.now()))
+                        .isPresent();
             }
         }
     }
@@ -313,7 +315,7 @@ class ParkingModelTest {
         var scanned = jobs.headMap(stored.nextOffset());
         assertThat(stored.unfinished()).isEqualTo(scanned.size());
         assertThat(stored.startOffset())
-                .isEqualTo(queue.partition.startOffset())
+                .isEqualTo(queue.partition.progress().startOffset())
                 .isEqualTo(scanned.isEmpty() ? stored.nextOffset() : scanned.firstKey());
         assertThat(progress.getLost() + progress.getPurged()).isEqualTo(removed);
     }

@@ -81,7 +81,7 @@ class ParkingScaleTest {
 
     private long drain(LockAction action) {
         long count = 0;
-        for (scan(); queue.partition.acquirable(logEnd) > 0; scan()) {
+        for (scan(); queue.partition.locks().acquirable(logEnd) > 0; scan()) {
             Acquisition lock = queue.acquire(1_000);
             offsets(lock).forEach(offset -> queue.ack(lock, offset, action));
             count += lock.records().size();
@@ -96,14 +96,14 @@ class ParkingScaleTest {
         while (true) {
             partition.limitMemory(RESIDENT_BYTES, PARKED_BYTES, queue.now());
             SharePartition.Rescan rescan = partition.nextRescan(logEnd, queue.now());
-            long end = Math.min(logEnd, partition.nextOffset() + partition.scanLimit());
+            long end = Math.min(logEnd, partition.progress().nextOffset() + partition.scanLimit());
             if (rescan != null) {
                 rescans++;
                 partition.onRescanned(
                         rescan, rescan.offsets().stream().map(log::apply).toList(), queue.now());
-            } else if (end > partition.nextOffset()) {
+            } else if (end > partition.progress().nextOffset()) {
                 partition.onScanned(
-                        LongStream.range(partition.nextOffset(), end)
+                        LongStream.range(partition.progress().nextOffset(), end)
                                 .mapToObj(log)
                                 .toList(),
                         end,

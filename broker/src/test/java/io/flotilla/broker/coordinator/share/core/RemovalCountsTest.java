@@ -14,13 +14,14 @@ class RemovalCountsTest {
 
     @Test
     void repeatedPurgeCountsEachRecordOnce() {
-        assertThat(interruptAndRepeat(partition -> partition.purge(END, 1)).getPurged())
+        assertThat(interruptAndRepeat(partition -> partition.progress().purge(END, 1))
+                        .getPurged())
                 .isEqualTo(5_700);
     }
 
     @Test
     void retentionCountsEachRecordOnce() {
-        assertThat(interruptAndRepeat(partition -> partition.advanceLogStart(END))
+        assertThat(interruptAndRepeat(partition -> partition.progress().advanceLogStart(END))
                         .getLost())
                 .isEqualTo(5_700);
     }
@@ -36,7 +37,7 @@ class RemovalCountsTest {
                 queue.now());
         queue.commit();
         removal.accept(queue.partition);
-        var writes = queue.partition.takeWrites();
+        var writes = queue.partition.progress().takeWrites();
         assertThat(writes).hasSize(2);
         queue.write(writes.get(0));
 

@@ -34,7 +34,7 @@ class ScanSettingsTest {
     void changeRewindsTheScanOnAnotherLeader(String key, String value, long next) {
         alterAfterFailover(key, value);
 
-        assertThat(queue.partition.nextOffset()).isEqualTo(next);
+        assertThat(queue.partition.progress().nextOffset()).isEqualTo(next);
     }
 
     @ParameterizedTest
@@ -42,16 +42,16 @@ class ScanSettingsTest {
     void finishedRecordIsNotScannedAgain(String end) {
         queue.after(end.equals("expired") ? 200 : 1);
         switch (end) {
-            case "cancelled" -> queue.partition.cancel(5);
-            case "purged" -> queue.partition.purge(6, 1);
-            case "expired" -> queue.partition.expire(queue.now());
+            case "cancelled" -> queue.partition.progress().cancel(5);
+            case "purged" -> queue.partition.progress().purge(6, 1);
+            case "expired" -> queue.partition.failures().expire(queue.now());
             default -> queue.ack(queue.acquire(1), 5, LockAction.ACCEPT);
         }
 
         alterAfterFailover("share.ordering", "key");
 
-        assertThat(queue.partition.nextOffset()).isEqualTo(6);
-        assertThat(queue.partition.isFinished(5)).isTrue();
+        assertThat(queue.partition.progress().nextOffset()).isEqualTo(6);
+        assertThat(queue.partition.progress().isFinished(5)).isTrue();
     }
 
     private void alterAfterFailover(String key, String value) {

@@ -72,12 +72,12 @@ final class ShareFixture {
 
     void after(long ms) {
         nowMs += ms;
-        partition.tick(now());
+        partition.locks().tick(now());
     }
 
     /** Scans one batch, with a record for each key hash. */
     void scan(long... keyHashes) {
-        long base = partition.nextOffset();
+        long base = partition.progress().nextOffset();
         partition.onScanned(
                 IntStream.range(0, keyHashes.length)
                         .mapToObj(i -> new ScannedRecord(base + i, base, nowMs, 0, keyHashes[i], 100))
@@ -96,8 +96,9 @@ final class ShareFixture {
     }
 
     Acquisition acquire(String member, int max) {
-        return partition.acquire(
-                new AcquireParams(member, max, Integer.MAX_VALUE, 0, false), max, Long.MAX_VALUE, now());
+        return partition
+                .locks()
+                .acquire(new AcquireParams(member, max, Integer.MAX_VALUE, 0, false), max, Long.MAX_VALUE, now());
     }
 
     static List<Long> offsets(Acquisition acquisition) {
@@ -106,6 +107,7 @@ final class ShareFixture {
 
     Optional<ErrorCode> ack(Acquisition lock, long offset, LockAction action) {
         return partition
+                .locks()
                 .acknowledge(new LockAck(offset, lock.lockId(), action), now())
                 .map(FlotillaError::code);
     }
@@ -126,7 +128,10 @@ final class ShareFixture {
     }
 
     void commit() {
-        partition.takeWrites().forEach(write -> assertThat(write(write).error()).isNull());
+        partition
+                .progress()
+                .takeWrites()
+                .forEach(write -> assertThat(write(write).error()).isNull());
     }
 
     <R> ShareDecision<R> append(ShareDecision<R> decision) {

@@ -54,7 +54,7 @@ class ShareGroupsTest {
     @Test
     void loadFencesTheWritesOfEarlierLoadsAndTheLoadsOfEarlierLeaders() {
         queue.scanUnordered(1);
-        WriteShareState.Builder late = queue.partition.takeWrites().get(0);
+        WriteShareState.Builder late = queue.partition.progress().takeWrites().get(0);
 
         queue.failOver();
 
@@ -66,7 +66,7 @@ class ShareGroupsTest {
     void repeatedWriteDoesNotUndoALaterOne() {
         queue.scanUnordered(1);
         Acquisition lock = queue.acquire(1);
-        WriteShareState.Builder first = queue.partition.takeWrites().get(0);
+        WriteShareState.Builder first = queue.partition.progress().takeWrites().get(0);
         queue.write(first);
         queue.ack(lock, 0, LockAction.ACCEPT);
         queue.commit();
@@ -78,7 +78,7 @@ class ShareGroupsTest {
     void recreatedGroupRejectsTheWritesAndReceiptsOfTheDeletedOne() {
         queue.scanUnordered(1);
         Acquisition old = queue.acquire(1);
-        WriteShareState.Builder late = queue.partition.takeWrites().get(0);
+        WriteShareState.Builder late = queue.partition.progress().takeWrites().get(0);
         queue.append(queue.groups.delete(GROUP));
 
         queue.failOver();
@@ -99,7 +99,7 @@ class ShareGroupsTest {
         queue.failOver();
 
         assertThat(offsets(queue.acquire(9))).isEmpty();
-        assertThat(queue.partition.nextOffset()).isEqualTo(9);
+        assertThat(queue.partition.progress().nextOffset()).isEqualTo(9);
     }
 
     @Test
@@ -147,7 +147,9 @@ class ShareGroupsTest {
         queue.scanUnordered(1);
 
         assertThat(queue.load("new", 0, 1, 0).error().code()).isEqualTo(ErrorCode.POLICY_VIOLATION);
-        assertThat(queue.write(queue.partition.takeWrites().get(0)).value().getFull())
+        assertThat(queue.write(queue.partition.progress().takeWrites().get(0))
+                        .value()
+                        .getFull())
                 .isTrue();
     }
 

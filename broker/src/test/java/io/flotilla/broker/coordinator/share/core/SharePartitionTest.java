@@ -31,7 +31,7 @@ class SharePartitionTest {
             queue.after(20_000);
         }
 
-        assertThat(queue.partition.startOffset()).isZero();
+        assertThat(queue.partition.progress().startOffset()).isZero();
     }
 
     @Test
@@ -91,12 +91,13 @@ class SharePartitionTest {
             assertThat(queue.acquire(1).records()).isEmpty();
             queue.after(1);
         }
-        queue.partition.acknowledge(
-                new LockAck(0, queue.acquire(1).lockId(), LockAction.RELEASE, 0, "bad JSON"), queue.now());
+        queue.partition
+                .locks()
+                .acknowledge(new LockAck(0, queue.acquire(1).lockId(), LockAction.RELEASE, 0, "bad JSON"), queue.now());
         queue.commit();
         queue.failOver();
 
-        assertThat(queue.partition.deadLetters(9))
+        assertThat(queue.partition.failures().deadLetters(9))
                 .containsExactly(new DeadLetter(0, 5, 100, "delivery count limit reached: bad JSON"));
         assertThat(queue.acquire(1).records()).isEmpty();
     }
@@ -124,7 +125,7 @@ class SharePartitionTest {
         queue.commit();
 
         assertThat(queue.ack(expired, 0, LockAction.ACCEPT)).contains(ErrorCode.INVALID_RECORD_STATE);
-        assertThat(queue.partition.hasChanges()).isFalse();
+        assertThat(queue.partition.progress().hasChanges()).isFalse();
         assertThat(queue.ack(current, 0, LockAction.ACCEPT)).isEmpty();
         assertThat(queue.ack(expired, 0, LockAction.REJECT)).contains(ErrorCode.INVALID_RECORD_STATE);
         assertThat(queue.ack(current, 0, LockAction.ACCEPT)).isEmpty();
@@ -138,11 +139,11 @@ class SharePartitionTest {
         queue.ack(queue.acquire(1), 0, LockAction.RELEASE);
         var postpone = new LockAck(0, queue.acquire(1).lockId(), LockAction.POSTPONE, 500, "");
 
-        assertThat(queue.partition.acknowledge(postpone, queue.now())).isEmpty();
+        assertThat(queue.partition.locks().acknowledge(postpone, queue.now())).isEmpty();
         queue.commit();
         queue.failOver();
         queue.after(499);
-        assertThat(queue.partition.acknowledge(postpone, queue.now())).isEmpty();
+        assertThat(queue.partition.locks().acknowledge(postpone, queue.now())).isEmpty();
 
         queue.after(499);
         assertThat(queue.acquire(1).records()).isEmpty();
@@ -160,7 +161,7 @@ class SharePartitionTest {
         queue.scanUnordered(1);
         queue.after(30_000);
 
-        assertThat(queue.partition.takeWrites().get(0).getProgress().getClientWrites())
+        assertThat(queue.partition.progress().takeWrites().get(0).getProgress().getClientWrites())
                 .isOne();
     }
 
@@ -216,7 +217,7 @@ class SharePartitionTest {
         queue.after(100);
         queue.ack(queue.acquire(9), 0, LockAction.REJECT);
         assertThat(queue.acquire(9).records()).isEmpty();
-        queue.partition.finishDeadLetter(0, true);
+        queue.partition.failures().finishDeadLetter(0, true);
 
         assertThat(offsets(queue.acquire(9))).containsExactly(1L);
     }
@@ -244,7 +245,7 @@ class SharePartitionTest {
         queue.scanUnordered(1);
 
         assertThat(offsets(queue.acquire(9))).containsExactly(1L);
-        assertThat(queue.partition.deadLetters(9))
+        assertThat(queue.partition.failures().deadLetters(9))
                 .extracting(DeadLetter::message)
                 .containsExactly("expired");
     }
@@ -257,10 +258,11 @@ class SharePartitionTest {
         queue.acquire("b", 1);
         queue.commit();
 
-        assertThat(queue.partition.acknowledge(
-                        "a", List.of(new RangeAck(0, 1, List.of(LockAction.ACCEPT))), queue.now()))
+        assertThat(queue.partition
+                        .locks()
+                        .acknowledge("a", List.of(new RangeAck(0, 1, List.of(LockAction.ACCEPT))), queue.now()))
                 .isPresent();
-        assertThat(queue.partition.hasChanges()).isFalse();
+        assertThat(queue.partition.progress().hasChanges()).isFalse();
     }
 
     @Test
@@ -269,10 +271,10 @@ class SharePartitionTest {
         queue.scanUnordered(3);
         Acquisition locked = queue.acquire(1);
 
-        queue.partition.advanceLogStart(10);
+        queue.partition.progress().advanceLogStart(10);
 
         assertThat(queue.ack(locked, 0, LockAction.ACCEPT)).isEmpty();
-        assertThat(queue.partition.takeWrites().get(0).getProgress())
+        assertThat(queue.partition.progress().takeWrites().get(0).getProgress())
                 .extracting(ShareProgress::getNextOffset, ShareProgress::getLost)
                 .containsExactly(10L, 9L);
     }
@@ -285,7 +287,7 @@ class SharePartitionTest {
         queue.ack(all, 1, LockAction.ACCEPT);
         queue.commit();
 
-        queue.partition.truncateTo(1);
+        queue.partition.progress().truncateTo(1);
         queue.commit();
         queue.failOver();
         queue.scanUnordered(2);
@@ -298,10 +300,10 @@ class SharePartitionTest {
         var queue = new ShareFixture();
         queue.scanUnordered(2);
 
-        queue.write(queue.partition.takeWrites().get(0));
+        queue.write(queue.partition.progress().takeWrites().get(0));
         queue.failOver();
 
-        assertThat(queue.partition.nextOffset()).isEqualTo(2);
+        assertThat(queue.partition.progress().nextOffset()).isEqualTo(2);
         assertThat(offsets(queue.acquire(10))).containsExactly(0L, 1L);
     }
 
@@ -312,7 +314,7 @@ class SharePartitionTest {
                 .mapToObj(page -> new ScannedRecord(page * SharePages.OFFSETS, 0, 0, 0, 0, 100))
                 .toList();
         queue.partition.onScanned(sparse, 700L * SharePages.OFFSETS, 1, queue.now());
-        List<WriteShareState.Builder> writes = queue.partition.takeWrites();
+        List<WriteShareState.Builder> writes = queue.partition.progress().takeWrites();
         queue.write(writes.get(0));
 
         queue.failOver();
@@ -328,7 +330,7 @@ class SharePartitionTest {
         queue.scanUnordered(1);
         queue.commit();
         queue.ack(queue.acquire(1), 0, LockAction.RELEASE);
-        WriteShareState.Builder late = queue.partition.takeWrites().get(0);
+        WriteShareState.Builder late = queue.partition.progress().takeWrites().get(0);
         queue.failOver();
         queue.ack(queue.acquire(1), 0, LockAction.ACCEPT);
         queue.commit();
@@ -336,7 +338,7 @@ class SharePartitionTest {
         queue.write(late);
         queue.failOver();
 
-        assertThat(queue.partition.startOffset()).isOne();
+        assertThat(queue.partition.progress().startOffset()).isOne();
     }
 
     @Test
@@ -346,24 +348,25 @@ class SharePartitionTest {
 
         queue.partition.limitMemory(10_000, 10_000, queue.now());
         assertThat(queue.partition.heapBytes()).isLessThan(10_000);
-        var page = queue.partition.takeWrites().get(0).getPages(0);
+        var page = queue.partition.progress().takeWrites().get(0).getPages(0);
         assertThat(FinishedOffsetsReader.unfinished(page, 0, Long.MAX_VALUE).cardinality())
                 .isEqualTo(1_000);
 
         int resident = queue.acquire(1_000).records().size();
         queue.partition.onRescanned(queue.partition.nextRescan(1_000, queue.now()), List.of(), queue.now());
-        assertThat(queue.partition.takeWrites().get(0).getProgress().getLost()).isEqualTo(1_000 - resident);
+        assertThat(queue.partition.progress().takeWrites().get(0).getProgress().getLost())
+                .isEqualTo(1_000 - resident);
     }
 
     @Test
-    void fullSummariesStopScansOnlyWhileMemoryIsOverdrawn() {
+    void fullSummariesStopScansOnlyWhileMemoryIsOverQuota() {
         var queue = new ShareFixture();
         queue.scanUnordered(1_000);
         queue.partition.limitMemory(10_000, 10_000, queue.now());
         queue.partition.limitMemory(1 << 20, 1, queue.now());
         assertThat(queue.partition.scanLimit()).isPositive();
 
-        queue.partition.setOverdrawn(true);
+        queue.partition.setOverQuota(true);
 
         assertThat(queue.partition.scanLimit()).isZero();
     }

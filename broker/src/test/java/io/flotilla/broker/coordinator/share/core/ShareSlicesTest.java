@@ -57,7 +57,7 @@ class ShareSlicesTest {
     void interruptedCopyFinishesNoJob() {
         delay(60);
         assertThat(copy(Long.MAX_VALUE)).isGreaterThan(1);
-        source.partition.truncateTo(10);
+        source.partition.progress().truncateTo(10);
         source.commit();
         copy(Long.MAX_VALUE);
 
@@ -134,7 +134,7 @@ class ShareSlicesTest {
     /** Each job has a key of its own, and most are parked. */
     private void delay(int thousands) {
         for (int i = 0; i < thousands; i++) {
-            long base = source.partition.nextOffset();
+            long base = source.partition.progress().nextOffset();
             source.partition.limitMemory(1 << 20, 1 << 30, source.now());
             source.partition.onScanned(
                     LongStream.range(base, base + 1_000)
