@@ -104,8 +104,8 @@ final class PendingReceive {
     /** They outlast the wake-up by one leader, so that this request hears of those by the others. */
     private final List<CompletableFuture<ShareResponse>> waits = new ArrayList<>();
 
-    /** The partitions that have woken this request, and are holding a record for it. */
-    private final Map<Leader, SharePartitionId> wokenBy = new TreeMap<>(Leader.ORDER);
+    /** The partitions that have ended this request's wait, and reserved a record for it. */
+    private final Map<Leader, SharePartitionId> reservedBy = new TreeMap<>(Leader.ORDER);
 
     /** Tells the current waits from those that ended just before they were cancelled. */
     private int waitGeneration;
@@ -314,10 +314,10 @@ final class PendingReceive {
                 // Below that level, the acknowledgements could reach a broker that ignores their offsets.
                 .setCompact(request.getCompact() && context.image().get().featureLevel() >= FeatureRange.QUEUES)
                 .setWaitMs(waitMs);
-        SharePartitionId waker = wokenBy.get(leader);
-        if (waker != null && partitions.contains(waker)) {
-            wokenBy.remove(leader);
-            acquire.setWokenBy(waker);
+        SharePartitionId reserving = reservedBy.get(leader);
+        if (reserving != null && partitions.contains(reserving)) {
+            reservedBy.remove(leader);
+            acquire.setWokenBy(reserving);
         }
         return router.method()
                 .call(
@@ -478,7 +478,7 @@ final class PendingReceive {
                     wait,
                     response -> {
                         if (response.getAcquired().hasWokenBy()) {
-                            wokenBy.put(leader, response.getAcquired().getWokenBy());
+                            reservedBy.put(leader, response.getAcquired().getWokenBy());
                             if (result.isDone()) {
                                 declineWakeUps();
                             }
@@ -509,7 +509,7 @@ final class PendingReceive {
 
     /** Lets the leaders wake their next requests at once. */
     private void declineWakeUps() {
-        new LinkedHashMap<>(wokenBy).forEach((leader, partition) -> {
+        new LinkedHashMap<>(reservedBy).forEach((leader, partition) -> {
             var unused = call(leader, List.of(partition), 0, 0);
         });
     }

@@ -25,8 +25,8 @@ final class AcquireRequest {
 
     final AcquireParams params;
 
-    /** The partition that woke the caller's previous request, if any. */
-    final @Nullable PartitionId wokenBy;
+    /** The partition that reserved a record for the caller's previous request, if any. */
+    final @Nullable PartitionId reservedBy;
 
     final CompletableFuture<AcquireResult> result;
 
@@ -40,11 +40,11 @@ final class AcquireRequest {
 
     AcquireRequest(
             AcquireParams params,
-            @Nullable PartitionId wokenBy,
+            @Nullable PartitionId reservedBy,
             ControlLoop loop,
             CompletableFuture<AcquireResult> result) {
         this.params = params;
-        this.wokenBy = wokenBy;
+        this.reservedBy = reservedBy;
         this.loop = loop;
         this.result = result;
     }
@@ -125,7 +125,8 @@ final class AcquireRequest {
     }
 
     /** False if the caller has stopped waiting. */
-    boolean complete(AcquireResult.@Nullable Locked locked, @Nullable PartitionId waker) {
-        return result.complete(new AcquireResult(locked, waker, Collections.unmodifiableMap(new TreeMap<>(errors))));
+    boolean complete(AcquireResult.@Nullable Locked locked, @Nullable PartitionId reservedBy) {
+        return result.complete(
+                new AcquireResult(locked, reservedBy, Collections.unmodifiableMap(new TreeMap<>(errors))));
     }
 }

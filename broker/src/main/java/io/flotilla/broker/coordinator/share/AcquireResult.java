@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
  * The result of a request for records.
  *
  * @param locked the records, all of one partition; null if there were none, or the request only waited
- * @param wokenBy the partition that ended the wait of a request for no records, and holds a record for it
+ * @param reservedBy the partition that ended the wait of a request for no records, and holds a record for it
  * @param errors of the partitions that failed before that
  */
 public record AcquireResult(
-        @Nullable Locked locked, @Nullable PartitionId wokenBy, Map<PartitionId, FlotillaError> errors) {
+        @Nullable Locked locked, @Nullable PartitionId reservedBy, Map<PartitionId, FlotillaError> errors) {
 
     /**
      * Records that the caller must deliver, or else {@link io.flotilla.broker.coordinator.share.core.LockAction#UNDO

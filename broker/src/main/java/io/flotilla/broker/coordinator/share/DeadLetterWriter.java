@@ -48,7 +48,7 @@ final class DeadLetterWriter {
     private final ShareContext context;
     private final SharePartition state;
     private final ShareStateWriter writer;
-    private final MemoryPool largeLetters;
+    private final MemoryPool deadLetterMemory;
 
     /** The offsets that the dead-letter topic cannot take as of {@link #stuckRevision} of the metadata. */
     private final Set<Long> stuck = new TreeSet<>();
@@ -57,11 +57,11 @@ final class DeadLetterWriter {
     private boolean busy;
     private long failures;
 
-    DeadLetterWriter(ShareContext context, SharePartition state, ShareStateWriter writer, MemoryPool largeLetters) {
+    DeadLetterWriter(ShareContext context, SharePartition state, ShareStateWriter writer, MemoryPool deadLetterMemory) {
         this.context = context;
         this.state = state;
         this.writer = writer;
-        this.largeLetters = largeLetters;
+        this.deadLetterMemory = deadLetterMemory;
     }
 
     void advance(ShareLogReader reader, ShareGroupConfig config) {
@@ -113,7 +113,7 @@ final class DeadLetterWriter {
             Map<Long, DeadLetterSink.Failure> failed) {
         int batchBytesMax = context.ports.image().get().batchBytesMax();
         var granted = new CompletableFuture<Boolean>();
-        MemoryPool.Lease lease = largeLetters.acquire(
+        MemoryPool.Lease lease = deadLetterMemory.acquire(
                 LARGE_COPIES * batchBytesMax, () -> context.loop.execute(() -> granted.complete(context.isClosed())));
         return granted.thenCompose(closed -> closed
                         ? CompletableFuture.<ShareLogReader.Read>failedFuture(

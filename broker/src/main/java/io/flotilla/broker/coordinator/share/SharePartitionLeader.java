@@ -7,7 +7,6 @@ import io.flotilla.broker.coordinator.share.core.FailurePolicy;
 import io.flotilla.broker.coordinator.share.core.LockAck;
 import io.flotilla.broker.coordinator.share.core.LockAction;
 import io.flotilla.broker.coordinator.share.core.RecordFailures;
-import io.flotilla.broker.coordinator.share.core.ScannedRecord;
 import io.flotilla.broker.coordinator.share.core.ShareErrors;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.broker.loop.ControlLoop;
@@ -34,27 +33,24 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs one {@link SharePartition} from its load until it is fenced, idle or no longer led by this broker: scans the
- * log, and shares the available records among the waiting requests. Loop thread only.
+ * Runs one {@link SharePartition} from its load until it is fenced, idle or no longer led by this broker: starts scans,
+ * and shares the available records among the waiting requests. Loop thread only.
  */
 final class SharePartitionLeader {
 
     private static final Logger LOG = LoggerFactory.getLogger(SharePartitionLeader.class);
     private static final int WAITING_MAX = 10_000;
-    private static final int SCAN_AHEAD_RECORDS = 1_024;
 
     /** The heap for a share partition's resident records while its coordinator is out of memory. */
     private static final long COORDINATOR_FULL_BYTES = 20_000;
@@ -68,13 +64,8 @@ final class SharePartitionLeader {
     private static final long NO_MEMORY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
     private static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-    /** How long records are set aside for a woken request, whose gateway has to come back for them. */
-    private static final long WOKEN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-
-    /** No sweep runs for this long after a request for records, since fast consumers would have it all read twice. */
-    private static final long ATTENDED_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    private static final long SWEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+    /** How long a record is reserved for a request whose wait it has ended, until the gateway comes back for it. */
+    private static final long RESERVATION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** A purge creates a share partition where Receive would. */
     private static final AcquireParams PURGE_PARAMS = new AcquireParams(null, 0, 0, 0, false);
@@ -83,6 +74,7 @@ final class SharePartitionLeader {
     private final Shared shared;
     private final PendingPurges purges;
     private final PendingCancels cancels;
+    private final ShareScanner scanner;
     private final Runnable onUnloaded;
     private final long createdNanos;
     private final ShareQuota.Account memory;
@@ -106,24 +98,14 @@ final class SharePartitionLeader {
     /** Set while the topic is mirrored. Its promotion starts a new leader epoch. */
     private @Nullable FlotillaError standby;
 
+    private Status status = Status.NEW;
+
+    /** Null before the status is SERVING. */
     private @Nullable Running running;
-    private boolean loading;
-    private boolean scanning;
 
-    /** Whether the scan in progress reads remote storage. Expired requests do not wait long for that. */
-    private boolean scanningRemote;
+    /** The deadlines of the reservations, oldest first. As many records are withheld from all other requests. */
+    private final Deque<Long> reservations = new ArrayDeque<>();
 
-    /** Whether the next records to deliver are being downloaded. */
-    private boolean downloading;
-
-    /**
-     * The deadlines of the woken requests that have not come back, oldest first. As many records are withheld from all
-     * other requests.
-     */
-    private final Deque<Long> woken = new ArrayDeque<>();
-
-    private @Nullable Sweep sweep;
-    private long attendedUntilNanos = Long.MIN_VALUE;
     private long lastUsedNanos;
     private long lastLogNanos;
     private long firstExpiredNanos;
@@ -134,12 +116,20 @@ final class SharePartitionLeader {
     /**
      * What a leader shares with others.
      *
-     * @param largeLetters the broker's heap for copying large records
+     * @param deadLetterMemory the broker's heap for copying large records
      * @param dropWarning the group's, so that one group cannot silence another
      */
-    record Shared(ControlLoop loop, MemoryPool largeLetters, ThrottledWarning dropWarning) {}
+    record Shared(ControlLoop loop, MemoryPool deadLetterMemory, ThrottledWarning dropWarning) {}
 
-    private record Sweep(long deadlineNanos, CompletableFuture<Long> result) {}
+    private enum Status {
+        /** Waits for the log, or for the memory to load the state. */
+        NEW,
+        /** Waits for the coordinator's response. It may call for another load, and the status is then NEW again. */
+        LOADING,
+        SERVING,
+        /** Takes acknowledgements, but delivers nothing until the next record has come from the object store. */
+        DOWNLOADING
+    }
 
     private record Running(SharePartition state, ShareStateWriter writer, DeadLetterWriter deadLetters) {}
 
@@ -164,6 +154,7 @@ final class SharePartitionLeader {
         this.cancels = new PendingCancels(context);
         this.onUnloaded = onUnloaded;
         this.memory = ports.quota().open(group, () -> loop.execute(context::wake));
+        this.scanner = new ShareScanner(context, memory, purges, cancels, () -> config, this::failRequests);
         this.watcher = changed -> loop.execute(context::wake);
         this.lastLogNanos = ports.clock().nanos();
         this.createdNanos = lastLogNanos;
@@ -188,9 +179,9 @@ final class SharePartitionLeader {
                             WAITING_MAX + " requests are waiting for " + context + "; retry later"));
             return;
         }
-        boolean returning = id().equals(request.wokenBy);
+        boolean returning = id().equals(request.reservedBy);
         if (returning) {
-            woken.pollLast(); // which one has come back is unknown, and a lost one must not be extended
+            reservations.pollLast(); // which one has come back is unknown, and a lost one must not be extended
         }
         if (returning && request.params.recordsMax() == 0) {
             request.onEmpty(this);
@@ -242,11 +233,10 @@ final class SharePartitionLeader {
     /** See {@link SharePartitionManager#sweep}. */
     void sweep(CompletableFuture<Long> result) {
         lastUsedNanos = context.ports.clock().nanos();
-        if (sweep != null || !waiting.isEmpty() || lastUsedNanos < attendedUntilNanos) {
-            result.complete(0L);
-        } else {
-            sweep = new Sweep(lastUsedNanos + SWEEP_NANOS, result);
+        if (waiting.isEmpty() && scanner.startSweep(lastUsedNanos, result)) {
             context.wake();
+        } else {
+            result.complete(0L);
         }
     }
 
@@ -260,7 +250,7 @@ final class SharePartitionLeader {
         EventTime now = context.now();
         if (!waiting.isEmpty()) {
             lastUsedNanos = now.nanos();
-            attendedUntilNanos = now.nanos() + ATTENDED_NANOS;
+            scanner.deferSweeps(now.nanos());
             context.partition.publisher().watch(watcher); // before reading the log, so that no change is missed
         }
         CommittedLog log = context.log();
@@ -277,7 +267,7 @@ final class SharePartitionLeader {
             } else {
                 schedule(now, now.nanos() + NO_LOG_RETRY_NANOS);
             }
-        } else if (running == null && !loading && now.nanos() - createdNanos > NO_MEMORY_TIMEOUT_NANOS) {
+        } else if (status == Status.NEW && now.nanos() - createdNanos > NO_MEMORY_TIMEOUT_NANOS) {
             unload(FlotillaError.notApplied(
                     ErrorCode.OVERLOADED,
                     "loading " + context + " needs " + loadBytes + " bytes, but share.partitions.max.bytes ("
@@ -333,23 +323,23 @@ final class SharePartitionLeader {
 
     /** Only a request for records or for their removal creates a group. */
     private void load(ShareLogReader reader) {
-        if (loading || !memory.reserveLoad(loadBytes)) {
+        if (status == Status.LOADING || !memory.reserveLoad(loadBytes)) {
             return;
         }
-        loading = true;
+        status = Status.LOADING;
         AcquireParams first = waiting.isEmpty()
                 ? (hasRemovals() ? PURGE_PARAMS : null)
                 : waiting.iterator().next().params;
         context.then(
-                ShareStateLoader.load(context, reader, config, first, sweep != null, loadBytes),
+                ShareStateLoader.load(context, reader, config, first, scanner.hasSweep(), loadBytes),
                 this::onLoaded,
                 error -> {
                     memory.settle(0, 0);
                     if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && first == null && hasRemovals()) {
-                        loading = false;
+                        status = Status.NEW;
                     } else if (error.code() == ErrorCode.GROUP_ID_NOT_FOUND && !waiting.isEmpty()) {
                         failUpdates(error);
-                        loading = false;
+                        status = Status.NEW;
                     } else {
                         unload(new FlotillaError(
                                 error.code(),
@@ -364,7 +354,7 @@ final class SharePartitionLeader {
     private void onLoaded(ShareStateLoader.Loaded loaded) {
         if (loaded.state().getNeededBytes() > 0) {
             loadBytes = loaded.state().getNeededBytes() * 9 / 8; // the previous leader may still be writing
-            loading = false;
+            status = Status.NEW;
             memory.settle(0, 0);
             return;
         }
@@ -379,7 +369,8 @@ final class SharePartitionLeader {
         }
         state.locks().extendLoadedLocks(context.now());
         var writer = new ShareStateWriter(context, state, this::unload);
-        running = new Running(state, writer, new DeadLetterWriter(context, state, writer, shared.largeLetters()));
+        running = new Running(state, writer, new DeadLetterWriter(context, state, writer, shared.deadLetterMemory()));
+        status = Status.SERVING;
         limitMemory(running, context.now());
         memory.settle(state.heapBytes(), state.parkedBytes());
         LOG.debug(
@@ -399,19 +390,20 @@ final class SharePartitionLeader {
         cancels.advance(state, loaded.writer(), reader);
         boolean wanted = !waiting.isEmpty();
         boolean stalled = loaded.writer().isStalled(now.nanos());
-        while (!woken.isEmpty() && woken.element() <= now.nanos()) {
-            woken.remove();
+        while (!reservations.isEmpty() && reservations.element() <= now.nanos()) {
+            reservations.remove();
         }
-        if (wanted && !stalled && !downloading) {
+        if (wanted && !stalled && status == Status.SERVING) {
             serve(loaded, reader, now);
         }
         boolean mayRespond = false;
-        if (!scanning) {
+        if (scanner.status() == ShareScanner.Status.IDLE) {
             limitMemory(loaded, now);
-            boolean caughtUp = !scanNext(loaded, reader, wanted, now);
+            boolean caughtUp = !scanner.scanNext(state, loaded.writer(), reader, wanted, now);
             mayRespond = caughtUp || now.nanos() - firstExpiredNanos > CATCH_UP_NANOS;
         }
-        if ((downloading || scanningRemote) && !expired.isEmpty()) {
+        boolean remote = status == Status.DOWNLOADING || scanner.status() == ShareScanner.Status.REMOTE;
+        if (remote && !expired.isEmpty()) {
             mayRespond = now.nanos() - firstExpiredNanos > CATCH_UP_NANOS;
             schedule(now, now.nanos() + NO_LOG_RETRY_NANOS);
         }
@@ -431,7 +423,7 @@ final class SharePartitionLeader {
         } else {
             long waitNanos = TimeUnit.MILLISECONDS.toNanos(
                     state.locks().nextDeadlineMs() - (uncommitted.isEmpty() ? now : uncommitted.element()).wallMs());
-            long tickNanos = woken.isEmpty() ? TICK_NANOS : woken.element() - now.nanos();
+            long tickNanos = reservations.isEmpty() ? TICK_NANOS : reservations.element() - now.nanos();
             schedule(now, Math.min(writeNanos, now.nanos() + Math.min(waitNanos, tickNanos)));
         }
     }
@@ -447,8 +439,8 @@ final class SharePartitionLeader {
     }
 
     /**
-     * Serves woken requests first, and then the oldest. Each gets an equal share, so that a few large ones cannot take
-     * all records or locks.
+     * Serves the requests with a reservation first, and then the oldest. Each gets an equal share, so that a few large
+     * ones cannot take all records or locks.
      */
     private void serve(Running loaded, ShareLogReader reader, EventTime now) {
         SharePartition state = loaded.state();
@@ -456,20 +448,21 @@ final class SharePartitionLeader {
             return;
         }
         List<AcquireRequest> requests = new ArrayList<>(waiting);
-        requests.sort(Comparator.comparing(request -> !id().equals(request.wokenBy)));
+        requests.sort(Comparator.comparing(request -> !id().equals(request.reservedBy)));
         for (AcquireRequest request : requests) {
             int available = state.locks().acquirable(reader.readableEnd());
-            if (downloading || available <= (id().equals(request.wokenBy) ? 0 : woken.size())) {
+            if (status == Status.DOWNLOADING
+                    || available <= (id().equals(request.reservedBy) ? 0 : reservations.size())) {
                 return;
             } else if (request.params.recordsMax() > 0) {
-                int share =
-                        Math.min(request.params.recordsMax(), Math.max(1, available / (waiting.size() + woken.size())));
+                int share = Math.min(
+                        request.params.recordsMax(), Math.max(1, available / (waiting.size() + reservations.size())));
                 Acquisition acquisition = state.locks().acquire(request.params, share, reader.readableEnd(), now);
                 if (!acquisition.records().isEmpty()) {
                     deliverOrDownload(loaded, request, acquisition, reader, now);
                 }
             } else {
-                woken.add(now.nanos() + WOKEN_NANOS);
+                reservations.add(now.nanos() + RESERVATION_NANOS);
                 request.claim();
                 request.complete(null, id());
             }
@@ -487,9 +480,9 @@ final class SharePartitionLeader {
             return;
         }
         undo(loaded.state(), acquisition);
-        downloading = true;
-        context.then(download, cached -> downloading = false, error -> {
-            downloading = false;
+        status = Status.DOWNLOADING;
+        context.then(download, cached -> status = Status.SERVING, error -> {
+            status = Status.SERVING;
             failRequests(error);
         });
     }
@@ -542,164 +535,6 @@ final class SharePartitionLeader {
                         now);
     }
 
-    /** Starts the most urgent scan. Returns whether waiting requests may still get records from a scan. */
-    private boolean scanNext(Running loaded, ShareLogReader reader, boolean wanted, EventTime now) {
-        SharePartition state = loaded.state();
-        boolean cancelsFirst =
-                !cancels.isEmpty() && cancels.firstOffset() < state.progress().nextOffset();
-        if (!cancelsFirst && (wanted || !purges.isEmpty()) && scan(state, reader, now)) {
-            return true;
-        }
-        if (!cancels.isEmpty()) {
-            return scanForCancel(state, reader, now);
-        } else if (sweep != null) {
-            advanceSweep(sweep, loaded, reader, now);
-        }
-        return false;
-    }
-
-    private void advanceSweep(Sweep current, Running loaded, ShareLogReader reader, EventTime now) {
-        SharePartition state = loaded.state();
-        if (now.nanos() >= attendedUntilNanos && now.nanos() < current.deadlineNanos()) {
-            SharePartition.Rescan expired = state.nextExpiryRescan(now);
-            if ((expired != null
-                            && rescan(
-                                    state,
-                                    reader,
-                                    expired,
-                                    scanned -> state.expireParked(expired, scanned, context.now())))
-                    || (state.canScanAhead() && memory.hasRoomToSweep() && scanAhead(state, reader))) {
-                return;
-            }
-        }
-        sweep = null;
-        state.failures().expire(now);
-        long nextMs = state.progress().nextOffset() < reader.readableEnd()
-                ? 0
-                : state.failures().nextExpiryMs();
-        loaded.writer()
-                .afterCommit(
-                        () -> current.result().complete(nextMs),
-                        error -> current.result().completeExceptionally(error.exception()),
-                        true);
-    }
-
-    /** Returns whether a scan has started, or waits for memory. */
-    private boolean scan(SharePartition state, ShareLogReader reader, EventTime now) {
-        SharePartition.Rescan rescan = state.nextRescan(reader.readableEnd(), now);
-        return rescan != null
-                ? rescan(state, reader, rescan, scanned -> state.onRescanned(rescan, scanned, context.now()))
-                : scanNew(
-                        state,
-                        reader,
-                        state.scanLimit(),
-                        scan -> state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now()));
-    }
-
-    private boolean scanForCancel(SharePartition state, ShareLogReader reader, EventTime now) {
-        long offset = cancels.firstOffset();
-        if (offset >= state.progress().nextOffset()) {
-            return state.canScanAhead() ? scanAhead(state, reader) : scan(state, reader, now);
-        }
-        SharePartition.Rescan rescan = state.rescanOf(offset);
-        return rescan(state, reader, rescan, scanned -> state.admit(offset, rescan, scanned, context.now()));
-    }
-
-    private boolean scanAhead(SharePartition state, ShareLogReader reader) {
-        return scanNew(
-                state,
-                reader,
-                SCAN_AHEAD_RECORDS,
-                scan -> state.onScannedAhead(scan.records(), scan.end(), scan.leaderEpoch(), context.now()));
-    }
-
-    private boolean rescan(
-            SharePartition state,
-            ShareLogReader reader,
-            SharePartition.Rescan rescan,
-            Consumer<List<ScannedRecord>> onScanned) {
-        ShareGroupConfig current = config;
-        var unfiltered = new ShareLogReader(reader.log(), false); // the first scan has applied the isolation level
-        NavigableSet<Long> offsets = rescan.offsets();
-        if (offsets.ceiling(unfiltered.readableEnd()) != null) {
-            return false; // a new leader's high watermark is still behind
-        }
-        startScan(
-                state,
-                state.scanBytes(offsets.size(), rescan.limit()),
-                reader,
-                offsets.isEmpty() ? Long.MAX_VALUE : offsets.first(),
-                () -> unfiltered.readEach(context.ports.readers(), offsets, (part, some) -> part.scanAt(some, current)),
-                onScanned);
-        return true;
-    }
-
-    private boolean scanNew(
-            SharePartition state, ShareLogReader reader, int recordsMax, Consumer<ShareLogReader.Scan> onScanned) {
-        ShareGroupConfig current = config;
-        long from = state.progress().nextOffset();
-        int limit = (int) Math.min(recordsMax, reader.readableEnd() - from);
-        if (limit > 0) {
-            startScan(
-                    state,
-                    state.scanBytes(limit, limit),
-                    reader,
-                    from,
-                    () -> reader.readAt(context.ports.readers(), from, part -> part.scan(from, limit, current)),
-                    scan -> {
-                        // A purge or retention may have counted some of it meanwhile.
-                        if (state.progress().nextOffset() == from && current.equals(config)) {
-                            state.progress()
-                                    .onCompacted(
-                                            scan.end() - from - scan.records().size() - scan.hidden(), scan.end());
-                            onScanned.accept(scan);
-                        }
-                    });
-        }
-        return limit > 0;
-    }
-
-    private <T> void startScan(
-            SharePartition state,
-            long bytes,
-            ShareLogReader reader,
-            long from,
-            Supplier<CompletableFuture<T>> scan,
-            Consumer<T> onScanned) {
-        Consumer<FlotillaError> onFailure = error -> {
-            endScan(state);
-            purges.onScanFailed();
-            cancels.failAll(error);
-            failSweep(error);
-            failRequests(error);
-        };
-        CompletableFuture<ShareLogReader> download = reader.at(from);
-        if (!download.isDone()) { // reserves no memory meanwhile
-            scanning = true;
-            scanningRemote = true;
-            context.then(download, cached -> endScan(state), onFailure);
-            return;
-        }
-        if (!memory.reserveScan(bytes)) {
-            return;
-        }
-        scanning = true;
-        scanningRemote = reader.log().isRemote(from);
-        context.then(
-                scan.get(),
-                result -> {
-                    onScanned.accept(result);
-                    endScan(state);
-                },
-                onFailure);
-    }
-
-    private void endScan(SharePartition state) {
-        scanning = false;
-        scanningRemote = false;
-        memory.settle(state.heapBytes(), state.parkedBytes());
-    }
-
     private void schedule(EventTime now, long atNanos) {
         if (atNanos < timerNanos) {
             timer.cancel();
@@ -726,7 +561,7 @@ final class SharePartitionLeader {
         memory.close();
         purges.close(reason);
         cancels.failAll(reason);
-        failSweep(reason);
+        scanner.failSweep(reason);
         failUpdates(reason);
         failRequests(reason);
         if (running != null) {
@@ -742,13 +577,6 @@ final class SharePartitionLeader {
 
     private void failUpdates(FlotillaError error) {
         takeUpdates().forEach(update -> update.onFailure().accept(error));
-    }
-
-    private void failSweep(FlotillaError error) {
-        if (sweep != null) {
-            sweep.result().completeExceptionally(error.exception());
-            sweep = null;
-        }
     }
 
     private void failRequests(FlotillaError error) {

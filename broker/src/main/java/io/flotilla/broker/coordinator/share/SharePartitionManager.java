@@ -42,7 +42,7 @@ public final class SharePartitionManager {
 
     private final SharePorts ports;
     private final List<Shard> shards;
-    private final MemoryPool largeLetters;
+    private final MemoryPool deadLetterMemory;
 
     /** The groups of one loop. */
     private record Shard(ControlLoop loop, Map<String, Group> groups) {}
@@ -63,7 +63,7 @@ public final class SharePartitionManager {
 
     public SharePartitionManager(SharePorts ports, List<ControlLoop> loops) {
         this.ports = ports;
-        this.largeLetters = new MemoryPool(ports.quota().limitBytes() / 2, bytes -> {});
+        this.deadLetterMemory = new MemoryPool(ports.quota().limitBytes() / 2, bytes -> {});
         this.shards =
                 loops.stream().map(loop -> new Shard(loop, new TreeMap<>())).toList();
     }
@@ -78,20 +78,22 @@ public final class SharePartitionManager {
         return acquire(group, partitions, params, waitMs, null);
     }
 
-    /** @param wokenBy from the result of a wait: the request gets the held record, or gives it up if it wants none */
+    /**
+     * @param reservedBy from the result of a wait: the request gets the held record, or gives it up if it wants none
+     */
     public CompletableFuture<AcquireResult> acquire(
             String group,
             List<PartitionId> partitions,
             AcquireParams params,
             int waitMs,
-            @Nullable PartitionId wokenBy) {
+            @Nullable PartitionId reservedBy) {
         Shard shard = shardOf(group);
         var result = new CompletableFuture<AcquireResult>();
         shard.loop().execute(() -> {
-            var request = new AcquireRequest(params, wokenBy, shard.loop(), result);
+            var request = new AcquireRequest(params, reservedBy, shard.loop(), result);
             Group known = shard.groups().get(group);
             int first = known == null || params.recordsMax() == 0 ? 0 : known.requests++;
-            first = wokenBy == null ? first : partitions.indexOf(wokenBy);
+            first = reservedBy == null ? first : partitions.indexOf(reservedBy);
             for (int i = 0; i < partitions.size() && !request.isServed(); i++) {
                 PartitionId id = partitions.get(Math.floorMod(first + i, partitions.size()));
                 withLeader(shard, group, id, request::waitAt, error -> request.onFailure(id, error));
@@ -242,7 +244,7 @@ public final class SharePartitionManager {
                             group,
                             name -> new Group(new SharePartitionLeader.Shared(
                                     shard.loop(),
-                                    largeLetters,
+                                    deadLetterMemory,
                                     new ThrottledWarning(SharePartitionLeader.class, ports.clock()))));
             leader = new SharePartitionLeader(
                     ports, known.shared, group, topic.name(), partition, state.leaderEpoch(), () -> {

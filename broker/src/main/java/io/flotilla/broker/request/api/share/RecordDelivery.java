@@ -85,8 +85,8 @@ final class RecordDelivery {
                         .thenAccept(executor -> reserveAndRead(locked, executor)));
             } else {
                 AcquiredRecords.Builder none = AcquiredRecords.newBuilder();
-                if (result.wokenBy() != null) {
-                    none.setWokenBy(ShareGroups.message(result.wokenBy()));
+                if (result.reservedBy() != null) {
+                    none.setWokenBy(ShareGroups.message(result.reservedBy()));
                 }
                 result.errors().values().stream()
                         .findFirst()
