@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.share.core;
 
 import io.flotilla.broker.coordinator.share.core.RemovalCounts.Kind;
+import io.flotilla.model.error.Invariant;
 import io.flotilla.proto.internal.v1.ScanSettings;
 import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.internal.v1.SharePage;
@@ -210,6 +211,10 @@ public final class PartitionProgress {
      * the state epoch. Each prefix leaves a valid state, because the next offset never passes a page that is unwritten.
      */
     public List<WriteShareState.Builder> takeWrites() {
+        long last = records.size() == 0 ? -1 : records.byOffset.lastKey();
+        // A load drops the records from the next offset on, and would forget their deliveries.
+        Invariant.check(
+                last < nextOffset(), "unfinished offset %d is not below the next offset %d", last, nextOffset());
         List<WriteShareState.Builder> writes = new ArrayList<>();
         WriteShareState.Builder write = WriteShareState.newBuilder();
         boolean changed = hasChanges();

@@ -1,6 +1,7 @@
 package io.flotilla.broker.coordinator.share.core;
 
 import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.model.error.Invariant;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
 import io.flotilla.proto.internal.v1.LoadedShareState;
@@ -252,6 +253,13 @@ public final class SharePartition {
 
     private void add(
             List<ScannedRecord> scanned, long end, int leaderEpoch, EventTime now, Consumer<List<ShareRecord>> target) {
+        long previous = -1;
+        for (ScannedRecord record : scanned) {
+            if (record.offset() <= previous || record.offset() >= end) {
+                Invariant.check(false, "a scan up to %d found offset %d after %d", end, record.offset(), previous);
+            }
+            previous = record.offset();
+        }
         if (end > progress.nextOffset()) {
             target.accept(scanned.stream()
                     .filter(record -> record.offset() >= progress.nextOffset())

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.share.core;
 
+import io.flotilla.model.error.Invariant;
 import io.flotilla.proto.internal.v1.ShareState;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -82,6 +83,9 @@ final class UnfinishedRecords {
 
     void move(ShareRecord record, Transition transition, long deadlineMs) {
         transition.validate(record);
+        if (transition == Transition.ACQUIRE && isBlocked(record)) {
+            Invariant.check(false, "offset %d is delivered before an earlier record of its key", record.offset);
+        }
         enter(record, leave(record), transition.target, deadlineMs);
     }
 
@@ -94,7 +98,9 @@ final class UnfinishedRecords {
 
     private void detach(ShareRecord record) {
         KeyQueue key = leave(record);
-        byOffset.remove(record.offset);
+        if (byOffset.remove(record.offset) == null) {
+            Invariant.check(false, "offset %d is finished or parked twice", record.offset);
+        }
         onChanged(record.offset);
         if (key != null) {
             key.records.remove(record);
