@@ -27,9 +27,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The checkpoints of all generations of one cluster id. Methods block; the caller closes the store.
+ * Lists, selects and pins the checkpoints that an object store holds for one cluster id. Methods block; the caller
+ * closes the store.
  *
- * @param generation that of the cluster for which a command runs; empty if it is unknown
+ * <p>Several clusters can have used one id: the original, and each cluster that was restored or recovered from it. Each
+ * writes its checkpoints to a folder of its own, which is called a generation.
+ *
+ * @param generation the generation of the cluster for which a command runs; empty if it is unknown
  */
 public record BucketBackup(ObjectStore store, String clusterId, String generation) {
     private static final Duration GAP_REPORTED_FROM = Duration.ofMinutes(10);
@@ -57,7 +61,11 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
         this(store, clusterId, "");
     }
 
-    /** If the store has this generation, only an id selects a checkpoint of another, such as a rehearsal's. */
+    /**
+     * Returns a view in which {@code latest} and times select only the checkpoints of this generation. A checkpoint of
+     * another generation, such as a rehearsal's, must then be selected by its id. Returns this view if the store lacks
+     * the generation.
+     */
     public BucketBackup ofGeneration(String name) {
         return folders().contains(name) ? new BucketBackup(store, clusterId, name) : this;
     }
@@ -80,7 +88,10 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
         return new BucketBackup(store, clusters.get(0));
     }
 
-    /** The folders whose name starts with a number of recoveries, in ascending order of that. */
+    /**
+     * Returns the names of the generations' folders. Each starts with the cluster's number of recoveries, and they are
+     * sorted by it.
+     */
     List<String> folders() {
         return store.listFolders(clusterId + "/").join().stream()
                 .filter(name -> name.matches("\\d{1,9}-.+"))
@@ -96,7 +107,7 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
         return store.listAll(folder).join().stream().map(ObjectStore.Entry::key).toList();
     }
 
-    /** By generation, oldest first. */
+    /** Returns the checkpoints of all generations, grouped by generation and oldest first. */
     public List<Entry> list() {
         return folders().stream()
                 .map(folder -> new ObjectKeys(clusterId, folder))
@@ -105,7 +116,7 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
                 .toList();
     }
 
-    /** Those of {@link #generation}, or all if that is unknown. */
+    /** Returns the checkpoints of {@link #generation}, or of all generations if it is unknown. */
     public List<Entry> listOwn() {
         return list().stream()
                 .filter(entry ->
@@ -126,7 +137,10 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
         return names;
     }
 
-    /** Throws unless the checkpoint's cluster honours pins. */
+    /**
+     * Keeps a checkpoint from expiring. Throws if its cluster's feature level is too low, because that cluster would
+     * ignore the pin.
+     */
     public void pin(Entry entry, String name) throws IOException {
         var checkpoints = new Checkpoints(store, entry.keys());
         CheckpointKey newest = checkpoints.list().join().stream().reduce(entry.key(), (earlier, later) -> later);
@@ -152,7 +166,10 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
         return names;
     }
 
-    /** Lines that name what a selector other than an id has passed over. */
+    /**
+     * Returns warnings about the checkpoint that {@code latest} or a time has selected: that another generation has a
+     * newer checkpoint, or that the chosen checkpoint is much older than the time.
+     */
     public List<String> describeChoice(String selector, Entry chosen) throws IOException {
         if (selector.contains("/")) {
             return List.of();
@@ -245,9 +262,10 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
     }
 
     /**
-     * Throws if the choice is between clusters of which either may be the real one.
+     * Returns the checkpoint that the selector names. Throws if there is none, or if two generations have a match and
+     * either of them could be the production cluster.
      *
-     * @param selector {@code latest}, an id, or a time for the last checkpoint up to it
+     * @param selector {@code latest}, a checkpoint's id, or a time, which selects the last checkpoint at or before it
      */
     public Entry select(String selector) throws IOException {
         boolean isId = selector.contains("/");
@@ -304,7 +322,7 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
         }
     }
 
-    /** As of its newest checkpoint. */
+    /** What the newest checkpoint of a generation says about the generations before it. */
     private record Generation(ObjectKeys keys, Instant time, String historyId, RemoteGenerations earlier) {
         static Generation of(Loaded newest) {
             return new Generation(
@@ -318,12 +336,19 @@ public record BucketBackup(ObjectStore store, String clusterId, String generatio
             return earlier.retired().inherited().contains(other.keys.generation()) && !equals(other);
         }
 
-        /** A cluster can begin a generation without a restore, and then keeps its history. */
+        /**
+         * Whether this generation has replaced the other: it was adopted after a restore, or the same cluster began it
+         * without a restore, and so has the same history id.
+         */
         boolean continues(Generation other) {
             return earlier.adopted().contains(other.keys.generation())
                     || (descendsFrom(other) && historyId.equals(other.historyId));
         }
 
+        /**
+         * Whether this generation was restored from the other as a test: it was never adopted, and the other has a
+         * later checkpoint.
+         */
         boolean isRehearsalOf(Generation other) {
             return descendsFrom(other) && !continues(other) && other.time.isAfter(time);
         }

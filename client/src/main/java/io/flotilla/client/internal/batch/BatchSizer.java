@@ -5,8 +5,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Chooses the size limit of a partition's next batch. Few batches may be in flight (R20), so they grow with a backlog,
- * but only so far that none times out behind the others. Owned by the producer's loop.
+ * Chooses the size limit of a partition's next batch. Owned by the producer's loop.
+ *
+ * <p>A partition may have only a few batches in flight (R20), so the producer needs larger batches to drain a backlog.
+ * But a batch waits for the batches that are in flight before it, and it times out if the broker takes longer than
+ * request.timeout.ms for those. The limit therefore grows only as far as the partition's throughput is known, or must
+ * be, high enough.
  */
 final class BatchSizer {
     /** A consumer's default max.partition.fetch.bytes. Larger batches save a broker little. */
@@ -16,11 +20,19 @@ final class BatchSizer {
     private static final int BATCHES_AHEAD_MIN = 4;
     private static final int WINDOWS_PER_REQUEST_TIMEOUT = 8;
 
+    /** How many batches can be in flight before a given batch, and at least {@link #BATCHES_AHEAD_MIN}. */
     private final long batchesAhead;
+    /** Into how many batches a backlog is divided: batchesAhead * delivery.timeout.ms / request.timeout.ms. */
     private final long batchesPerBacklog;
+
     private final long windowNanos;
 
+    /**
+     * The number of the current time window. The two fields below count the bytes acknowledged in it and in the
+     * previous one.
+     */
     private long window;
+
     private long windowBytes;
     private long previousWindowBytes;
 
@@ -61,7 +73,9 @@ final class BatchSizer {
         this.windowNanos = TimeUnit.MILLISECONDS.toNanos(timing.requestTimeoutMs()) / WINDOWS_PER_REQUEST_TIMEOUT;
     }
 
-    /** Forgets what was acknowledged before the previous window. */
+    /**
+     * Moves to the time window that contains this time, and forgets the bytes acknowledged before the previous window.
+     */
     void advance(long nowNanos) {
         long current = Math.floorDiv(nowNanos, windowNanos);
         if (current != window) {
@@ -76,9 +90,13 @@ final class BatchSizer {
     }
 
     /**
-     * The larger of two sizes. With the first, the batches ahead take less than a request timeout at any rate that
-     * delivers the backlog within the delivery timeout. With the second, they hold no more than was acknowledged in the
-     * last quarter of a request timeout.
+     * Returns the larger of two safe batch sizes, within the topic's limits.
+     *
+     * <p>The assumed size needs no measurement. The backlog expires unless the broker takes backlogBytes per
+     * delivery.timeout.ms, and at that rate the batches in flight take less than request.timeout.ms.
+     *
+     * <p>The measured size keeps the batches in flight below the bytes that the broker acknowledged in the last two
+     * windows, which are a quarter of request.timeout.ms.
      */
     int nextBatchBytes(long backlogBytes, Limits limits) {
         long assumed = backlogBytes / batchesPerBacklog;

@@ -6,7 +6,10 @@ import io.flotilla.proto.internal.v1.RemoteObject;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Evaluates a {@link FindObjects}, on a manifest's entries or on the objects of a page. */
+/**
+ * Finds the tiered objects that a {@link FindObjects} query asks for. A manifest's entries are in offset order, and
+ * each is either one object or a page, which stands for a range of older objects whose list is in the object store.
+ */
 public final class ObjectSearch {
     private static final int FOUND_MAX = 1_000;
 
@@ -17,13 +20,20 @@ public final class ObjectSearch {
         return query.getMaxTimestamp() ? 1 : Math.max(1, Math.min(query.getMaxObjects(), FOUND_MAX));
     }
 
+    /** Returns the matches among the objects of a page that the caller has read from the object store. */
     public static List<RemoteObject> inPage(ManifestId id, List<RemoteObject> objects, FindObjects query) {
         List<ManifestEntry> entries =
                 objects.stream().map(object -> ManifestEntry.of(id, object)).toList();
         return find(entries, query).stream().map(ManifestEntry::object).toList();
     }
 
-    /** Returns objects, or only the first range that may have a match. Ranges precede the objects. */
+    /**
+     * Returns the entries that end after the query's offset and reach its timestamp, up to {@link #limit}. A query for
+     * the maximum timestamp gets the one entry that has it.
+     *
+     * <p>Pages precede all objects in a manifest. If a page matches, the result is that page alone, and the caller must
+     * search it with {@link #inPage}.
+     */
     static List<ManifestEntry> find(Iterable<ManifestEntry> entries, FindObjects query) {
         List<ManifestEntry> found = new ArrayList<>();
         for (ManifestEntry entry : entries) {

@@ -8,9 +8,11 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Shares a follower's credit between the partitions of one replica stream. Small responses are queued for sending at
- * once. Large ones take turns while that queue is short, and leave a quarter of the credit to the small ones.
- * Thread-safe; closed by its stream.
+ * Flow control for one replica stream. Thread-safe; closed by its stream.
+ *
+ * <p>The follower grants credit in bytes, and all partitions of the stream share it. A small fetch response goes to the
+ * send queue at once. A large response is held until the send queue is short and more than a quarter of the window is
+ * free. A partition that is catching up therefore cannot delay the small responses that acks=all writes wait for.
  */
 final class ReplicaWindow {
     private static final int SMALL_BYTES_MAX = 256 << 10;
@@ -20,16 +22,25 @@ final class ReplicaWindow {
     /** The large responses that wait for their turn, oldest first. */
     private final Map<PartitionId, BatchesResponse> held = new LinkedHashMap<>();
 
-    /** The credit of a follower that has appended all it was sent. */
+    /**
+     * The size of the window: creditBytes returns to this value once the follower has appended every batch that it was
+     * sent.
+     */
     private long windowBytes;
 
-    /** Bytes of batches that may still be sent; negative after a response that exceeded it. */
+    /**
+     * The bytes of batches that the leader may still send. It is negative after a response that was larger than the
+     * credit.
+     */
     private long creditBytes;
 
     /** Bytes of batches in the send queue. */
     private long queuedBytes;
 
-    /** Bytes that have overtaken the oldest held response. It waits for no more than its own size. */
+    /**
+     * The bytes of small responses that were queued while the oldest held response waited. That response is released
+     * once overtakenBytes reaches its own size, so that it cannot starve.
+     */
     private long overtakenBytes;
 
     private boolean closed;
@@ -72,7 +83,10 @@ final class ReplicaWindow {
         return creditBytes > 0;
     }
 
-    /** False once renewed fetches could use up the credit, as they would for a partition that the follower stalls. */
+    /**
+     * Whether the leader may renew a fetch without a request from the follower. It stops when at most an eighth of the
+     * window is free, because renewals for a partition that the follower is not appending would use up all credit.
+     */
     synchronized boolean hasSpareCredit() {
         return !closed && creditBytes - queuedBytes > windowBytes / 8;
     }
