@@ -322,7 +322,7 @@ public final class KvCore {
 
     private void append(ChangeBuilder builder) {
         KvChange change = builder.build();
-        state.apply(change);
+        state.applyNew(change);
         append(KvRecord.newBuilder().setChange(change).build());
         for (KeyEvent event : change.getEventsList()) {
             String key = event.getEntry().getKey();

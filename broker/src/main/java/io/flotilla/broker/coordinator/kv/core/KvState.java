@@ -2,6 +2,7 @@ package io.flotilla.broker.coordinator.kv.core;
 
 import io.flotilla.model.coordinator.QuotaUsage;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.Invariant;
 import io.flotilla.proto.internal.v1.KvChange;
 import io.flotilla.proto.internal.v1.KvSnapshotChunk;
 import io.flotilla.proto.v1.KeyEvent;
@@ -55,6 +56,26 @@ final class KvState {
         }
         leases.remove(change.getEndedLease());
         history.add(change, replaced);
+    }
+
+    /** Applies a change that this leader has decided. Stops the process if it breaks a promise of the store. */
+    void applyNew(KvChange change) {
+        Invariant.check(
+                change.getPreviousRevision() == revision && change.getRevision() > revision,
+                "revision %d follows %d, but the store is at %d",
+                change.getRevision(),
+                change.getPreviousRevision(),
+                revision);
+        for (KeyEvent event : change.getEventsList()) {
+            if (event.getEntry().getLock() && !event.getDeleted()) {
+                long holder = keys.holder(Keys.lockName(event.getEntry().getKey()));
+                long token = event.getEntry().getCreateRevision();
+                Invariant.check(token >= holder, "token %d would take the lock that token %d holds", token, holder);
+            }
+        }
+        apply(change);
+        long ended = change.getEndedLease();
+        Invariant.check(keys.ofLease(ended).isEmpty(), "lease %d has ended, but still has keys or locks", ended);
     }
 
     void apply(KvSnapshotChunk chunk) {

@@ -1,8 +1,10 @@
 package io.flotilla.broker.coordinator.transaction.core;
 
+import io.flotilla.model.error.Invariant;
 import io.flotilla.model.transaction.ProducerIdAndEpoch;
 import io.flotilla.proto.internal.v1.TransactSequence;
 import java.util.Comparator;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -76,6 +78,39 @@ public record TransactionalIdState(
     /** Whether no transaction has ended in the current epoch, so that the epoch identifies the transaction. */
     boolean isEpochFresh() {
         return ended == null || !ended.transaction().producer().equals(producer);
+    }
+
+    /**
+     * Stops the process if the next state would leave a transaction partly committed, or unfence a producer.
+     *
+     * @param next null if the id is deleted
+     */
+    void checkSuccessor(@Nullable TransactionalIdState next) {
+        if (next == null) {
+            Invariant.check(ongoing == null && !needsMarkers(), "a transactional id is deleted in %s", this);
+            return;
+        }
+        Invariant.check(
+                !needsMarkers() || Objects.equals(ended, next.ended),
+                "an outcome is replaced before its markers are committed: %s becomes %s",
+                this,
+                next);
+        Invariant.check(
+                ongoing == null
+                        || next.latest()
+                                .filter(latest -> latest.number() == ongoing.number())
+                                .isPresent()
+                        || !next.producer.equals(producer),
+                "an ongoing transaction is dropped, and its producer is not fenced: %s becomes %s",
+                this,
+                next);
+        Invariant.check(
+                (next.producer.id() != producer.id() || next.producer.epoch() >= producer.epoch())
+                        && next.nextNumber >= nextNumber
+                        && next.lockToken >= lockToken,
+                "an epoch, a transaction number or a lock token moves back: %s becomes %s",
+                this,
+                next);
     }
 
     TransactionalIdState withProducer(ProducerIdAndEpoch next, ProducerIdAndEpoch replaced) {

@@ -120,6 +120,10 @@ final class TransactionalIds {
 
     /** As {@link #apply}, and adds the change to the current decision's records. */
     void write(String id, @Nullable TransactionalIdState next) {
+        TransactionalIdState before = byId.get(id);
+        if (before != null) {
+            before.checkSuccessor(next);
+        }
         apply(id, next);
         CoordinatorRecord record = TransactionSerde.encode(id, next);
         records.add(record);
