@@ -5,6 +5,7 @@ import io.flotilla.kafka.protocol.MirrorTag;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.kafka.record.AppendTimes;
 import io.flotilla.kafka.record.MirrorConverter;
+import io.flotilla.model.error.Invariant;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.CleanupPolicy;
@@ -474,6 +475,13 @@ final class PartitionCopy {
 
     /** The next fetch waits for the write, but not for the followers. */
     private CompletableFuture<?> append(Batches batches) {
+        Invariant.check(
+                phase == Phase.COPY && fetchOffset == logEnd,
+                "%s appends the source's offset %d at offset %d, in phase %s",
+                name,
+                fetchOffset,
+                logEnd,
+                phase);
         tail = null;
         logEnd = batches.nextOffset();
         fetchOffset = logEnd;
@@ -482,6 +490,12 @@ final class PartitionCopy {
         tombstones.onAppend();
         uncommittedAppends++;
         whenDone(ports.logs().append(id, leaderEpoch, batches.bytes()), end -> {
+            Invariant.check(
+                    end == batches.nextOffset(),
+                    "%s stored the source's offset %d as %d",
+                    name,
+                    batches.nextOffset() - 1,
+                    end - 1);
             highWatermark = Math.max(highWatermark, end);
             lag.onProgress(highWatermark, lag.sourceEnd());
             onHealthy();
