@@ -1,5 +1,6 @@
 package io.flotilla.quorum.command.decision;
 
+import io.flotilla.model.error.Invariant;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
@@ -184,9 +185,35 @@ public final class PartitionChange {
                         plan),
                 settings,
                 eligible);
+        checkSafe(next, election.isPresent() && election.get().risky());
         return next.equals(old) && !forceEpochBump
                 ? Optional.empty()
                 : Optional.of(new Changed(withNextPartitionEpoch(next), election));
+    }
+
+    /**
+     * Stops the process if the next state could lose committed records unannounced (R6). Every controller would stop at
+     * the same log entry, so this checks only what the code above guarantees for any command.
+     */
+    private void checkSafe(PartitionState next, boolean risky) {
+        int leader = next.leader();
+        boolean complete =
+                isr.contains(leader) || old.isr().contains(leader) || old.elr().contains(leader);
+        Invariant.check(
+                !next.hasLeader() || next.isr().contains(leader),
+                "the leader is not in the ISR: %s becomes %s",
+                old,
+                next);
+        Invariant.check(
+                !next.hasLeader() || complete || risky,
+                "a clean election chose a replica that is not in sync: %s becomes %s",
+                old,
+                next);
+        Invariant.check(
+                leader == old.leader() || next.leaderEpoch() != old.leaderEpoch(),
+                "two leaders share an epoch: %s becomes %s",
+                old,
+                next);
     }
 
     // This and the following methods avoid streams: fencing or unfencing a broker changes thousands of partitions in
