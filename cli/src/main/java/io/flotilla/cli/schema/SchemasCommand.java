@@ -121,7 +121,9 @@ public final class SchemasCommand implements Callable<Integer> {
     @Option(names = "--mode", paramLabel = "MODE", description = "with --alter: ${COMPLETION-CANDIDATES}")
     private @Nullable Mode mode;
 
-    @Option(names = "--force", description = "with --mode IMPORT: enter it although there are versions")
+    @Option(
+            names = "--force",
+            description = "with --check: accept a subject without versions; with --mode IMPORT: one with versions")
     private boolean force;
 
     @Option(
@@ -147,11 +149,18 @@ public final class SchemasCommand implements Callable<Integer> {
                 var request = CheckCompatibilityRequest.newBuilder().setSubject(subject);
                 List<String> reasons = schemas.check(
                         request.setVersion(version()).setSchema(file.read()).build());
+                if (!force && !hasVersions(schemas.describe(subject))) {
+                    throw new CommandFailure(noVersions() + "; correct its name, or add --force if it is new");
+                }
                 printer.checked(reasons);
                 return reasons.isEmpty() ? 0 : 1;
             } else if (action.alter) {
                 alter(schemas);
-                printer.subject(schemas.describe(subject));
+                DescribeSubjectResponse altered = schemas.describe(subject);
+                printer.subject(altered);
+                if (!subject.isEmpty() && !hasVersions(altered)) {
+                    spec.commandLine().getErr().println("warning: " + noVersions());
+                }
             } else {
                 var request =
                         DeleteSchemasRequest.newBuilder().setSubject(subject).setPermanent(permanent);
@@ -164,6 +173,14 @@ public final class SchemasCommand implements Callable<Integer> {
             throw new CommandFailure(ErrorMessages.escape(ErrorMessages.describe(e)));
         }
         return 0;
+    }
+
+    private static boolean hasVersions(DescribeSubjectResponse found) {
+        return found.getSubject().getVersionsList().stream().anyMatch(each -> !each.getDeleted());
+    }
+
+    private String noVersions() {
+        return "subject '" + ErrorMessages.excerpt(subject) + "' has no versions";
     }
 
     private void checkUsage() {
@@ -184,7 +201,7 @@ public final class SchemasCommand implements Callable<Integer> {
         require(!given("--id") || (action.describe && subject.isEmpty()), "--id requires --describe, and no --subject");
         require(action.alter || (level == null && mode == null), "--compatibility and --mode require --alter");
         require(!action.alter || level != null || mode != null, "--alter needs --compatibility or --mode");
-        require(!force || mode == Mode.IMPORT, "--force requires --mode IMPORT");
+        require(!force || action.check || mode == Mode.IMPORT, "--force requires --check or --mode IMPORT");
         require(!permanent || action.delete, "--permanent requires --delete");
     }
 

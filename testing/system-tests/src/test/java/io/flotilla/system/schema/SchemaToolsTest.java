@@ -84,6 +84,14 @@ class SchemaToolsTest {
     }
 
     @Test
+    void checkFailsForAMisspeltSubject() {
+        String check = "schemas --check --subject paymnets-value --type avro --file -";
+
+        assertThat(exits(1, V1, check)).contains("'paymnets-value' has no versions", "--force");
+        assertThat(ok(V1, check + " --force")).isEqualTo("compatible\n");
+    }
+
+    @Test
     void fileIsTheSameSchemaHoweverItWasSaved() throws IOException {
         register("saved", V1);
         Path file = folder.resolve("ORDER.AVSC");

@@ -230,7 +230,7 @@ public final class SchemaCore {
         boolean importing = settings.getMode() == SubjectMode.SUBJECT_MODE_IMPORT;
         if (importing && !request.hasImported()) {
             throw notPermitted("subject '" + subject.getName()
-                    + "' is in mode IMPORT; give the schema's id, or set the mode to READWRITE");
+                    + "' is in mode IMPORT; import with an id over REST or gRPC," + " or set the mode to READWRITE");
         } else if (request.hasImported() && !importing && !request.getImported().getForce() && mirror.isEmpty()) {
             throw notPermitted(
                     "subject '" + subject.getName() + "' is not in mode IMPORT; set that mode, or give no id");

@@ -46,7 +46,7 @@ public final class Subjects {
                     ErrorCode.SUBJECT_NOT_FOUND,
                     "Subject '" + subject.getName() + "' not found"
                             + (subject.getVersionsCount() > 0 ? ": it is soft-deleted" : "")
-                            + "; register a schema for it");
+                            + "; check its name, or register a schema for it");
         }
         return versions;
     }
