@@ -9,16 +9,20 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import org.apache.avro.Schema;
 
 /** Converts one Avro value to plain JSON in a single pass. Every value adds output, so the output bounds the work. */
 final class AvroDecoder {
+    private final Map<Schema, UnionWrapping> unions;
     private final byte[] in;
     private final int end;
     private final Output out;
     private int position;
 
-    private AvroDecoder(ByteBuffer payload, int bytesMax) {
+    private AvroDecoder(Map<Schema, UnionWrapping> unions, ByteBuffer payload, int bytesMax) {
+        this.unions = unions;
         if (payload.hasArray()) {
             in = payload.array();
             position = payload.arrayOffset() + payload.position();
@@ -31,8 +35,8 @@ final class AvroDecoder {
                 64 + 3 * Math.min(payload.remaining(), 1 << 16), Math.min(bytesMax, SchemaLimits.JSON_BYTES_MAX));
     }
 
-    static byte[] decode(Schema root, ByteBuffer payload, int bytesMax) {
-        AvroDecoder decoder = new AvroDecoder(payload, bytesMax);
+    static byte[] decode(Schema root, Map<Schema, UnionWrapping> unions, ByteBuffer payload, int bytesMax) {
+        AvroDecoder decoder = new AvroDecoder(unions, payload, bytesMax);
         try {
             if (root.getType() == Schema.Type.BYTES) {
                 // Confluent's serializers write a top-level byte array without its length.
@@ -65,12 +69,34 @@ final class AvroDecoder {
                         symbols.get(index(varint(), symbols.size(), "enum")).getBytes(StandardCharsets.UTF_8);
                 out.putQuoted(symbol, 0, symbol.length);
             }
-            case UNION ->
-                value(type.getTypes().get(index(varint(), type.getTypes().size(), "union")), depth);
+            case UNION -> union(type, depth);
             case RECORD -> record(type.getFields(), deeper(depth));
             case ARRAY -> blocks(type.getElementType(), false, deeper(depth));
             case MAP -> blocks(type.getValueType(), true, deeper(depth));
         }
+    }
+
+    private void union(Schema union, int depth) throws Mismatch {
+        int index = index(varint(), union.getTypes().size(), "union");
+        Schema branch = union.getTypes().get(index);
+        UnionWrapping wrapping = Objects.requireNonNull(unions.get(union));
+        if (wrapping.wraps(index) || (wrapping.hasText && UnionWrapping.isReal(branch) && !nextIsFinite(branch))) {
+            byte[] name = branch.getFullName().getBytes(StandardCharsets.UTF_8);
+            out.put('{');
+            out.putQuoted(name, 0, name.length);
+            out.put(':');
+            value(branch, depth);
+            out.put('}');
+        } else {
+            value(branch, depth);
+        }
+    }
+
+    private boolean nextIsFinite(Schema real) throws Mismatch {
+        int length = real.getType() == Schema.Type.FLOAT ? 4 : 8;
+        long bits = littleEndian(length);
+        position -= length;
+        return Double.isFinite(length == 4 ? Float.intBitsToFloat((int) bits) : Double.longBitsToDouble(bits));
     }
 
     private void record(List<Schema.Field> fields, int depth) throws Mismatch {

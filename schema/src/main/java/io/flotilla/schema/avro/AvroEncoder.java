@@ -8,6 +8,8 @@ import io.flotilla.schema.text.Output;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import org.apache.avro.Schema;
 
@@ -22,15 +24,18 @@ final class AvroEncoder {
     private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
     private final Output out = new Output(256, 2 * SchemaLimits.JSON_BYTES_MAX);
+    private final Map<Schema, UnionWrapping> unions;
     private long steps;
 
     /** Whether the value is from a default, where bytes are Latin-1 and logical types have no form of their own. */
     private boolean inDefault;
 
-    private AvroEncoder() {}
+    private AvroEncoder(Map<Schema, UnionWrapping> unions) {
+        this.unions = unions;
+    }
 
-    static byte[] encode(Schema root, JsonNode value) {
-        AvroEncoder encoder = new AvroEncoder();
+    static byte[] encode(Schema root, Map<Schema, UnionWrapping> unions, JsonNode value) {
+        AvroEncoder encoder = new AvroEncoder(unions);
         try {
             if (root.getType() == Schema.Type.BYTES) {
                 // Confluent's serializers write a top-level byte array without its length.
@@ -95,20 +100,27 @@ final class AvroEncoder {
         };
     }
 
-    /** Takes the first branch that holds the value, or else reads it as Avro's {@code {"type": value}}. */
+    /**
+     * Takes the first branch that holds the value. Avro's {@code {"type": value}} is tried first if the decoder writes
+     * it, and otherwise last.
+     */
     private void union(Schema union, JsonNode value, int depth) throws Mismatch {
         List<Schema> branches = union.getTypes();
         String wrapper =
                 value.isObject() && value.size() == 1 ? value.fieldNames().next() : null;
         int start = out.size();
         Mismatch closest = null;
-        for (int rank = 0; rank <= RANKS; rank++) {
+        Integer named = wrapper == null || inDefault ? null : union.getIndexNamed(wrapper);
+        int first = named != null && Objects.requireNonNull(unions.get(union)).wraps(named) ? named : -1;
+        for (int rank = first < 0 ? 0 : -1; rank <= RANKS; rank++) {
             for (int i = 0; i < branches.size(); i++) {
                 spend(1);
                 Schema branch = branches.get(i);
-                boolean wrapped = rank == RANKS
-                        && (branch.getFullName().equals(wrapper)
-                                || branch.getName().equals(wrapper));
+                boolean wrapped = i == first
+                        ? rank < 0
+                        : rank == RANKS
+                                && (branch.getFullName().equals(wrapper)
+                                        || branch.getName().equals(wrapper));
                 if (wrapped || (rank(branch) == rank && hasShape(branch, value))) {
                     try {
                         varint(i);

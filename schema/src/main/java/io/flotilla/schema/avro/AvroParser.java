@@ -54,6 +54,8 @@ final class AvroParser {
     private final Map<String, Schema> imported;
     private final Map<String, Schema> defined = new HashMap<>();
 
+    private final List<Schema> unions = new ArrayList<>();
+
     /** The outermost type's name, and the fields that lead to the type being parsed. */
     private final List<String> path = new ArrayList<>();
 
@@ -75,6 +77,10 @@ final class AvroParser {
 
     Map<String, Schema> definedTypes() {
         return defined;
+    }
+
+    List<Schema> unions() {
+        return unions;
     }
 
     long heapBytes() {
@@ -146,7 +152,9 @@ final class AvroParser {
             canonical.add(branch.canonical());
         }
         heapBytes += TYPE_BYTES + (long) ENTRY_BYTES * branches.size();
-        return new Parsed(Schema.createUnion(branches), canonical);
+        Schema union = Schema.createUnion(branches);
+        unions.add(union);
+        return new Parsed(union, canonical);
     }
 
     private Schema record(JsonNode node, ObjectNode canonical, String namespace, int depth) {

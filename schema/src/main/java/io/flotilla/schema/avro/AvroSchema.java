@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
@@ -30,6 +31,9 @@ public final class AvroSchema implements ParsedSchema {
     /** The named types that this schema defines, by full name. */
     private final Map<String, Schema> types;
 
+    /** By union, including those of the references. */
+    private final IdentityHashMap<Schema, UnionWrapping> unions = new IdentityHashMap<>();
+
     private final long heapBytes;
 
     private AvroSchema(String source, List<Reference> references) {
@@ -41,7 +45,9 @@ public final class AvroSchema implements ParsedSchema {
         this.canonicalForm = CanonicalJson.bytes(parsed.canonical());
         this.root = parsed.schema();
         this.types = parser.definedTypes();
-        this.heapBytes = 1_024 + 4L * text.length() + canonicalForm.length + parser.heapBytes();
+        parser.unions().forEach(union -> unions.put(union, new UnionWrapping(union)));
+        references.forEach(reference -> unions.putAll(((AvroSchema) reference.schema()).unions));
+        this.heapBytes = 1_024 + 96L * unions.size() + 4L * text.length() + canonicalForm.length + parser.heapBytes();
     }
 
     /** Also accepts a type's name without quotes, such as {@code string}. */
@@ -97,11 +103,11 @@ public final class AvroSchema implements ParsedSchema {
 
     @Override
     public byte[] encode(String json, String messageName) {
-        return AvroEncoder.encode(root, JsonReader.readValue(json));
+        return AvroEncoder.encode(root, unions, JsonReader.readValue(json));
     }
 
     @Override
     public byte[] decode(ByteBuffer payload, int bytesMax) {
-        return AvroDecoder.decode(root, payload, bytesMax);
+        return AvroDecoder.decode(root, unions, payload, bytesMax);
     }
 }

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.schema.Schemas;
 import io.flotilla.schema.api.ParsedSchema;
+import io.flotilla.schema.api.Reference;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.api.SchemaFormat;
 import io.flotilla.schema.api.SchemaLimits;
@@ -86,7 +87,7 @@ class AvroConversionTest {
             "long" | 9223372036854775807 | feffffffffffffffff01
             "string" | "\\"\\n\\u0001" | 06220a01
             ["float","long"] | 16777217 | 0282808010
-            ["bytes","string"] | "AQI=" | 02084151493d
+            ["bytes","string"] | {"string":"AQI="} | 02084151493d
             ["string",{"type":"map","values":"int"}] | {"string":1} | 02020c737472696e670200
             """)
     void valuesRoundTrip(String schema, String json, String hex) {
@@ -100,6 +101,7 @@ class AvroConversionTest {
             {"type":"long","logicalType":"timestamp-millis"} | "1970-01-01T02:00:00+01:00" | "1970-01-01T01:00:00Z"
             {"type":"bytes","logicalType":"decimal","precision":4,"scale":2} | 12.3 | "12.30"
             "int" | 1.0 | 1
+            ["bytes","string"] | "AQI=" | {"string":"AQI="}
             """)
     void otherSpellingsAreAccepted(String schema, String json, String decoded) {
         assertThat(roundTrip(schema, json)).isEqualTo(decoded);
@@ -160,6 +162,44 @@ class AvroConversionTest {
         assertThatThrownBy(() -> decode(schema, HexFormat.of().parseHex(hex)))
                 .isInstanceOf(SchemaException.class)
                 .hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            [@Created,@Deleted] | {"Deleted":{"id":1}} | 0202
+            [@Created,@Deleted] | {"Created":{"id":1}} | 0002
+            ["null",@a.E,@b.E] | {"b.E":{"id":1}} | 0402
+            ["null",@Created,"string","long"] | {"id":1} | 0202
+            [@Created,{"type":"map","values":"long"}] | {"map":{"id":1}} | 02020469640200
+            [@A,{"type":"map","values":"A"}] | {"A":{"id":1}} | 0002
+            [@A,{"type":"map","values":"A"}] | {"map":{"A":{"id":1}}} | 020202410200
+            ["string",{"type":"enum","name":"E","symbols":["A"]}] | {"E":"A"} | 0200
+            ["string","bytes",{"type":"map","values":"string"}] | {"bytes":""} | 0200
+            ["string","bytes",{"type":"map","values":"string"}] | {"map":{"bytes":""}} | 04020a62797465730000
+            ["string",{"type":"enum","name":"id","symbols":["A"]},@R] | {"R":{"id":1}} | 0402
+            ["string","bytes",@R] | {"id":1} | 0402
+            ["string",{"type":"int","logicalType":"date"}] | {"int":"1970-01-02"} | 0202
+            [{"type":"int","logicalType":"date"},"long"] | {"long":1} | 0202
+            ["float","double"] | {"float":0.1} | 00cdcccc3d
+            ["string","float"] | 0.1 | 02cdcccc3d
+            ["string","float"] | {"float":"NaN"} | 020000c07f
+            ["null","float"] | "NaN" | 020000c07f
+            """)
+    void decodedUnionKeepsItsBranch(String union, String json, String hex) {
+        String schema = union.replaceAll("@([\\w.]+)", """
+                {"type":"record","name":"$1","fields":[{"name":"id","type":"long"}]}""");
+        assertThat(decode(schema, HexFormat.of().parseHex(hex))).isEqualTo(json);
+        assertThat(HexFormat.of().formatHex(parse(schema).encode(json, ""))).isEqualTo(hex);
+    }
+
+    @Test
+    void unionOfAReferencedTypeKeepsItsBranch() {
+        var event = new Reference("E", parse("""
+                {"type":"record","name":"E","fields":[{"name":"e","type":["string","bytes"]}]}"""));
+        ParsedSchema schema = Schemas.parse(SchemaFormat.AVRO, "[\"E\"]", List.of(event));
+        assertThat(schema.decode(ByteBuffer.wrap(new byte[] {0, 2, 0}), 100))
+                .asString(UTF_8)
+                .isEqualTo("{\"e\":{\"bytes\":\"\"}}");
     }
 
     @Test
