@@ -1,5 +1,6 @@
 package io.flotilla.schema.avro;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.SchemaLimits;
 import io.flotilla.schema.text.JsonReader;
@@ -10,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import org.apache.avro.Schema;
 import org.apache.avro.SchemaCompatibility;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies Avro's rules of schema resolution to one reader and writer. {@link SchemaCompatibility} decides on names,
@@ -168,11 +170,65 @@ final class AvroCompatibility {
         if (written != null) {
             return compare(field.schema(), written.schema(), depth);
         }
+        if (field.defaultJson != null && !isDefault(field.schema(), field.defaultJson, depth)) {
+            return problem(
+                    "the reader's default " + JsonReader.describe(field.defaultJson) + " is not a valid "
+                            + Mismatch.describe(field.schema()) + ", and the writer lacks the field",
+                    "give the field a default of its type, or a union with null and the default null");
+        }
         return field.defaultJson != null
                 ? List.of()
                 : problem(
                         "the reader's field has no default, and the writer lacks the field",
                         "give the field a default, or an alias if it was renamed");
+    }
+
+    /** Stricter than the encoder, which also takes wrapped branches and dates as text. Avro's readers do not. */
+    private boolean isDefault(Schema type, @Nullable JsonNode value, int depth) {
+        steps += depth > DEPTH_MAX ? STEPS_MAX : 1;
+        if (value == null || exhausted()) {
+            return false;
+        }
+        return switch (type.getType()) {
+            case NULL -> value.isNull();
+            case BOOLEAN -> value.isBoolean();
+            case INT -> value.isIntegralNumber() && value.canConvertToInt();
+            case LONG -> value.isIntegralNumber() && value.canConvertToLong();
+            case FLOAT, DOUBLE -> AvroEncoder.hasShape(type, value);
+            case STRING, BYTES, FIXED -> value.isTextual();
+            case ENUM -> value.isTextual() && type.hasEnumSymbol(value.textValue());
+            case ARRAY -> value.isArray() && areDefaults(type.getElementType(), value, depth + 1);
+            case MAP -> value.isObject() && areDefaults(type.getValueType(), value, depth + 1);
+            case UNION, RECORD -> (type.isUnion() || value.isObject()) && isCompoundDefault(type, value, depth + 1);
+        };
+    }
+
+    private boolean areDefaults(Schema type, JsonNode values, int depth) {
+        for (JsonNode value : values) {
+            if (!isDefault(type, value, depth)) {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    /** A union needs one branch that fits, and a record all fields. Streams would take too much stack. */
+    private boolean isCompoundDefault(Schema type, JsonNode value, int depth) {
+        if (type.isUnion()) {
+            for (Schema branch : type.getTypes()) {
+                if (isDefault(branch, value, depth)) {
+                    return true;
+                }
+            }
+            return false;
+        }
+        for (Schema.Field field : type.getFields()) {
+            JsonNode given = value.get(field.name());
+            if (!isDefault(field.schema(), given != null ? given : ((AvroField) field).defaultJson, depth)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private List<Incompatibility> symbols(Schema reader, Schema writer) {

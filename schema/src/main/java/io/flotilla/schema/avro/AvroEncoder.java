@@ -85,7 +85,7 @@ final class AvroEncoder {
         }
     }
 
-    private static boolean hasShape(Schema type, JsonNode value) {
+    static boolean hasShape(Schema type, JsonNode value) {
         boolean logical = type.getLogicalType() != null;
         return switch (type.getType()) {
             case NULL -> value.isNull();

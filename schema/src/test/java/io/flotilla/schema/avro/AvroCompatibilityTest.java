@@ -54,6 +54,29 @@ class AvroCompatibilityTest {
                 .allMatch(found -> found.toString().startsWith("R.x: the reader's unit is"));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            "string" | null | false
+            "int" | "0" | false
+            "int" | 2147483648 | false
+            "double" | "NaN" | true
+            ["string","null"] | null | true
+            ["null","string"] | {"string":""} | false
+            {"type":"int","logicalType":"date"} | "1970-01-01" | false
+            {"type":"enum","name":"E","symbols":["A"]} | "B" | false
+            {"type":"array","items":"long"} | [1,true] | false
+            {"type":"map","values":"bytes"} | {"a":""} | true
+            {"type":"record","name":"S","fields":[{"name":"a","type":"int"}]} | {} | false
+            {"type":"record","name":"S","fields":[{"name":"a","type":"int","default":1}]} | {} | true
+            """)
+    void addedFieldNeedsAValidDefault(String type, String value, boolean valid) {
+        String reader = record("R", type + ",\"default\":" + value);
+        assertThat(check(reader, "{\"type\":\"record\",\"name\":\"R\",\"fields\":[]}"))
+                .hasSize(valid ? 0 : 1)
+                .allMatch(found -> found.toString().matches("R.x: the reader's default .*; give the field a .*"));
+        assertThat(check(reader, reader)).isEmpty();
+    }
+
     /** Aiven-Open/karapace#98, confluentinc/schema-registry#391 */
     @Test
     void fieldAddedInsideAUnionIsNamed() {
@@ -147,11 +170,19 @@ class AvroCompatibilityTest {
             case 4, 5 -> "[" + randomType(random, depth - 1) + "," + randomType(random, depth - 1) + "]";
             default ->
                 IntStream.range(0, random.nextInt(3))
-                        .mapToObj(i ->
-                                "{\"name\":\"" + pick(random, "x", "y") + "\",\"type\":" + randomType(random, depth - 1)
-                                        + pick(random, "", ",\"default\":null", ",\"aliases\":[\"y\"]") + "}")
+                        .mapToObj(i -> randomField(random, depth - 1))
                         .collect(Collectors.joining(",", "{\"type\":\"record\"," + name + ",\"fields\":[", "]}"));
         };
+    }
+
+    /** Its default is valid, because the library accepts any. */
+    private static String randomField(Random random, int depth) {
+        String type = randomType(random, depth);
+        String rest = pick(random, "", ",\"default\":null", ",\"aliases\":[\"y\"]");
+        if (rest.contains("default")) {
+            type = "[\"null\"," + (type.startsWith("[") ? type.substring(1) : type + "]");
+        }
+        return "{\"name\":\"" + pick(random, "x", "y") + "\",\"type\":" + type + rest + "}";
     }
 
     private static String pick(Random random, String... choices) {
