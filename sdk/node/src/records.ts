@@ -18,7 +18,7 @@ export interface RecordOptions {
   schemaId?: number;
   /** Which message of a Protobuf schema; by default, the first. */
   messageName?: string;
-  /** Like the three options above, for the key and the subject TOPIC-key. */
+  /** Like the three options above, for the key. The default is the oldest version of TOPIC-key. */
   keyJson?: unknown;
   keySchemaId?: number;
   keyMessageName?: string;

@@ -4,6 +4,8 @@ import { FlotillaError, known } from "./errors.js";
 import { hasJson } from "./records.js";
 import { method, type PublishRecord } from "./wire.js";
 
+const OLDEST = -2;
+
 type Found = { id: number };
 const getSchema = method<Found>("SchemaService", "GetSchema");
 const getVersion = method<{ version: Found }>("SchemaService", "GetSchemaVersion");
@@ -28,8 +30,9 @@ async function lookUp(connection: Connection, schema: number | string, retry: Re
   const cached = connection.schemaIds.get(schema);
   if (cached) return cached;
   try {
+    // Keys take the oldest version, so that their bytes stay the same.
     const { id } = typeof schema === "string"
-      ? (await connection.call(getVersion, { subject: schema }, { retry })).version
+      ? (await connection.call(getVersion, { subject: schema, version: schema.endsWith("-key") ? OLDEST : 0 }, { retry })).version
       : await connection.call(getSchema, { id: schema }, { retry });
     connection.schemaIds.set(schema, id);
     return id;

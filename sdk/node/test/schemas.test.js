@@ -45,6 +45,14 @@ test("JSON is stored encoded, and read back", async () => {
   throws(() => stored.json, { reason: "INVALID_RECORD", message: /read with decode/ });
 });
 
+test("keys use the oldest version", async () => {
+  const oldest = await register("key", '"int"');
+  await register("key", '"long"');
+  await publish({ id: 1 }, { keyJson: 7 });
+
+  deepEqual((await decoded())[0].keySchemaId, oldest);
+});
+
 test("a client keeps its version unless it is given an id", async () => {
   await publish({ id: 1 });
   const newer = await registerFields(ID, { name: "note", type: "string", default: "" });

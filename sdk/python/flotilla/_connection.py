@@ -80,7 +80,7 @@ class Connection:
         self.closed = Flag()
         # The workers, loops, locks and leases that closing the client must end.
         self.resources: set[object] = set()
-        # By subject, the latest version at its first use; by id, those that are known to exist.
+        # By subject, the default version at its first use; by id, those that are known to exist.
         self.schema_ids: dict[int | str, int] = {}
         if any(other.pid != self.pid for other in self._open.copy()):  # gRPC would hang.
             cause = "the parent process was using gRPC when it forked, as for a loop, a worker or a lock"

@@ -5,6 +5,8 @@ from ._errors import Error
 from .v1.schemas_pb2 import GetSchemaRequest, GetSchemaVersionRequest
 from .v1.stream_pb2 import PublishRecord, TransactRequest
 
+_OLDEST = -2
+
 
 def pin(connection: Connection, topic: str, record: PublishRecord, retry: Retry) -> None:
     if record.HasField("value_json"):
@@ -24,7 +26,9 @@ def _look_up(connection: Connection, schema: int | str, retry: Retry) -> int:
     if schema not in connection.schema_ids:
         try:
             if isinstance(schema, str):
-                found = connection.call("GetSchemaVersion", GetSchemaVersionRequest(subject=schema), retry).version
+                # Keys take the oldest version, so that their bytes stay the same.
+                request = GetSchemaVersionRequest(subject=schema, version=_OLDEST if schema.endswith("-key") else 0)
+                found = connection.call("GetSchemaVersion", request, retry).version
             else:
                 found = connection.call("GetSchema", GetSchemaRequest(id=schema), retry)
         except Error as error:

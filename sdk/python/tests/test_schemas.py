@@ -52,6 +52,13 @@ class SchemasTest(unittest.TestCase):
         with self.assertRaisesRegex(flotilla.Error, "INVALID_RECORD.*decode=True"):
             _ = stored.json
 
+    def test_keys_use_the_oldest_version(self) -> None:
+        oldest = self.register("key", '"int"')
+        self.register("key", '"long"')
+        self.client.publish(self.name, json={"id": 1}, key_json=7)
+
+        self.assertEqual(self.decoded()[0].key_schema_id, oldest)
+
     def test_client_keeps_its_version_unless_it_is_given_an_id(self) -> None:
         self.client.publish(self.name, json={"id": 1})
         newer = self.register_fields(ID, {"name": "note", "type": "string", "default": ""})

@@ -1276,7 +1276,7 @@ components:
         schema_id: {type: integer, description: The schema of value_json; by default the latest version of TOPIC-value. Required with producer_token and in a transaction.}
         message_name: {type: string, description: Which message of a Protobuf schema value_json is; by default the first.}
         key_json: {description: "Like value_json, for the key and the subject TOPIC-key."}
-        key_schema_id: {type: integer}
+        key_schema_id: {type: integer, description: "By default the oldest version of TOPIC-key that is not deleted, so that a new version changes no key's bytes."}
         key_message_name: {type: string}
     Header:
       type: object

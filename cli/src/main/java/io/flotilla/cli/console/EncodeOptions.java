@@ -26,7 +26,9 @@ final class EncodeOptions {
             description = "the values' Protobuf message, by default the first; implies --encode")
     private String valueMessage = "";
 
-    @Option(names = "--encode-key", description = "like --encode, for keys and TOPIC-key; needs parse.key=true")
+    @Option(
+            names = "--encode-key",
+            description = "like --encode, for keys and the oldest TOPIC-key; needs parse.key=true")
     private boolean keys;
 
     @Option(names = "--key-schema-id", paramLabel = "ID", description = "like --schema-id, for keys")
@@ -53,10 +55,14 @@ final class EncodeOptions {
         }
         try (var schemas = new RecordSchemas(cluster, properties)) {
             if (encodesValues()) {
-                valueSchema = valueId == null ? schemas.latest(topic + "-value") : schemas.get(SchemaKey.of(valueId));
+                valueSchema = valueId == null
+                        ? schemas.version(topic + "-value", RecordSchemas.LATEST)
+                        : schemas.get(SchemaKey.of(valueId));
             }
             if (encodesKeys()) {
-                keySchema = keyId == null ? schemas.latest(topic + "-key") : schemas.get(SchemaKey.of(keyId));
+                keySchema = keyId == null
+                        ? schemas.version(topic + "-key", RecordSchemas.OLDEST)
+                        : schemas.get(SchemaKey.of(keyId));
             }
         }
     }

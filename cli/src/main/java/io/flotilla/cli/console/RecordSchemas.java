@@ -41,6 +41,9 @@ import org.jspecify.annotations.Nullable;
  * the Java client, which exchanges only bytes with a broker. Not thread-safe. The caller must close it.
  */
 final class RecordSchemas implements AutoCloseable {
+    static final int LATEST = -1;
+    static final int OLDEST = -2;
+
     private static final int CACHED_BYTES_MAX = 64 << 20;
 
     /** Longer than a failover of the registry. The records wait meanwhile. */
@@ -85,10 +88,10 @@ final class RecordSchemas implements AutoCloseable {
         this.admin = new Admin(config);
     }
 
-    Registered latest(String subject) {
-        var request = GetSchemaVersionRequest.newBuilder().setSubject(subject);
-        SchemaVersion latest = admin.schemas().getVersion(request.build()).getVersion();
-        return registered(latest.getId(), latest.getSchema());
+    Registered version(String subject, int version) {
+        var request = GetSchemaVersionRequest.newBuilder().setSubject(subject).setVersion(version);
+        SchemaVersion found = admin.schemas().getVersion(request.build()).getVersion();
+        return registered(found.getId(), found.getSchema());
     }
 
     Registered get(SchemaKey key) {

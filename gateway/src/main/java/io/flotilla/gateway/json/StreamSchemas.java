@@ -119,7 +119,7 @@ final class StreamSchemas {
         Misses known = missesBySubject.get(subject);
         CompletableFuture<Misses> loaded = known != null
                 ? CompletableFuture.completedFuture(known)
-                : source.latest(subject, limited)
+                : source.version(subject, 0, limited)
                         .handleAsync((latest, failure) -> new Misses(failure == null, new HashMap<>()), loop);
         return loaded.thenApply(misses -> {
             boolean unknown =

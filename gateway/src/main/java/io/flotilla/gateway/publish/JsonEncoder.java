@@ -5,6 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnsafeByteOperations;
 import com.google.protobuf.WireFormat;
+import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.gateway.schema.ResolvedSchema;
@@ -146,7 +147,7 @@ final class JsonEncoder {
                     if (defect != null) {
                         throw error(request, i, ErrorCode.INVALID_REQUEST, defect);
                     } else if (part.text != null) {
-                        schemas.computeIfAbsent(part.schema(request), subject -> lookUpNext(subject, part.schemaId));
+                        schemas.computeIfAbsent(part.schema(request), subject -> lookUpNext(subject, part));
                     }
                 }
             }
@@ -155,10 +156,13 @@ final class JsonEncoder {
     }
 
     /** One look-up follows the other, so that none starts once the schemas fill their share of the heap. */
-    private CompletableFuture<ResolvedSchema> lookUpNext(String subject, int id) {
+    private CompletableFuture<ResolvedSchema> lookUpNext(String subject, Part part) {
+        int id = part.schemaId;
+        // A key's bytes include the id, and decide its partition and what its tombstone deletes.
+        int version = part.bytesField == PublishRecord.KEY_FIELD_NUMBER ? Subjects.OLDEST : 0;
         CompletableFuture<ResolvedSchema> next = lastLookUp
                 .thenCompose(previous -> id == 0
-                        ? json.schemas().latest(subject, caller)
+                        ? json.schemas().version(subject, version, caller)
                         : json.schemas().resolve(SchemaKey.of(id), caller))
                 .thenApply(schema -> {
                     json.held().hold(held, schema);

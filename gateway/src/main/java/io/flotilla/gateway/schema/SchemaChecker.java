@@ -139,6 +139,10 @@ final class SchemaChecker {
 
     private CompletableFuture<SchemaVersion> find(
             SchemaReference reference, boolean includeDeleted, CallContext caller) {
+        if (reference.getVersion() == Subjects.OLDEST) {
+            throw invalid(
+                    "reference '" + reference.getName() + "': version -2 must be at least 1, or -1 for the latest");
+        }
         var request = GetSchemaVersionRequest.newBuilder()
                 .setSubject(reference.getSubject())
                 .setVersion(reference.getVersion())

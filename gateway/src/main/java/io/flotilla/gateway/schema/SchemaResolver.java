@@ -63,8 +63,8 @@ public final class SchemaResolver implements SchemaSource {
 
     /** Asks the coordinator each time, so that a version applies as soon as it is registered. */
     @Override
-    public CompletableFuture<ResolvedSchema> latest(String subject, CallContext caller) {
-        var request = GetSchemaVersionRequest.newBuilder().setSubject(subject);
+    public CompletableFuture<ResolvedSchema> version(String subject, int version, CallContext caller) {
+        var request = GetSchemaVersionRequest.newBuilder().setSubject(subject).setVersion(version);
         return calls.retry(
                 caller,
                 call -> calls.send(SchemaStoreRequest.newBuilder().setVersion(request), call)

@@ -11,7 +11,8 @@ import java.util.concurrent.CompletableFuture;
 public interface SchemaSource {
     CompletableFuture<ResolvedSchema> resolve(SchemaKey key, CallContext caller);
 
-    CompletableFuture<ResolvedSchema> latest(String subject, CallContext caller);
+    /** @param version as in GetSchemaVersionRequest */
+    CompletableFuture<ResolvedSchema> version(String subject, int version, CallContext caller);
 
     /** Whether the schema can be resolved without its coordinator. */
     boolean isCached(SchemaKey key, CallContext caller);

@@ -61,7 +61,7 @@ public final class FakeRegistry implements SchemaSource {
     }
 
     @Override
-    public CompletableFuture<ResolvedSchema> latest(String subject, CallContext caller) {
+    public CompletableFuture<ResolvedSchema> version(String subject, int version, CallContext caller) {
         return request(subject, ErrorCode.SUBJECT_NOT_FOUND);
     }
 

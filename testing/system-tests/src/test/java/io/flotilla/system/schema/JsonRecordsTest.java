@@ -212,6 +212,18 @@ class JsonRecordsTest {
     }
 
     @Test
+    void aKeyKeepsItsBytesWhenItsSubjectGainsAVersion() throws Exception {
+        int first = client.register(topic + "-key", AVRO);
+        http(200, "records", "{'records':[{'key_json':{'id':7},'value':'v'}]}");
+        client.register(topic + "-key", AVRO.replace("\"fields\"", json("'doc':'An order','fields'")));
+
+        http(200, "records", "{'records':[{'key_json':{'id':7}}]}");
+
+        ByteString key = framed(first, new byte[] {14, 0});
+        assertThat(client.read(topic, false)).extracting(ConsumedRecord::getKey).containsExactly(key, key);
+    }
+
+    @Test
     void aRetryStoresNothingTwiceAlthoughTheSubjectHasChanged() throws Exception {
         int id = client.register(topic + "-value", AVRO);
         String body = "{'producer_token':" + http(200, "producer-tokens", "{}").get("producer_token")

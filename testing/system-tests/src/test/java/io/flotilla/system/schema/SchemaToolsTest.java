@@ -4,16 +4,21 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16LE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.client.SchemaAdmin;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.record.RecordHeader;
+import io.flotilla.proto.v1.CheckCompatibilityRequest;
+import io.flotilla.proto.v1.DeleteSchemasRequest;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.Subjects;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -157,6 +162,36 @@ class SchemaToolsTest {
                         + " --message-name Refund --schema-id " + registered.get("id"));
 
         assertThat(consume("proto", 2, " --property print.key=true")).startsWith(lines);
+    }
+
+    @Test
+    void keysUseTheOldestVersionThatIsNotDeleted() throws IOException {
+        CLUSTER.createTopic(new NewTopic("keyed", 1, 1));
+        int first = register("keyed-key", V1);
+        int second = register("keyed-key", V2);
+        String produce = "console-producer --topic keyed --property parse.key=true --encode-key";
+
+        ok("{\"id\":1}\tv\n", produce);
+        ok("", "schemas --delete --subject keyed-key --version 1");
+        ok("{\"id\":1}\tv\n", produce);
+
+        assertThat(consume("keyed", 2, " --output json --property print.key=true"))
+                .containsSubsequence("\"keySchemaId\":" + first, "\"keySchemaId\":" + second);
+    }
+
+    @Test
+    void onlyAReadCanNameTheOldestVersion() throws IOException {
+        register("oldest", V1);
+        SchemaAdmin schemas = CLUSTER.admin().schemas();
+        var delete = DeleteSchemasRequest.newBuilder().setSubject("oldest").setVersion(-2);
+        var check = CheckCompatibilityRequest.newBuilder().setSubject("oldest").setSchema(Subjects.avro(V1));
+        var referring = Subjects.avro("'int'", Subjects.reference("Order", "oldest", -2));
+
+        assertThatThrownBy(() -> schemas.delete(delete.build())).hasMessageContaining("version -2 must be");
+        assertThatThrownBy(() -> schemas.check(check.setVersion(-2).build()))
+                .hasMessageContaining("version -2 must be");
+        assertThatThrownBy(() -> new Subjects(schemas).register("referring", referring))
+                .hasMessageContaining("version -2 must be");
     }
 
     @Test

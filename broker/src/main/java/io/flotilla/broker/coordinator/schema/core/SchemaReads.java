@@ -57,8 +57,10 @@ record SchemaReads(SchemaState state, Predicate<String> mayDescribe) {
                 && permittedBy(state.referrersOf(name, request.getVersion())).isEmpty()) {
             throw denied("subject '" + name + "'");
         }
-        SchemaVersion version =
-                Subjects.version(state.subject(name), request.getVersion(), request.getIncludeDeleted());
+        SchemaVersion version = request.getVersion() == Subjects.OLDEST
+                ? Subjects.versions(state.subject(name), request.getIncludeDeleted())
+                        .get(0)
+                : Subjects.version(state.subject(name), request.getVersion(), request.getIncludeDeleted());
         return GetSchemaVersionResponse.newBuilder()
                 .setVersion(named(name, version))
                 .addAllReferencedBy(state.referrersOf(name, version.getVersion()).stream()
