@@ -3,7 +3,6 @@ package io.flotilla.gateway.schema;
 import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.broker.loop.memory.MemoryPool;
-import io.flotilla.broker.request.api.schema.SchemaStoreClient;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
@@ -30,11 +29,15 @@ final class RegistryCalls {
     final Authorizer authorizer;
     final Executor workers;
 
-    private final SchemaStoreClient store;
+    private final Function<SchemaStoreRequest.Builder, CompletableFuture<SchemaStoreResponse>> store;
     private final MemoryPool requests;
     private final AtomicInteger calls = new AtomicInteger();
 
-    RegistryCalls(GatewayContext context, SchemaStoreClient store, Authorizer authorizer, Executor workers) {
+    RegistryCalls(
+            GatewayContext context,
+            Function<SchemaStoreRequest.Builder, CompletableFuture<SchemaStoreResponse>> store,
+            Authorizer authorizer,
+            Executor workers) {
         this.context = context;
         this.store = store;
         this.authorizer = authorizer;
@@ -49,7 +52,7 @@ final class RegistryCalls {
 
     /** One attempt, as the broker itself. */
     CompletableFuture<SchemaStoreResponse> send(SchemaStoreRequest.Builder request) {
-        return store.call(request);
+        return store.apply(request);
     }
 
     /** One attempt of a read that the coordinator authorizes. */

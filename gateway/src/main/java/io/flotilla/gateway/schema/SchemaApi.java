@@ -83,7 +83,7 @@ public final class SchemaApi {
     /** @param workers parse and compare schemas */
     public static SchemaApi create(
             GatewayContext context, SchemaStoreClient store, Authorizer authorizer, Executor workers) {
-        var calls = new RegistryCalls(context, store, authorizer, workers);
+        var calls = new RegistryCalls(context, store::call, authorizer, workers);
         var resolver = new SchemaResolver(calls);
         return new SchemaApi(calls, resolver, new SchemaChecker(calls, resolver), calls.pool(8), "");
     }

@@ -7,6 +7,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.internal.v1.StoredSchema;
 import io.flotilla.proto.v1.GetSchemaRequest;
@@ -21,11 +22,13 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds registered schemas, and keeps the recently used ones parsed. An id never gets another schema, so an entry is
- * never stale. Futures fail with a FlotillaException. Thread-safe; never blocks.
+ * Finds registered schemas, and keeps the recently used ones parsed. An id never gets another schema, but its schema
+ * can be deleted, so an entry in use is confirmed from time to time. Futures fail with a FlotillaException.
+ * Thread-safe; never blocks.
  */
 public final class SchemaResolver implements SchemaSource {
     private static final int PERMITS_MAX = 16;
@@ -33,32 +36,116 @@ public final class SchemaResolver implements SchemaSource {
     /** A heap estimate per entry, besides its schema. */
     private static final int ENTRY_BYTES = 2 << 10;
 
+    /** How long an entry is used before the coordinator must confirm it again. */
+    private static final long CONFIRMED_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** How long callers wait for a confirmation before the registry counts as unreachable. */
+    private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
     private final RegistryCalls calls;
     private final long cacheBytesMax;
 
     /** Admits one load at a time. That bounds their memory, and many streams that miss one schema parse it once. */
     private final MemoryPool loads = new MemoryPool(1, bytes -> {});
 
+    /** Admits a few confirmations at a time, since each response holds a schema's text. */
+    private final MemoryPool confirmations = new MemoryPool(4, bytes -> {});
+
     /** In the order of use. Guarded by this object's lock, like its entries and their size. */
     private final Map<SchemaKey, Entry> cache = new LinkedHashMap<>(16, 0.75f, true);
 
     private long cacheBytes;
 
-    /** @param permits subjects whose DESCRIBE permits reading the schema; the latest few that a caller needed */
-    private record Entry(ResolvedSchema schema, long bytes, Deque<String> permits) {}
+    /** Confirmations that go on after their wait has ended. While there is one, no caller waits. */
+    private int overdue;
+
+    private static final class Entry {
+        final ResolvedSchema schema;
+        final long bytes;
+
+        /** Subjects whose DESCRIBE permits reading the schema; the latest few that a caller needed. */
+        final Deque<String> permits = new ArrayDeque<>();
+
+        long dueNanos;
+
+        @Nullable
+        CompletableFuture<ResolvedSchema> confirmation;
+
+        Entry(ResolvedSchema schema, long dueNanos) {
+            this.schema = schema;
+            this.bytes = ENTRY_BYTES + schema.heapBytes();
+            this.dueNanos = dueNanos;
+        }
+    }
 
     SchemaResolver(RegistryCalls calls) {
         this.calls = calls;
         this.cacheBytesMax = calls.context.budget().limitBytes() / 4;
     }
 
-    /** Completes at once if the schema is cached. Fails with SCHEMA_NOT_FOUND, or if the caller may not read it. */
+    /** Fails with SCHEMA_NOT_FOUND, or if the caller may not read the schema. */
     @Override
     public CompletableFuture<ResolvedSchema> resolve(SchemaKey key, CallContext caller) {
-        ResolvedSchema cached = cached(key, caller);
-        return cached != null
-                ? CompletableFuture.completedFuture(cached)
-                : calls.retry(caller, call -> load(key, call));
+        CompletableFuture<ResolvedSchema> cached = confirmed(key, caller);
+        return cached != null ? cached : calls.retry(caller, call -> load(key, call));
+    }
+
+    private synchronized @Nullable CompletableFuture<ResolvedSchema> confirmed(SchemaKey key, CallContext caller) {
+        Entry entry = permitted(key, caller);
+        if (entry == null) {
+            return null;
+        }
+        CompletableFuture<ResolvedSchema> confirmation = entry.confirmation;
+        if (confirmation == null && nowNanos() - entry.dueNanos > 0) {
+            confirmation = new CompletableFuture<>();
+            entry.confirmation = confirmation;
+            confirm(key, entry, confirmation, /* awaited= */ true);
+        }
+        return confirmation == null || overdue > 0 ? CompletableFuture.completedFuture(entry.schema) : confirmation;
+    }
+
+    /** Asks for as long as callers wait. If that fails, asks on without them, to learn when the registry is back. */
+    private void confirm(SchemaKey key, Entry entry, CompletableFuture<ResolvedSchema> result, boolean awaited) {
+        long startNanos = nowNanos();
+        CallContext broker = CallContext.internal("schema-resolver");
+        var unused = calls.retry(
+                        awaited ? broker.until(startNanos + WAIT_NANOS) : broker,
+                        call -> calls.leased(confirmations, 1, call, () -> calls.send(get(key))))
+                .whenComplete((found, failure) -> {
+                    boolean deleted =
+                            failure != null && StatusErrors.ofFailure(failure).code() == ErrorCode.SCHEMA_NOT_FOUND;
+                    boolean goesOn = awaited && failure != null && !deleted;
+                    synchronized (this) {
+                        if (goesOn) {
+                            overdue++;
+                        } else {
+                            overdue -= awaited ? 0 : 1;
+                            entry.confirmation = null;
+                            entry.dueNanos = failure == null ? startNanos + CONFIRMED_NANOS : nowNanos() + WAIT_NANOS;
+                            if (deleted && cache.remove(key, entry)) {
+                                cacheBytes -= entry.bytes;
+                            }
+                        }
+                    }
+                    if (deleted) {
+                        result.completeExceptionally(failure);
+                    } else {
+                        result.complete(entry.schema);
+                    }
+                    if (goesOn) {
+                        confirm(key, entry, result, /* awaited= */ false);
+                    }
+                });
+    }
+
+    private long nowNanos() {
+        return calls.context.clock().nanos();
+    }
+
+    private static SchemaStoreRequest.Builder get(SchemaKey key) {
+        var request = GetSchemaRequest.newBuilder();
+        return SchemaStoreRequest.newBuilder()
+                .setGet(key.guid() == null ? request.setId(key.id()) : request.setGuid(key.toString()));
     }
 
     /** Asks the coordinator each time, so that a version applies as soon as it is registered. */
@@ -96,31 +183,24 @@ public final class SchemaResolver implements SchemaSource {
         if (cached != null) {
             return CompletableFuture.completedFuture(cached);
         }
-        var request = GetSchemaRequest.newBuilder();
-        if (key.guid() == null) {
-            request.setId(key.id());
-        } else {
-            request.setGuid(key.toString());
-        }
-        return calls.send(SchemaStoreRequest.newBuilder().setGet(request), caller)
-                .thenCompose(response -> {
-                    StoredSchema stored = response.getGet().getSchema();
-                    return RegistryCalls.inOrder(
-                                    stored.getReferenceIdsList(),
-                                    id -> fetched.containsKey(id)
-                                            ? CompletableFuture.completedFuture(id)
-                                            : fetch(SchemaKey.of(id), asBroker(caller), fetched)
-                                                    .thenAccept(used -> fetched.put(id, used)))
-                            .thenApplyAsync(
-                                    done -> {
-                                        ResolvedSchema known = cached(key, asBroker(caller));
-                                        return put(
-                                                key,
-                                                known != null ? known : parse(stored, fetched),
-                                                response.getGet().getPermittedBy());
-                                    },
-                                    calls.workers);
-                });
+        return calls.send(get(key), caller).thenCompose(response -> {
+            StoredSchema stored = response.getGet().getSchema();
+            return RegistryCalls.inOrder(
+                            stored.getReferenceIdsList(),
+                            id -> fetched.containsKey(id)
+                                    ? CompletableFuture.completedFuture(id)
+                                    : fetch(SchemaKey.of(id), asBroker(caller), fetched)
+                                            .thenAccept(used -> fetched.put(id, used)))
+                    .thenApplyAsync(
+                            done -> {
+                                ResolvedSchema known = cached(key, asBroker(caller));
+                                return put(
+                                        key,
+                                        known != null ? known : parse(stored, fetched),
+                                        response.getGet().getPermittedBy());
+                            },
+                            calls.workers);
+        });
     }
 
     private static ResolvedSchema parse(StoredSchema stored, Map<Integer, ResolvedSchema> fetched) {
@@ -135,21 +215,26 @@ public final class SchemaResolver implements SchemaSource {
         }
     }
 
-    private synchronized @Nullable ResolvedSchema cached(SchemaKey key, CallContext caller) {
+    private @Nullable ResolvedSchema cached(SchemaKey key, CallContext caller) {
+        Entry entry = permitted(key, caller);
+        return entry == null ? null : entry.schema;
+    }
+
+    private synchronized @Nullable Entry permitted(SchemaKey key, CallContext caller) {
         Entry entry = cache.get(key);
         boolean permitted = entry != null
                 && (calls.authorizer.isUnrestricted(caller.principal())
                         || entry.permits.stream()
                                 .anyMatch(subject -> calls.authorizer.allows(
                                         caller, AclOperation.DESCRIBE, Resource.subject(subject))));
-        return entry != null && permitted ? entry.schema : null;
+        return permitted ? entry : null;
     }
 
     /** Keeps the newest entry even if it exceeds the limit alone. */
     private synchronized ResolvedSchema put(SchemaKey key, ResolvedSchema schema, String permit) {
         Entry entry = cache.get(key);
         if (entry == null) {
-            entry = new Entry(schema, ENTRY_BYTES + schema.heapBytes(), new ArrayDeque<>());
+            entry = new Entry(schema, nowNanos() + CONFIRMED_NANOS);
             cache.put(key, entry);
             cacheBytes += entry.bytes;
         }

@@ -5,8 +5,8 @@ import io.flotilla.model.id.SchemaKey;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds the schemas that a caller may read. Futures are complete at once on a cache hit. They fail with a
- * FlotillaException, at the latest at the caller's deadline. Thread-safe.
+ * Finds the schemas that a caller may read. On a cache hit, a future is complete at once, or within a second if the
+ * entry must be confirmed. Others fail with a FlotillaException, at the latest at the caller's deadline. Thread-safe.
  */
 public interface SchemaSource {
     CompletableFuture<ResolvedSchema> resolve(SchemaKey key, CallContext caller);

@@ -1,0 +1,110 @@
+package io.flotilla.gateway.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.flotilla.broker.request.network.MemoryBudget;
+import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.gateway.cluster.ManualLoop;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.SchemaKey;
+import io.flotilla.proto.internal.v1.SchemaStoreRequest;
+import io.flotilla.proto.internal.v1.SchemaStoreResponse;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** The confirmation of cached schemas. */
+class SchemaResolverTest {
+    private final ManualLoop loop = new ManualLoop();
+    private final GatewayContext context = new GatewayContext(
+            null,
+            null,
+            () -> false,
+            null,
+            null,
+            null,
+            null,
+            null,
+            null,
+            List.of(loop),
+            List.of(loop),
+            new MemoryBudget(64 << 20, 10_000, loop),
+            loop,
+            () -> new UUID(0, 0));
+    private final SchemaResolver resolver =
+            new SchemaResolver(new RegistryCalls(context, this::respond, Authorizer.DISABLED, loop::execute));
+    private ErrorCode error;
+    private int requests;
+
+    @BeforeEach
+    void cacheTwoSchemas() {
+        assertThat(List.of(resolve(1, 0), resolve(2, 0))).allMatch(CompletableFuture::isDone);
+        requests = 0;
+    }
+
+    @Test
+    void aSchemaInUseCostsOneRequestInTenSeconds() {
+        for (int i = 0; i < 350; i++) {
+            assertThat(resolve(1, 100)).isCompleted();
+        }
+
+        assertThat(requests).isEqualTo(3);
+    }
+
+    @Test
+    void noCallerGetsADeletedSchemaAfterTenSeconds() {
+        error = ErrorCode.SCHEMA_NOT_FOUND;
+        loop.pass(10_001);
+
+        var first = resolver.resolve(SchemaKey.of(1), CallContext.internal("test"));
+        var second = resolve(1, 0);
+
+        assertThat(List.of(first, second)).allMatch(CompletableFuture::isCompletedExceptionally);
+        assertThatThrownBy(first::join).hasMessageContaining("SCHEMA_NOT_FOUND");
+        assertThat(requests).isEqualTo(1);
+        assertThat(resolver.isCached(SchemaKey.of(1), CallContext.internal("test")))
+                .isFalse();
+    }
+
+    @Test
+    void anOutageDelaysOneCallerForASecondAndItsEndIsNoticed() {
+        error = ErrorCode.COORDINATOR_NOT_AVAILABLE;
+        loop.pass(10_001);
+
+        assertThat(resolve(1, 1_000)).isCompleted();
+        assertThat(resolve(1, 0)).isCompleted();
+        assertThat(resolve(2, 0)).isCompleted();
+        loop.pass(5_000);
+        error = ErrorCode.SCHEMA_NOT_FOUND;
+        loop.pass(500);
+
+        assertThat(resolve(1, 0)).isCompletedExceptionally();
+        assertThat(resolve(2, 0)).isCompletedExceptionally();
+    }
+
+    private CompletableFuture<ResolvedSchema> resolve(int id, long waitMs) {
+        var result = resolver.resolve(SchemaKey.of(id), CallContext.internal("test"));
+        loop.pass(waitMs);
+        return result;
+    }
+
+    private CompletableFuture<SchemaStoreResponse> respond(SchemaStoreRequest.Builder request) {
+        requests++;
+        var response = SchemaStoreResponse.newBuilder();
+        response.getGetBuilder()
+                .getSchemaBuilder()
+                .setId(request.getGet().getId())
+                .getSchemaBuilder()
+                .setText("\"int\"");
+        return error == null
+                ? CompletableFuture.completedFuture(response.build())
+                : CompletableFuture.failedFuture(
+                        FlotillaError.notApplied(error, error.name()).exception());
+    }
+}
