@@ -38,7 +38,7 @@ final class SchemaCopier {
     private static final String REGISTRY = "the source's registry";
 
     /** What both sides had when a subject was last compared, and how they differed. */
-    private record Compared(Set<Integer> live, List<SchemaVersion> here, Findings findings) {}
+    private record Compared(List<Set<Integer>> listed, List<SchemaVersion> here, Findings findings) {}
 
     private record Outcome(String subject, Findings findings, boolean changed, boolean unavailable) {}
 
@@ -58,7 +58,7 @@ final class SchemaCopier {
     /** One periodic round. After a failure it keeps the known differences, for a forced promotion. */
     CompletableFuture<Findings> follow(Mirror mirror) {
         if (++rounds % ROUNDS_PER_FULL_SYNC == 0) {
-            compared.clear(); // the lists show neither a new level nor a re-created subject
+            compared.clear(); // the lists show no new level, re-created subject or short-lived version
         }
         var findings = new Findings();
         return run(mirror, Pass.Mode.SYNC, subject -> true, findings).thenApply(complete -> {
@@ -199,8 +199,13 @@ final class SchemaCopier {
             }
             try {
                 SortedSet<Integer> live = source.versions(name, /* includeDeleted= */ false);
+                // Only the full list shows a version that was added and soft-deleted since the last comparison.
+                List<Set<Integer>> listed =
+                        List.of(live, mode.isPromotion() ? source.versions(name, /* includeDeleted= */ true) : live);
                 Compared known = compared.get(name);
-                if (known != null && known.live().equals(live) && known.here().equals(subject.getVersionsList())) {
+                if (known != null
+                        && known.listed().equals(listed)
+                        && known.here().equals(subject.getVersionsList())) {
                     return new Outcome(name, known.findings(), false, false);
                 } else if (mode.applies()
                         && (owns(subject) || subject.getMirror().isEmpty())
@@ -211,7 +216,7 @@ final class SchemaCopier {
                 }
                 if (!copy.findings().isIncomplete()) {
                     Subject after = copy.hasChanged() ? target.describe(name).getSubject() : subject;
-                    compared.put(name, new Compared(live, after.getVersionsList(), copy.findings()));
+                    compared.put(name, new Compared(listed, after.getVersionsList(), copy.findings()));
                 }
                 return new Outcome(name, copy.findings(), copy.hasChanged(), false);
             } catch (FlotillaException e) {

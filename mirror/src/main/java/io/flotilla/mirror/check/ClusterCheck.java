@@ -217,6 +217,11 @@ public record ClusterCheck(Task task, TargetCluster local, SourceCluster source,
                     REGISTRY,
                     "its modes are not copied",
                     "if a subject must stay READONLY, set that after the promotion");
+            findings.note(
+                    REGISTRY,
+                    "the compatibility level of a subject without versions is not copied, because"
+                            + " its API lists no such subjects",
+                    "set such a level here with flotilla schemas --alter");
             return;
         }
         var topics = source.admin().listTopics(new ListTopicsOptions().listInternal(true));

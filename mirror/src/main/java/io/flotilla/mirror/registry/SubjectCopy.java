@@ -59,7 +59,7 @@ public final class SubjectCopy {
     /** For a subject that the mirror may not change: reports only what this cluster lacks. */
     public void compare(SortedSet<Integer> live, boolean readAll) {
         for (int number : source.versions(name, /* includeDeleted= */ true)) {
-            if (!versions.containsKey(number) ? live.contains(number) : readAll && !isSame(number)) {
+            if (!versions.containsKey(number) ? readAll || live.contains(number) : readAll && !isSame(number)) {
                 findings.difference(
                         Difference.SCHEMAS.of(name),
                         "subject " + name,

@@ -191,6 +191,24 @@ class RegistryMirrorTest {
                 .contains("Accepted: schemas:ruled", "the metadata of its versions");
     }
 
+    @Test
+    void promotionMissesNoVersionThatIsSoftDeletedAtOnce() throws IOException {
+        registry.add("orders-value", "'int'", "");
+        create(registry.url());
+        await(() -> versions("orders-value"), "1:1");
+        awaitRound();
+        // The promotion reads the level after the lists, so only its second comparison can find version 2.
+        registry.faults.put("/config/orders-value", exchange -> {
+            registry.faults.clear();
+            registry.add("orders-value", "'long'", "");
+            registry.softDelete("orders-value", 2);
+            MockRegistry.respond(exchange, 200, "{\"compatibilityLevel\":\"NONE\"}");
+        });
+
+        assertThat(run(1, "--promote"))
+                .contains("the source's version 2 is not here", "level of a subject without versions is not copied");
+    }
+
     /** The source loses its registry, and counts again, as in confluentinc/schema-registry#1975. */
     @Test
     void copiesOutliveTheSourcesRegistry() throws IOException {
