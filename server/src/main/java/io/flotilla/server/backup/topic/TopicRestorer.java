@@ -30,6 +30,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -299,6 +300,9 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                     + (resumed ? " in this run; with earlier runs, the topic has " + offsets + " offsets." : "."));
         }
         notes.accept("Restored topic " + request.as() + ", with " + partitions.size() + " partitions. It is writable.");
+        Map<String, String> configs = new HashMap<>(topic.image().configs());
+        configs.putAll(request.configs());
+        new ValidationCheck(admin, notes).run(request.as(), configs);
     }
 
     /** Throws if a skipped group is unknown. Returns those that a queue's dead-letter topic has. */

@@ -205,6 +205,7 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         }
         notes.accept("Restored " + records + " records in " + partitions.size() + " partitions as topic " + as
                 + ", at their original offsets. It is writable. No group has offsets or share state for it.");
+        new ValidationCheck(admin, notes).run(as, configs);
         describeConfigs(replaced, causes);
         int placed = admin.restores()
                 .describe(as)

@@ -113,7 +113,8 @@ class SchemaRestoreTest extends RestoreFixture {
         InProcessCluster target = open(InProcessCluster.ofNodes(1)).start();
 
         assertThat(succeeds(restore(target, checkpoint, "--as", "copy")))
-                .contains("Imported schema " + third + " as version 3 of subject copy-value.");
+                .contains("Imported schema " + third + " as version 3 of subject copy-value.")
+                .doesNotContain("Warning");
 
         assertThat(target.admin().schemas().list(""))
                 .extracting(Subject::getName)
@@ -185,6 +186,19 @@ class SchemaRestoreTest extends RestoreFixture {
         assertThat(succeeds(restore(target, checkpoint, "--skip-schemas"))).contains("Copied 2 records");
         assertThat(schema(target, first).getText()).contains("Other");
         assertThatThrownBy(() -> write(target, "orders", third)).hasMessageContaining("not a version of subject");
+    }
+
+    @Test
+    void restoreWarnsIfValidationWouldRejectEveryWrite() {
+        assertThat(succeeds(restore(source, awaitCheckpoint("0-"), "--as", "copy", "--skip-schemas")))
+                .contains("Warning: subject copy-value has no version", "confluent.value.schema.validation")
+                .doesNotContain("copy-key");
+
+        source.admin().deleteTopics(List.of("orders")).get(0).orThrow();
+        String trash = "trash --restore orders --bootstrap-server " + source.address(1);
+        assertThat(succeeds(Command.run((trash + " --as back").split(" "))))
+                .contains("Warning: subject back-value has no version", "flotilla schemas --register");
+        assertThat(succeeds(Command.run(trash.split(" ")))).doesNotContain("Warning");
     }
 
     private Command restore(InProcessCluster cluster, String checkpoint, String... options) {
