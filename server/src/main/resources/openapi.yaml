@@ -1352,6 +1352,8 @@ components:
         key_schema_id: {type: integer}
         value_json: {description: "With decode, replaces a value that names a schema."}
         schema_id: {type: integer, description: "With decode, the id that the value names."}
+        message_name: {type: string, description: The full name of the Protobuf message that value_json is.}
+        key_message_name: {type: string}
         decode_error: {type: string, description: Why a key or value that names a schema kept its bytes.}
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
     ReceiveRequest:
@@ -1395,6 +1397,8 @@ components:
         key_schema_id: {type: integer}
         value_json: {description: "With decode, replaces a value that names a schema."}
         schema_id: {type: integer, description: "With decode, the id that the value names."}
+        message_name: {type: string, description: The full name of the Protobuf message that value_json is.}
+        key_message_name: {type: string}
         decode_error: {type: string, description: Why a key or value that names a schema kept its bytes.}
         headers: {type: array, items: {$ref: "#/components/schemas/Header"}}
     AcknowledgeRequest:

@@ -186,6 +186,9 @@ final class RecordFormat {
                 fields.put(name, new RawValue(decoded.json()));
                 fields.remove(name + "Base64");
                 fields.put(name + "SchemaId", decoded.schemaId());
+                if (!decoded.messageName().isEmpty()) {
+                    fields.put(name + "MessageName", decoded.messageName());
+                }
             }
         }
         try {

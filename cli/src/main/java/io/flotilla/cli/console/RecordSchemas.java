@@ -79,7 +79,7 @@ final class RecordSchemas implements AutoCloseable {
         }
     }
 
-    record Decoded(int schemaId, String json) {}
+    record Decoded(int schemaId, String messageName, String json) {}
 
     /** @param properties of the tool's producer or consumer, whose security settings apply here too */
     RecordSchemas(ClusterOptions cluster, Map<String, String> properties) throws IOException, CommandFailure {
@@ -157,7 +157,7 @@ final class RecordSchemas implements AutoCloseable {
         }
         Registered found = cached(key);
         byte[] json = found.schema().decode(payload, SchemaLimits.JSON_BYTES_MAX);
-        return new Decoded(found.id(), new String(json, StandardCharsets.UTF_8));
+        return new Decoded(found.id(), found.schema().messageName(payload), new String(json, StandardCharsets.UTF_8));
     }
 
     private Registered cached(SchemaKey key) {

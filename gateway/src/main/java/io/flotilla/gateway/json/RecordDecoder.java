@@ -160,15 +160,21 @@ public final class RecordDecoder {
             ResolvedSchema schema = resolved.lookup().schema();
             String error = resolved.lookup().error();
             ByteString text = null;
+            String name = "";
             try {
-                text = schema == null ? null : toJson(schema, part.payload(), inline);
+                if (schema != null) {
+                    name = schema.parsed().messageName(part.payload().asReadOnlyByteBuffer());
+                    text = toJson(schema, part.payload(), inline);
+                }
             } catch (RuntimeException e) {
                 if (inline) {
                     return null;
                 }
                 error = e instanceof SchemaException ? e.getMessage() : e.toString();
             }
-            int growth = text == null ? 0 : text.size() - (part.isKey() ? record.getKey() : record.getValue()).size();
+            int growth = text == null
+                    ? 0
+                    : text.size() + name.length() - (part.isKey() ? record.getKey() : record.getValue()).size();
             if (text != null && growth > room) {
                 error = "its JSON has " + text.size() + " bytes, which exceeds the response; raise max_message_bytes";
                 text = null;
@@ -178,7 +184,7 @@ public final class RecordDecoder {
             } else {
                 room -= growth;
             }
-            set(result, part.isKey(), schema == null ? part.schema().id() : schema.id(), text);
+            set(result, part.isKey(), schema == null ? part.schema().id() : schema.id(), text, name);
         }
         return finish(record, result, errors.toString(), bytesMax);
     }
@@ -192,16 +198,17 @@ public final class RecordDecoder {
                 .decode(payload.asReadOnlyByteBuffer(), inline ? INLINE_JSON_BYTES_MAX : SchemaLimits.JSON_BYTES_MAX));
     }
 
-    private static void set(ConsumedRecord.Builder record, boolean isKey, int schemaId, @Nullable ByteString text) {
+    private static void set(
+            ConsumedRecord.Builder record, boolean isKey, int schemaId, @Nullable ByteString text, String messageName) {
         if (isKey) {
             record.setKeySchemaId(schemaId);
             if (text != null) {
-                record.clearKey().setKeyJsonBytes(text);
+                record.clearKey().setKeyJsonBytes(text).setKeyMessageName(messageName);
             }
         } else {
             record.setSchemaId(schemaId);
             if (text != null) {
-                record.clearValue().setValueJsonBytes(text);
+                record.clearValue().setValueJsonBytes(text).setMessageName(messageName);
             }
         }
     }

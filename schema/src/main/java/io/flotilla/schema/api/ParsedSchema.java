@@ -48,4 +48,9 @@ public interface ParsedSchema {
      * @param bytesMax fails as soon as the JSON would be longer
      */
     byte[] decode(ByteBuffer payload, int bytesMax);
+
+    /** The full name of the Protobuf message that {@link #decode} reads; empty for the other formats. */
+    default String messageName(ByteBuffer payload) {
+        return "";
+    }
 }

@@ -195,24 +195,41 @@ public final class ProtobufSchema implements ParsedSchema {
     @Override
     public byte[] decode(ByteBuffer payload, int bytesMax) {
         try {
-            if (lacksIndexes(payload)) {
-                return JsonDecoder.write(
-                        payload.slice(), file().getMessageTypes().get(0), types, bytesMax);
-            }
-            CodedInputStream in = CodedInputStream.newInstance(payload.slice());
-            int count = in.readSInt32();
-            if (count < 0 || count > SchemaLimits.DEPTH_MAX) {
-                throw new SchemaException("the record has " + count + " message indexes after its schema id");
-            }
-            Descriptor type = at(file().getMessageTypes(), count == 0 ? 0 : in.readSInt32());
-            for (int i = 1; i < count; i++) {
-                type = at(type.getNestedTypes(), in.readSInt32());
-            }
-            ByteBuffer message = payload.slice().position(in.getTotalBytesRead());
+            ByteBuffer message = payload.slice();
+            Descriptor type = readType(message);
             return JsonDecoder.write(message, type, types, bytesMax);
         } catch (IOException | RuntimeException e) {
             throw refusal("the record does not match its Protobuf schema", e);
         }
+    }
+
+    @Override
+    public String messageName(ByteBuffer payload) {
+        try {
+            return readType(payload.slice()).getFullName();
+        } catch (IOException e) {
+            throw refusal("the record does not match its Protobuf schema", e);
+        }
+    }
+
+    /** Moves the buffer past the message indexes. */
+    private Descriptor readType(ByteBuffer payload) throws IOException {
+        if (lacksIndexes(payload)) {
+            return file().getMessageTypes().get(0);
+        }
+        // A read-only buffer is copied, so take no more than the indexes can fill.
+        CodedInputStream in = CodedInputStream.newInstance(
+                payload.slice(payload.position(), Math.min(payload.remaining(), 10 * (1 + SchemaLimits.DEPTH_MAX))));
+        int count = in.readSInt32();
+        if (count < 0 || count > SchemaLimits.DEPTH_MAX) {
+            throw new SchemaException("the record has " + count + " message indexes after its schema id");
+        }
+        Descriptor type = at(file().getMessageTypes(), count == 0 ? 0 : in.readSInt32());
+        for (int i = 1; i < count; i++) {
+            type = at(type.getNestedTypes(), in.readSInt32());
+        }
+        payload.position(payload.position() + in.getTotalBytesRead());
+        return type;
     }
 
     /**

@@ -68,6 +68,12 @@ final class RecordJson {
         if (record.getSchemaId() != 0) {
             json.writeNumberField("schema_id", record.getSchemaId());
         }
+        if (!record.getKeyMessageName().isEmpty()) {
+            json.writeStringField("key_message_name", record.getKeyMessageName());
+        }
+        if (!record.getMessageName().isEmpty()) {
+            json.writeStringField("message_name", record.getMessageName());
+        }
         if (!record.getDecodeError().isEmpty()) {
             json.writeStringField("decode_error", record.getDecodeError());
         }

@@ -26,6 +26,8 @@ import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.QueueSubscription;
+import io.flotilla.proto.v1.ReadRequest;
+import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceiveResponse;
 import io.flotilla.proto.v1.ReceiveStreamRequest;
@@ -221,6 +223,40 @@ class JsonRecordsTest {
 
         ByteString key = framed(first, new byte[] {14, 0});
         assertThat(client.read(topic, false)).extracting(ConsumedRecord::getKey).containsExactly(key, key);
+    }
+
+    @Test
+    void aDecodedProtobufRecordNamesItsMessages() throws Exception {
+        String events = "syntax = \"proto3\"; package shop; message Created { int32 id = 1; }"
+                + " message Cancelled { int32 id = 1; message Key { int32 id = 1; } }";
+        client.register(topic + "-value", SchemaType.SCHEMA_TYPE_PROTOBUF, events);
+        client.register(topic + "-key", SchemaType.SCHEMA_TYPE_PROTOBUF, events);
+        http(200, "records", """
+                {'records':[{'value_json':{'id':1}},
+                  {'value_json':{'id':1},'message_name':'Cancelled','key_json':{},'key_message_name':'Key'}]}""");
+
+        JsonNode page = http(200, "records?decode=true", "");
+
+        assertThat(page.findValuesAsText("message_name")).containsExactly("shop.Created", "shop.Cancelled");
+        assertThat(page.findValuesAsText("key_message_name")).containsExactly("shop.Cancelled.Key");
+    }
+
+    @Test
+    void aMessageNameCountsTowardsTheSizeOfTheResponse() {
+        String name = "M".repeat(250);
+        String text = "syntax = \"proto3\"; message " + name + " { string s = 1; }";
+        client.register(topic + "-value", SchemaType.SCHEMA_TYPE_PROTOBUF, text);
+        client.publish(topic, record(json("{'s':'" + "x".repeat(70_000) + "'}")));
+        var read = ReadRequest.newBuilder().setTopic(topic).setDecode(true);
+        int fullBytes = client.read(topic, true).get(0).getSerializedSize();
+
+        assertThat(client.read(read.setMaxMessageBytes(fullBytes + 50)))
+                .flatMap(ReadResponse::getRecordsList)
+                .singleElement()
+                .satisfies(record -> {
+                    assertThat(record.getMessageName()).isEmpty();
+                    assertThat(record.getDecodeError()).startsWith("value: its JSON has");
+                });
     }
 
     @Test

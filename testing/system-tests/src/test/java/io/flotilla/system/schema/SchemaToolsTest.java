@@ -162,6 +162,9 @@ class SchemaToolsTest {
                         + " --message-name Refund --schema-id " + registered.get("id"));
 
         assertThat(consume("proto", 2, " --property print.key=true")).startsWith(lines);
+        assertThat(consume("proto", 1, " --output json"))
+                .contains("\"valueMessageName\":\"Refund\"")
+                .doesNotContain("keyMessageName");
     }
 
     @Test
