@@ -68,6 +68,14 @@ class ClusterOperationsTest {
                     .matcher(page.substring(0, page.indexOf("## Version 0.4.0")))
                     .results()
                     .forEach(key -> check.defaultMayChange(key.group(1)));
+            // As in "Described configs" of that page.
+            check.sourceMayChange("durability");
+            for (int id : ScriptedCluster.NODES) {
+                String broker = "config broker " + id;
+                check.printed(broker + " broker.id", id + " from STATIC_BROKER_CONFIG");
+                check.printed(broker + " follower.replication.throttled.rate", Inventory.ABSENT);
+                check.printed(broker + " replica.alter.log.dirs.io.max.bytes.per.second", Inventory.ABSENT);
+            }
 
             cluster.run(cluster.command("operations.md#rolling-restart", "stop-cluster.sh"));
             check.awaitProgress();
