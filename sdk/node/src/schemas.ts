@@ -6,6 +6,8 @@ import { method, type PublishRecord } from "./wire.js";
 
 const OLDEST = -2;
 
+const defaultOf = (subject: string) => ({ subject, version: subject.endsWith("-key") ? OLDEST : 0 });
+
 type Found = { id: number };
 const getSchema = method<Found>("SchemaService", "GetSchema");
 const getVersion = method<{ version: Found }>("SchemaService", "GetSchemaVersion");
@@ -32,7 +34,7 @@ async function lookUp(connection: Connection, schema: number | string, retry: Re
   try {
     // Keys take the oldest version, so that their bytes stay the same.
     const { id } = typeof schema === "string"
-      ? (await connection.call(getVersion, { subject: schema, version: schema.endsWith("-key") ? OLDEST : 0 }, { retry })).version
+      ? (await connection.call(getVersion, defaultOf(schema), { retry })).version
       : await connection.call(getSchema, { id: schema }, { retry });
     connection.schemaIds.set(schema, id);
     return id;
