@@ -41,6 +41,6 @@ async function lookUp(connection: Connection, schema: number | string, retry: Re
   } catch (error) {
     const { reason, message, retriable } = known(error);
     if (reason !== "UNIMPLEMENTED") throw new FlotillaError(reason, message, retriable);
-    throw new FlotillaError("UNSUPPORTED_VERSION", "JSON needs brokers of version 1.1.0; upgrade them");
+    throw new FlotillaError("UNSUPPORTED_VERSION", "JSON needs brokers of version 1.1; upgrade them");
   }
 }
