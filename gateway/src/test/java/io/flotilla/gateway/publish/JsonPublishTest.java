@@ -126,8 +126,8 @@ class JsonPublishTest {
         }
         HeldSchemas held = registry.context(gateway.budget).held();
         CallContext caller = CallContext.internal("test");
-        ResolvedSchema one = registry.latest("large2", caller).join();
-        ResolvedSchema other = registry.latest("large3", caller).join();
+        ResolvedSchema one = registry.version("large2", 0, caller).join();
+        ResolvedSchema other = registry.version("large3", 0, caller).join();
         List<ResolvedSchema> first = new ArrayList<>();
         List<ResolvedSchema> second = new ArrayList<>();
         held.hold(first, one);
