@@ -115,6 +115,7 @@ class ClusterKeysTest {
                 image.shareGroupConfig("workers"),
                 values.transactions(),
                 values.kv(),
+                values.schemas(),
                 values.kafka(),
                 ClusterSettings.onBroker(image, 1, BrokerConfigKey.PRODUCER_ID_EXPIRATION_MS)
                         .orElseThrow(),
