@@ -9,6 +9,8 @@ import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.apache.avro.Schema;
 import org.apache.avro.SchemaCompatibility;
 import org.jspecify.annotations.Nullable;
@@ -159,16 +161,15 @@ final class AvroCompatibility {
     }
 
     private List<Incompatibility> field(AvroField field, Schema writer, int depth) {
-        // The library throws in this case, with a message that prints the whole schema.
-        long matches = field.aliases().stream()
-                .filter(alias -> writer.getField(alias) != null)
-                .count();
-        if (matches + (writer.getField(field.name()) == null ? 0 : 1) > 1) {
+        List<Schema.Field> matches = Stream.concat(Stream.of(field.name()), field.aliases().stream())
+                .distinct()
+                .map(writer::getField)
+                .filter(Objects::nonNull)
+                .toList();
+        if (matches.size() > 1) {
             return problem("the reader's field matches several of the writer's", "remove one of its aliases");
-        }
-        Schema.Field written = SchemaCompatibility.lookupWriterField(writer, field);
-        if (written != null) {
-            return compare(field.schema(), written.schema(), depth);
+        } else if (matches.size() == 1) {
+            return compare(field.schema(), matches.get(0).schema(), depth);
         }
         if (field.defaultJson != null && !isDefault(field.schema(), field.defaultJson, depth)) {
             return problem(

@@ -175,14 +175,25 @@ class AvroCompatibilityTest {
         };
     }
 
-    /** Its default is valid, because the library accepts any. */
+    @Test
+    void anAliasMayRepeatTheFieldsName() {
+        String schema = """
+                {"type":"record","name":"R","fields":[{"name":"n","type":"int","aliases":["n"]}]}""";
+
+        assertThat(check(schema, schema)).isEmpty();
+    }
+
+    /**
+     * Its default is valid, because the library accepts any. Its alias is not its name, on which the library throws.
+     */
     private static String randomField(Random random, int depth) {
         String type = randomType(random, depth);
         String rest = pick(random, "", ",\"default\":null", ",\"aliases\":[\"y\"]");
         if (rest.contains("default")) {
             type = "[\"null\"," + (type.startsWith("[") ? type.substring(1) : type + "]");
         }
-        return "{\"name\":\"" + pick(random, "x", "y") + "\",\"type\":" + type + rest + "}";
+        String name = rest.contains("aliases") ? "x" : pick(random, "x", "y");
+        return "{\"name\":\"" + name + "\",\"type\":" + type + rest + "}";
     }
 
     private static String pick(Random random, String... choices) {
