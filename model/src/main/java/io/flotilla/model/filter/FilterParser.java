@@ -1,0 +1,184 @@
+package io.flotilla.model.filter;
+
+import io.flotilla.model.filter.Condition.Truth;
+import io.flotilla.model.filter.FilterLexer.Kind;
+import java.math.BigDecimal;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+
+/**
+ * Parses one filter by recursive descent.
+ *
+ * <pre>
+ * or        = and {OR and}
+ * and       = not {AND not}
+ * not       = NOT not | "(" or ")" | operand predicate
+ * operand   = name | $key | $value {"." name}
+ * predicate = comparison literal | IS [NOT] NULL | [NOT] IN "(" literal {"," literal} ")"
+ *           | [NOT] BETWEEN literal AND literal | [NOT] LIKE text [ESCAPE text]
+ * </pre>
+ */
+final class FilterParser {
+    private static final IntPredicate EQUAL = order -> order == 0;
+    private static final IntPredicate AT_LEAST = order -> order >= 0;
+    private static final IntPredicate AT_MOST = order -> order <= 0;
+    private static final Map<String, IntPredicate> COMPARISONS = Map.of(
+            "=", EQUAL,
+            "<>", EQUAL.negate(),
+            "!=", EQUAL.negate(),
+            ">=", AT_LEAST,
+            "<", AT_LEAST.negate(),
+            "<=", AT_MOST,
+            ">", AT_MOST.negate());
+
+    private static final List<String> KEYWORDS =
+            List.of("AND", "BETWEEN", "ESCAPE", "FALSE", "IN", "IS", "LIKE", "NOT", "NULL", "OR", "TRUE");
+
+    private final String filter;
+    private final FilterLexer lexer;
+    private final Operands operands = new Operands();
+
+    FilterParser(String filter) {
+        int bytes = filter.getBytes(StandardCharsets.UTF_8).length;
+        if (bytes > RecordFilter.BYTES_MAX) {
+            throw new IllegalArgumentException(
+                    "the filter has " + bytes + " bytes, and the limit is " + RecordFilter.BYTES_MAX + "; shorten it");
+        }
+        this.filter = filter;
+        this.lexer = new FilterLexer(filter);
+    }
+
+    RecordFilter parse() {
+        Condition condition = or();
+        if (lexer.kind() != Kind.END) {
+            throw lexer.expected("AND, OR or the end", "");
+        }
+        return new RecordFilter(filter, condition, operands);
+    }
+
+    private Condition or() {
+        return junction("OR", Truth.TRUE, () -> junction("AND", Truth.FALSE, this::not));
+    }
+
+    private Condition junction(String separator, Truth decisive, Supplier<Condition> part) {
+        List<Condition> parts = new ArrayList<>();
+        do {
+            parts.add(part.get());
+        } while (lexer.accept(separator));
+        return parts.size() == 1 ? parts.get(0) : new Condition.Junction(decisive, parts);
+    }
+
+    private Condition not() {
+        if (lexer.accept("NOT")) {
+            return new Condition.Not(not());
+        } else if (lexer.accept("(")) {
+            Condition inner = or();
+            lexer.expect(")");
+            return inner;
+        }
+        return predicate(operand());
+    }
+
+    private int operand() {
+        if (lexer.accept("$key")) {
+            return Operands.KEY;
+        } else if (lexer.accept("$value")) {
+            List<String> path = new ArrayList<>();
+            while (lexer.accept(".")) {
+                if (!isName()) {
+                    throw lexer.expected("a field's name", "; write an unusual name in double quotes");
+                }
+                path.add(lexer.advance());
+            }
+            return path.isEmpty() ? Operands.VALUE : operands.field(path);
+        } else if (!isName() || KEYWORDS.stream().anyMatch(lexer::is)) {
+            throw lexer.expected(
+                    "a header's name, $key or $value",
+                    lexer.kind() == Kind.END ? "" : "; start with the name, in double quotes if it is unusual");
+        }
+        int header = operands.header(lexer.advance());
+        if (lexer.is(".") || (lexer.kind() != Kind.TEXT && lexer.token().startsWith("-"))) {
+            throw lexer.error("write a header's name with . or - in double quotes, and a field as $value.NAME");
+        }
+        return header;
+    }
+
+    private boolean isName() {
+        return lexer.kind() == Kind.QUOTED_NAME
+                || (lexer.kind() == Kind.WORD && !lexer.token().startsWith("$"));
+    }
+
+    private Condition predicate(int operand) {
+        IntPredicate order = lexer.kind() == Kind.SYMBOL ? COMPARISONS.get(lexer.token()) : null;
+        if (order != null) {
+            lexer.advance();
+            return comparison(operand, order);
+        }
+        boolean isNull = lexer.accept("IS");
+        boolean negated = lexer.accept("NOT");
+        Condition condition;
+        if (isNull) {
+            lexer.expect("NULL");
+            condition = new Condition.IsNull(operand);
+        } else if (lexer.accept("IN")) {
+            lexer.expect("(");
+            condition = junction(",", Truth.TRUE, () -> comparison(operand, EQUAL));
+            lexer.expect(")");
+        } else if (lexer.accept("BETWEEN")) {
+            Condition low = comparison(operand, AT_LEAST);
+            lexer.expect("AND");
+            condition = new Condition.Junction(Truth.FALSE, List.of(low, comparison(operand, AT_MOST)));
+        } else if (lexer.accept("LIKE")) {
+            condition = new Condition.Like(operand, pattern());
+        } else {
+            throw lexer.expected(negated ? "IN, BETWEEN or LIKE" : "a comparison, IN, BETWEEN, LIKE or IS", "");
+        }
+        return negated ? new Condition.Not(condition) : condition;
+    }
+
+    /** The literal's type decides how the operand is read. */
+    private Condition comparison(int operand, IntPredicate order) {
+        if (lexer.kind() == Kind.TEXT) {
+            return new Condition.TextComparison(operand, order, Operands.utf8(lexer.advance()));
+        } else if (lexer.is("TRUE") || lexer.is("FALSE")) {
+            return new Condition.BooleanComparison(operand, order, Boolean.parseBoolean(lexer.advance()));
+        } else if (lexer.is("NULL")) {
+            throw lexer.error("nothing equals NULL; write IS NULL or IS NOT NULL");
+        } else if (lexer.kind() != Kind.NUMBER) {
+            throw lexer.expected("a text in single quotes, a number, TRUE or FALSE", "");
+        }
+        BigDecimal number = Decimals.parse(Operands.utf8(lexer.token()));
+        if (number == null) {
+            throw lexer.expected(
+                    "a number of up to " + Decimals.LENGTH_MAX + " characters, with up to "
+                            + Decimals.EXPONENT_DIGITS_MAX + " digits in its exponent",
+                    "; write a text in single quotes");
+        }
+        lexer.advance();
+        return new Condition.NumberComparison(operand, order, number);
+    }
+
+    private LikePattern pattern() {
+        int position = lexer.position();
+        if (lexer.kind() != Kind.TEXT) {
+            throw lexer.expected("a pattern in single quotes", "");
+        }
+        String pattern = lexer.advance();
+        int escape = LikePattern.NO_ESCAPE;
+        if (lexer.accept("ESCAPE")) {
+            if (lexer.kind() != Kind.TEXT || lexer.token().codePoints().count() != 1) {
+                throw lexer.expected("one character in single quotes", "");
+            }
+            escape = lexer.advance().codePointAt(0);
+        }
+        try {
+            return new LikePattern(pattern, escape);
+        } catch (IllegalArgumentException e) {
+            throw FilterLexer.errorAt(position, String.valueOf(e.getMessage()));
+        }
+    }
+}

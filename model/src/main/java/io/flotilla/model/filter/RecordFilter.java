@@ -1,0 +1,53 @@
+package io.flotilla.model.filter;
+
+import java.util.Optional;
+
+/**
+ * A condition on a record's headers, key and value, in a subset of SQL (docs/reference/filters.md). Matching takes time
+ * linear in the record's size. The controller validates filters, so a change of the grammar needs a feature level.
+ * Immutable and thread-safe.
+ */
+public final class RecordFilter {
+    /** The longest filter, in UTF-8. It also bounds the parser's recursion, and the work per byte of a record. */
+    public static final int BYTES_MAX = 1_024;
+
+    private final String text;
+    private final Condition condition;
+    private final Operands operands;
+
+    RecordFilter(String text, Condition condition, Operands operands) {
+        this.text = text;
+        this.condition = condition;
+        this.operands = operands;
+    }
+
+    /** @throws IllegalArgumentException if the filter is malformed, with the position, counted in characters from 1 */
+    public static RecordFilter parse(String text) {
+        return new FilterParser(text).parse();
+    }
+
+    /** Returns the message with which {@link #parse} would fail. */
+    public static Optional<String> validate(String text) {
+        try {
+            parse(text);
+            return Optional.empty();
+        } catch (IllegalArgumentException e) {
+            return Optional.ofNullable(e.getMessage());
+        }
+    }
+
+    /** Whether the filter names a field of the value, and so may call {@link FilterInput#valueJson}. */
+    public boolean readsFields() {
+        return operands.hasFields();
+    }
+
+    /** As in SQL, a record for which the condition is unknown does not match. */
+    public boolean matches(FilterInput record) {
+        return condition.test(operands.of(record)) == Condition.Truth.TRUE;
+    }
+
+    @Override
+    public String toString() {
+        return text;
+    }
+}
