@@ -5,6 +5,7 @@ import com.google.common.primitives.Ints;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.FilterRules;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
@@ -61,6 +62,9 @@ final class QueueConfigs {
             throw FlotillaError.notApplied(
                             ErrorCode.INVALID_CONFIG,
                             "queue '" + queue + "' needs " + key + "=delete or compact,delete to free its space")
+                    .exception();
+        } else if (key.equals(GroupConfigKey.SHARE_FILTER.key()) && !value.isEmpty()) {
+            throw FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, FilterRules.refusalForQueue(queue))
                     .exception();
         } else if (key.equals(RETAINED_FOR)
                 && !Queues.retainingGroups(Map.of(key, value)).contains(queue)) {

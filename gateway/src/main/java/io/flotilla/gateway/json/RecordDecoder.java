@@ -59,7 +59,7 @@ public final class RecordDecoder {
                 Header header = record.getHeaders(i);
                 if (header.getKey().equals(name)) {
                     ByteBuffer rest = header.getValue().asReadOnlyByteBuffer();
-                    SchemaKey schema = readKey(rest);
+                    SchemaKey schema = SchemaKey.readValid(rest);
                     if (schema != null) { // the rest of the header is Protobuf's message indexes
                         return new Part(isKey, schema, ByteString.copyFrom(rest).concat(bytes), true);
                     }
@@ -67,15 +67,10 @@ public final class RecordDecoder {
                 }
             }
             ByteBuffer rest = bytes.asReadOnlyByteBuffer();
-            SchemaKey schema = readKey(rest);
+            SchemaKey schema = SchemaKey.readValid(rest);
             return schema == null
                     ? null
                     : new Part(isKey, schema, bytes.substring(bytes.size() - rest.remaining()), false);
-        }
-
-        private static @Nullable SchemaKey readKey(ByteBuffer bytes) {
-            SchemaKey key = SchemaKey.read(bytes);
-            return key != null && (key.id() > 0 || key.guid() != null) ? key : null;
         }
     }
 

@@ -37,6 +37,12 @@ public record SchemaKey(int id, @Nullable UUID guid) {
         return null;
     }
 
+    /** As {@link #read}, but also null for an id that no schema can have. The buffer may then have advanced. */
+    public static @Nullable SchemaKey readValid(ByteBuffer bytes) {
+        SchemaKey key = read(bytes);
+        return key != null && (key.id > 0 || key.guid != null) ? key : null;
+    }
+
     @Override
     public String toString() {
         return guid == null ? Integer.toString(id) : guid.toString();

@@ -188,6 +188,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: the schema registry's topic, schema validation, and mirrors that copy a registry. */
     public static final int SCHEMAS = 17;
 
+    /** From this level on: share groups can have a filter, and a topic can be retained for more than 16 of them. */
+    public static final int FILTERS = 17;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

@@ -5,6 +5,7 @@ import static io.flotilla.model.image.ValidValues.ints;
 import static io.flotilla.model.image.ValidValues.intsFrom;
 import static io.flotilla.model.image.ValidValues.oneOf;
 
+import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.id.TopicName;
 import java.nio.charset.StandardCharsets;
 import java.time.DateTimeException;
@@ -66,6 +67,11 @@ public enum GroupConfigKey {
             "none",
             oneOf("none", "key"),
             "`key` delivers the records of a key one at a time, in order"),
+    SHARE_FILTER(
+            "share.filter",
+            "",
+            Values.FILTERS,
+            "the group gets only the records that this [filter](filters.md) selects, and skips the others"),
     ERRORS_DEADLETTERQUEUE_TOPIC_NAME(
             "errors.deadletterqueue.topic.name",
             "",
@@ -155,6 +161,9 @@ public enum GroupConfigKey {
 
     /** The lowest feature level at which the key can be set. */
     public int featureLevel() {
+        if (this == SHARE_FILTER) {
+            return FeatureRange.FILTERS;
+        }
         return isHidden() ? FeatureRange.KAFKA_CONFIGS : FeatureRange.SHARE_GROUPS;
     }
 
@@ -170,7 +179,7 @@ public enum GroupConfigKey {
     /** The group config whose default a key of server.properties sets. As in Kafka, it has the prefix "group.". */
     public static Optional<GroupConfigKey> defaultedBy(String serverKey) {
         return Arrays.stream(values())
-                .filter(k -> serverKey.equals("group." + k.key))
+                .filter(k -> k != SHARE_FILTER && serverKey.equals("group." + k.key))
                 .findFirst();
     }
 
@@ -194,6 +203,9 @@ public enum GroupConfigKey {
                             .filter(other -> other.compareTo(CONSUMER_ASSIGNMENT_INTERVAL_MS) < 0)
                             .map(GroupConfigKey::key)
                             .collect(Collectors.joining(", ")));
+        }
+        if (known.get() == SHARE_FILTER) {
+            return value.flatMap(Values::validateFilter).map(problem -> key + ": " + problem);
         }
         return value.flatMap(text -> known.get().validValues.validate(key, text));
     }
@@ -238,7 +250,16 @@ public enum GroupConfigKey {
                         || (TopicName.validate(value).isEmpty()
                                 && !MetadataImage.isInternalTopic(value, FeatureRange.SHARE_GROUPS)));
 
+        static final ValidValues FILTERS = new ValidValues(
+                ConfigType.STRING,
+                "a filter of up to " + RecordFilter.BYTES_MAX + " bytes, or empty",
+                value -> validateFilter(value).isEmpty());
+
         private Values() {}
+
+        static Optional<String> validateFilter(String value) {
+            return value.isEmpty() ? Optional.empty() : RecordFilter.validate(value);
+        }
 
         /** Up to 10 years, so that adding the duration to a time cannot overflow. */
         static ValidValues durationsFrom(long minMs) {

@@ -9,7 +9,8 @@ public final class Queues {
     /** On the internal listener, marks a redrive's writes, which may exceed {@code partition.max.bytes}. */
     public static final String REDRIVE_CLIENT_ID = "gateway-redrive";
 
-    static final int RETAINING_GROUPS_MAX = 16;
+    static final int RETAINING_GROUPS_MAX = 64;
+    static final int RETAINING_GROUPS_MAX_BEFORE_FILTERS = 16;
 
     private static final String DEAD_LETTER_SUFFIX = ".dlq";
 

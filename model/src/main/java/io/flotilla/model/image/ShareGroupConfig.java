@@ -8,6 +8,7 @@ import java.util.Map;
  * @param offsetReset "earliest", "latest" or "by_duration:" and an ISO-8601 duration; empty to let the protocol decide
  * @param delayMs added to a record's timestamp to get its due time; -1 ignores timestamps
  * @param ttlMs -1 for no limit
+ * @param filter empty if the group gets every record
  * @param deadLetterTopic empty if failed records are dropped
  */
 public record ShareGroupConfig(
@@ -22,6 +23,7 @@ public record ShareGroupConfig(
         long delayMs,
         long ttlMs,
         boolean orderedByKey,
+        String filter,
         String deadLetterTopic,
         boolean copyRecord,
         int sessionTimeoutMs,
@@ -48,6 +50,7 @@ public record ShareGroupConfig(
                 Long.parseLong(GroupConfigKey.SHARE_DELIVERY_DELAY_MS.valueIn(overrides)),
                 Long.parseLong(GroupConfigKey.SHARE_RECORD_TTL_MS.valueIn(overrides)),
                 GroupConfigKey.SHARE_ORDERING.valueIn(overrides).equals("key"),
+                GroupConfigKey.SHARE_FILTER.valueIn(overrides),
                 GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.valueIn(overrides),
                 Boolean.parseBoolean(GroupConfigKey.ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE.valueIn(overrides)),
                 sessionMs,

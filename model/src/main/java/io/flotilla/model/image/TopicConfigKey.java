@@ -212,6 +212,12 @@ public enum TopicConfigKey {
         if (TieringRules.isEnabled(Map.of(key, value))) {
             return needsLevel(key + "=" + value, FeatureRange.REMOTE_STORAGE, level);
         }
+        if (Queues.retainingGroups(Map.of(key, value)).size() > Queues.RETAINING_GROUPS_MAX_BEFORE_FILTERS) {
+            return needsLevel(
+                    key + " with over " + Queues.RETAINING_GROUPS_MAX_BEFORE_FILTERS + " groups",
+                    FeatureRange.FILTERS,
+                    level);
+        }
         if (allowsLargeBatches(key, value)) {
             return needsLevel(key + "=" + value, FeatureRange.LARGE_BATCHES, level);
         }

@@ -137,7 +137,7 @@ final class BrokerServices {
         this.publish = new PublishApi(gateway, json);
         this.transact = new TransactApi(gateway, json, transactions);
         this.consume = new ConsumeApi(gateway, json);
-        this.shares = new ShareEngine(base, coordinator, publish);
+        this.shares = new ShareEngine(base, coordinator, publish, schemas.resolver());
         this.admin = adminApi(base, remote);
         this.queues = new QueueApi(gateway, json, shares.router, base.security.authorizer());
 

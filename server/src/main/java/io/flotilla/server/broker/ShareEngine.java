@@ -13,8 +13,10 @@ import io.flotilla.broker.request.api.share.PeerShareHandler;
 import io.flotilla.broker.request.api.share.ShareAdminApi;
 import io.flotilla.broker.request.api.share.ShareWorkers;
 import io.flotilla.broker.request.rpc.share.ShareServices;
+import io.flotilla.gateway.json.FilterSchemas;
 import io.flotilla.gateway.publish.DeadLetterPublisher;
 import io.flotilla.gateway.publish.PublishApi;
+import io.flotilla.gateway.schema.SchemaSource;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.internal.v1.ShareServiceGrpc;
@@ -34,7 +36,7 @@ final class ShareEngine {
 
     private final PeerShareHandler handler;
 
-    ShareEngine(BrokerContext base, GroupEngine groups, PublishApi publish) {
+    ShareEngine(BrokerContext base, GroupEngine groups, PublishApi publish, SchemaSource schemas) {
         this.quota = new ShareQuota(base.settings().groups().quota().shareBytesMax());
         this.router = groups.hosted.router(ShareServiceGrpc.getShareMethod(), this::handle);
         this.partitions = new SharePartitionManager(
@@ -46,12 +48,13 @@ final class ShareEngine {
                         base.ports.readers(),
                         this::toCoordinator,
                         new DeadLetterPublisher(publish, base.image, base.security.authorizer()),
+                        new FilterSchemas(schemas, base.clock),
                         quota),
                 base.ports.gatewayLoops());
         this.retention = new RetentionPoller(this::toCoordinator, base.ports.lookups(), quota.limitBytes() / 4);
         var workers = new ShareWorkers(base.clock);
         this.kafka = new KafkaShareApi(groups.shards, partitions, base.security.authorizer(), base.image, workers);
-        this.sweeper = new QueueSweeper(partitions, base.image, base.clock, base.config.nodeId());
+        this.sweeper = new QueueSweeper(partitions);
         this.handler = new PeerShareHandler(
                 groups.shards,
                 partitions,

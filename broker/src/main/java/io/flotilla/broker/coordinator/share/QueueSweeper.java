@@ -11,14 +11,17 @@ import io.flotilla.model.time.Clock;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
- * Keeps the counts and the TTL of the queues that this broker leads current while no worker asks for jobs. A partition
- * is swept only when its log, leader or configs have changed, or a job expires. Thread-safe.
+ * Keeps counts and TTLs current while no worker asks for records, for the queues and the groups with a filter whose
+ * partitions this broker leads. A share partition is swept only when its log, leader or configs have changed, or a
+ * record expires. Thread-safe.
  */
 public final class QueueSweeper {
     /** Per poll. Spreads the loads after a failover. */
@@ -27,39 +30,45 @@ public final class QueueSweeper {
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final SharePartitionManager partitions;
-    private final Supplier<MetadataImage> image;
+    private final SharePorts ports;
     private final Clock clock;
-    private final int brokerId;
+    private final FilteredTopics filtered;
 
-    /** The latest sweep of each partition of the last poll. */
-    private Map<PartitionId, Sweep> sweeps = Map.of();
+    /** The latest sweep of each share partition of the last poll. */
+    private Map<Target, Sweep> sweeps = Map.of();
+
+    private record Target(PartitionId id, String group) {
+        static final Comparator<Target> ORDER = Comparator.comparing(Target::id).thenComparing(Target::group);
+    }
 
     private record Inputs(
             int leaderEpoch, long logStart, long stableEnd, long highWatermark, Map<String, String> configs) {}
 
     private record Sweep(Inputs inputs, long startedNanos, CompletableFuture<Long> nextMs) {}
 
-    public QueueSweeper(SharePartitionManager partitions, Supplier<MetadataImage> image, Clock clock, int brokerId) {
+    public QueueSweeper(SharePartitionManager partitions) {
         this.partitions = partitions;
-        this.image = image;
-        this.clock = clock;
-        this.brokerId = brokerId;
+        this.ports = partitions.ports();
+        this.clock = ports.clock();
+        this.filtered = new FilteredTopics(ports);
     }
 
-    /** Call every second with all local replicas that may belong to queues. */
-    public synchronized void poll(Collection<Partition> replicas) {
-        MetadataImage metadata = image.get();
-        if (metadata.featureLevel() < FeatureRange.JOB_CONTROL) {
+    /** Call every second with all local replicas that may be retained for share groups. */
+    public synchronized void poll(Collection<Partition> retained) {
+        MetadataImage image = ports.image().get();
+        if (image.featureLevel() < FeatureRange.JOB_CONTROL) {
             return; // a sweep stores its settings
         }
-        Map<PartitionId, Sweep> next = new TreeMap<>();
+        filtered.poll(image);
+        Map<Target, Sweep> next = new TreeMap<>(Target.ORDER);
         int firstSweeps = 0;
-        for (Partition replica :
-                replicas.stream().sorted(Comparator.comparing(Partition::id)).toList()) {
-            PartitionId id = replica.id();
-            CommittedLog log = replica.publisher().current();
-            TopicImage queue = metadata.topics().withId(id.topic()).orElse(null);
-            if (log == null || log.highWatermark() == 0 || queue == null || !leadsQueue(queue, id)) {
+        for (Target target : targets(image, retained)) {
+            CommittedLog log = ports.partitions()
+                    .apply(target.id())
+                    .map(replica -> replica.publisher().current())
+                    .orElse(null);
+            // A group with a filter needs its state before the first record, to appear in descriptions.
+            if (log == null || (log.highWatermark() == 0 && !FilteredTopics.hasFilter(image, target.group()))) {
                 continue;
             }
             var inputs = new Inputs(
@@ -67,22 +76,40 @@ public final class QueueSweeper {
                     log.logStart(),
                     log.readableEnd(true),
                     log.highWatermark(),
-                    metadata.groupOverrides(queue.name()));
-            Sweep last = sweeps.get(id);
+                    image.groupOverrides(target.group()));
+            Sweep last = sweeps.get(target);
             if (last == null ? firstSweeps++ < FIRST_SWEEPS_MAX : isDue(last, inputs)) {
-                next.put(id, new Sweep(inputs, clock.nanos(), partitions.sweep(queue.name(), id)));
+                next.put(target, new Sweep(inputs, clock.nanos(), partitions.sweep(target.group(), target.id())));
             } else if (last != null) {
-                next.put(id, last);
+                next.put(target, last);
             }
         }
         sweeps = next;
     }
 
-    private boolean leadsQueue(TopicImage topic, PartitionId id) {
-        return Queues.isQueue(topic)
-                && !topic.isReadOnly()
-                && topic.partition(id.partition())
-                        .filter(state -> state.leader() == brokerId)
+    private Set<Target> targets(MetadataImage image, Collection<Partition> retained) {
+        Set<Target> targets = new TreeSet<>(Target.ORDER);
+        for (Partition replica : retained) {
+            TopicImage topic = image.topics().withId(replica.id().topic()).orElse(null);
+            if (topic != null && leads(topic, replica.id().partition())) {
+                Queues.retainingGroups(topic.configs()).stream()
+                        .filter(group -> (group.equals(topic.name()) && Queues.isQueue(topic))
+                                || FilteredTopics.hasFilter(image, group))
+                        .forEach(group -> targets.add(new Target(replica.id(), group)));
+            }
+        }
+        filtered.forEach((group, topicId) -> image.topics()
+                .withId(topicId)
+                .ifPresent(topic -> IntStream.range(0, topic.partitions().size())
+                        .filter(partition -> leads(topic, partition))
+                        .forEach(partition -> targets.add(new Target(new PartitionId(topicId, partition), group)))));
+        return targets;
+    }
+
+    private boolean leads(TopicImage topic, int partition) {
+        return !topic.isReadOnly()
+                && topic.partition(partition)
+                        .filter(state -> state.leader() == ports.brokerId())
                         .isPresent();
     }
 

@@ -5,6 +5,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.flotilla.broker.coordinator.share.core.Acquisition;
 import io.flotilla.broker.coordinator.share.core.ScannedRecord;
+import io.flotilla.broker.coordinator.share.core.SkippedRecords;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.replication.partition.request.TimeSearch;
 import io.flotilla.broker.storage.segment.CorruptLogException;
@@ -78,8 +79,9 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     /**
      * @param end the offset after the scanned ones
      * @param hidden how many of those hold markers or aborted records
+     * @param skipped those that the group's filter did not select
      */
-    public record Scan(List<ScannedRecord> records, long end, int leaderEpoch, long hidden) {}
+    public record Scan(List<ScannedRecord> records, long end, int leaderEpoch, long hidden, SkippedRecords skipped) {}
 
     /**
      * The outcome for the leading offsets of a read; any others did not fit.
@@ -207,12 +209,16 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
                 .thenApply(found -> found.offset() < 0 ? readableEnd() : found.offset());
     }
 
-    /** Scans up to {@code limit} records, at least 1, from an offset below the readable end. */
-    public Scan scan(long from, int limit, ShareGroupConfig config) {
-        return withBatches(from, SCAN_BYTES, batches -> scan(batches, from, limit, config));
+    /**
+     * Scans from an offset below the readable end, until it has found {@code limit} records, at least 1. If the filter
+     * stops, the scan ends there, which can be where it began.
+     */
+    public Scan scan(long from, int limit, ShareGroupConfig config, @Nullable ScanFilter filter) {
+        return withBatches(from, SCAN_BYTES, batches -> scan(batches, from, limit, config, filter));
     }
 
-    private static Scan scan(List<Batch> batches, long from, int limit, ShareGroupConfig config) {
+    private static Scan scan(
+            List<Batch> batches, long from, int limit, ShareGroupConfig config, @Nullable ScanFilter filter) {
         List<ScannedRecord> records = new ArrayList<>();
         long end = from;
         long hidden = 0;
@@ -220,27 +226,37 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         long uncompressedBytes = 0;
         for (Batch next : batches) {
             BatchView batch = next.view();
-            leaderEpoch = batch.leaderEpoch();
             if (next.visible()) {
-                scanBatch(batch, from, limit, config, records);
-            } else if (batch.recordCount() > 0 || batch.isMirrorFiller()) {
-                hidden += batch.nextOffset() - Math.max(from, batch.baseOffset());
-            } else if (batch.lastMarkerOffset() >= from) {
-                hidden++;
+                scanBatch(batch, from, limit, config, filter, records);
             }
-            if (records.size() == limit) {
-                return new Scan(records, records.get(limit - 1).offset() + 1, leaderEpoch, hidden);
+            long stopOffset = filter == null ? Long.MAX_VALUE : filter.stopOffset();
+            if (stopOffset > Math.max(from, batch.baseOffset())) {
+                leaderEpoch = batch.leaderEpoch();
+                hidden += next.visible() ? 0 : hiddenOffsets(batch, from);
+                end = Math.min(stopOffset, batch.nextOffset());
             }
-            end = batch.nextOffset();
             uncompressedBytes += batch.uncompressedSize();
-            if (uncompressedBytes >= SCAN_UNCOMPRESSED_BYTES) {
+            if (records.size() == limit) {
+                end = records.get(limit - 1).offset() + 1;
+                break;
+            } else if (uncompressedBytes >= SCAN_UNCOMPRESSED_BYTES) {
                 break;
             }
         }
-        return new Scan(records, end, leaderEpoch, hidden);
+        return new Scan(records, end, leaderEpoch, hidden, filter == null ? new SkippedRecords() : filter.skipped());
     }
 
-    /** Scans the records at the offsets, which must be below the readable end. Leaves out those that are missing. */
+    private static long hiddenOffsets(BatchView batch, long from) {
+        if (batch.recordCount() > 0 || batch.isMirrorFiller()) {
+            return batch.nextOffset() - Math.max(from, batch.baseOffset());
+        }
+        return batch.lastMarkerOffset() >= from ? 1 : 0;
+    }
+
+    /**
+     * Scans the records at the offsets, which must be below the readable end. Leaves out those that are missing. It
+     * applies no filter: the records were selected, and a missing one counts as lost.
+     */
     public List<ScannedRecord> scanAt(NavigableSet<Long> offsets, ShareGroupConfig config) {
         List<ScannedRecord> records = new ArrayList<>();
         Long from = offsets.ceiling(log.view().logStart());
@@ -256,7 +272,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
                     if (first != null && first < end && batch.visible()) {
                         List<ScannedRecord> scanned = new ArrayList<>();
                         int limit = (int) (Objects.requireNonNull(offsets.lower(end)) - first + 1);
-                        scanBatch(batch.view(), first, limit, config, scanned);
+                        scanBatch(batch.view(), first, limit, config, null, scanned);
                         scanned.stream()
                                 .filter(record -> offsets.contains(record.offset()))
                                 .forEach(records::add);
@@ -269,13 +285,18 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     }
 
     private static void scanBatch(
-            BatchView batch, long from, int limit, ShareGroupConfig config, List<ScannedRecord> target) {
+            BatchView batch,
+            long from,
+            int limit,
+            ShareGroupConfig config,
+            @Nullable ScanFilter filter,
+            List<ScannedRecord> target) {
         int sizeBytes = batch.uncompressedSize() / batch.recordCount();
         DecompressionLimit.run(batch, () -> {
             RecordReader record = RecordReader.of(batch);
             while (target.size() < limit && record.next()) {
                 ByteBuffer key = config.orderedByKey() ? record.key() : null;
-                if (record.offset() >= from) {
+                if (record.offset() >= from && (filter == null || filter.selects(record))) {
                     target.add(new ScannedRecord(
                             record.offset(),
                             batch.baseOffset(),

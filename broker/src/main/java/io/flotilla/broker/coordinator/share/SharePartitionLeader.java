@@ -117,9 +117,10 @@ final class SharePartitionLeader {
      * What a leader shares with others.
      *
      * @param deadLetterMemory the broker's heap for copying large records
+     * @param sweepScans admits one scan at a time of the broker's sweeps of groups with a filter
      * @param dropWarning the group's, so that one group cannot silence another
      */
-    record Shared(ControlLoop loop, MemoryPool deadLetterMemory, ThrottledWarning dropWarning) {}
+    record Shared(ControlLoop loop, MemoryPool deadLetterMemory, MemoryPool sweepScans, ThrottledWarning dropWarning) {}
 
     private enum Status {
         /** Waits for the log, or for the memory to load the state. */
@@ -154,7 +155,8 @@ final class SharePartitionLeader {
         this.cancels = new PendingCancels(context);
         this.onUnloaded = onUnloaded;
         this.memory = ports.quota().open(group, () -> loop.execute(context::wake));
-        this.scanner = new ShareScanner(context, memory, purges, cancels, () -> config, this::failRequests);
+        this.scanner = new ShareScanner(
+                context, memory, shared.sweepScans(), purges, cancels, () -> config, this::failRequests);
         this.watcher = changed -> loop.execute(context::wake);
         this.lastLogNanos = ports.clock().nanos();
         this.createdNanos = lastLogNanos;
@@ -233,7 +235,7 @@ final class SharePartitionLeader {
     /** See {@link SharePartitionManager#sweep}. */
     void sweep(CompletableFuture<Long> result) {
         lastUsedNanos = context.ports.clock().nanos();
-        if (waiting.isEmpty() && scanner.startSweep(lastUsedNanos, result)) {
+        if ((waiting.isEmpty() || !config.filter().isEmpty()) && scanner.startSweep(lastUsedNanos, result)) {
             context.wake();
         } else {
             result.complete(0L);

@@ -43,6 +43,7 @@ public final class SharePartitionManager {
     private final SharePorts ports;
     private final List<Shard> shards;
     private final MemoryPool deadLetterMemory;
+    private final MemoryPool sweepScans = new MemoryPool(1, count -> {});
 
     /** The groups of one loop. */
     private record Shard(ControlLoop loop, Map<String, Group> groups) {}
@@ -167,6 +168,10 @@ public final class SharePartitionManager {
         return result;
     }
 
+    SharePorts ports() {
+        return ports;
+    }
+
     LogReaders readers() {
         return ports.readers();
     }
@@ -245,6 +250,7 @@ public final class SharePartitionManager {
                             name -> new Group(new SharePartitionLeader.Shared(
                                     shard.loop(),
                                     deadLetterMemory,
+                                    sweepScans,
                                     new ThrottledWarning(SharePartitionLeader.class, ports.clock()))));
             leader = new SharePartitionLeader(
                     ports, known.shared, group, topic.name(), partition, state.leaderEpoch(), () -> {

@@ -27,4 +27,5 @@ public record SharePorts(
         LogReaders readers,
         Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> coordinator,
         DeadLetterSink deadLetters,
+        ValueSchemas schemas,
         ShareQuota quota) {}

@@ -1,8 +1,10 @@
 package io.flotilla.broker.coordinator.share;
 
 import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.share.core.PartitionProgress;
 import io.flotilla.broker.coordinator.share.core.ScannedRecord;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
+import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
 import java.util.List;
@@ -27,6 +29,7 @@ final class ShareScanner {
 
     private final ShareContext context;
     private final ShareQuota.Account memory;
+    private final MemoryPool sweepScans;
     private final PendingPurges purges;
     private final PendingCancels cancels;
     private final Supplier<ShareGroupConfig> config;
@@ -36,11 +39,17 @@ final class ShareScanner {
     private @Nullable Sweep sweep;
     private long nextSweepNanos = Long.MIN_VALUE;
 
+    /** The sweep's place in {@link #sweepScans}, from its request until its scan ends. */
+    private MemoryPool.@Nullable Lease turn;
+
+    /** For the next scan of new records. */
+    private ScanFilter.Loaded loadedSchemas = ScanFilter.Loaded.NONE;
+
     /** Where the scan in progress reads. */
     enum Status {
         IDLE,
         LOCAL,
-        /** In the object store, which can take longer than a request may wait. */
+        /** In the object store or the schema registry, which can take longer than a request may wait. */
         REMOTE
     }
 
@@ -50,12 +59,14 @@ final class ShareScanner {
     ShareScanner(
             ShareContext context,
             ShareQuota.Account memory,
+            MemoryPool sweepScans,
             PendingPurges purges,
             PendingCancels cancels,
             Supplier<ShareGroupConfig> config,
             Consumer<FlotillaError> onFailure) {
         this.context = context;
         this.memory = memory;
+        this.sweepScans = sweepScans;
         this.purges = purges;
         this.cancels = cancels;
         this.config = config;
@@ -70,9 +81,16 @@ final class ShareScanner {
         return sweep != null;
     }
 
-    /** Call it while consumers ask for records. */
+    /**
+     * Call it while consumers ask for records. A group with a filter is swept all the same, or all that its slow
+     * consumers have not reached would count as depth.
+     */
     void deferSweeps(long nowNanos) {
-        nextSweepNanos = nowNanos + SWEEP_BACKOFF_NANOS;
+        nextSweepNanos = hasFilter() ? Long.MIN_VALUE : nowNanos + SWEEP_BACKOFF_NANOS;
+    }
+
+    private boolean hasFilter() {
+        return !config.get().filter().isEmpty();
     }
 
     /** Returns false if a sweep is running or deferred. */
@@ -102,7 +120,12 @@ final class ShareScanner {
 
     private void advanceSweep(
             Sweep current, SharePartition state, ShareStateWriter writer, ShareLogReader reader, EventTime now) {
-        if (now.nanos() >= nextSweepNanos && now.nanos() < current.deadlineNanos()) {
+        // A sweep that has waited for its turn gets one scan, however late.
+        if (now.nanos() >= nextSweepNanos && (now.nanos() < current.deadlineNanos() || turn != null)) {
+            boolean scansAhead = state.canScanAhead() && memory.hasRoomToSweep();
+            if (scansAhead && hasFilter() && state.progress().nextOffset() < reader.readableEnd() && !hasTurn()) {
+                return;
+            }
             SharePartition.Rescan expired = state.nextExpiryRescan(now);
             if ((expired != null
                             && rescan(
@@ -110,11 +133,12 @@ final class ShareScanner {
                                     reader,
                                     expired,
                                     scanned -> state.expireParked(expired, scanned, context.now())))
-                    || (state.canScanAhead() && memory.hasRoomToSweep() && scanAhead(state, reader))) {
+                    || (scansAhead && scanAhead(state, reader))) {
                 return;
             }
         }
         sweep = null;
+        endTurn();
         state.failures().expire(now);
         long nextMs = state.progress().nextOffset() < reader.readableEnd()
                 ? 0
@@ -123,6 +147,31 @@ final class ShareScanner {
                 () -> current.result().complete(nextMs),
                 error -> current.result().completeExceptionally(error.exception()),
                 true);
+    }
+
+    /** Many groups can filter one topic, and their sweeps must not take the reader threads from consumers. */
+    private boolean hasTurn() {
+        if (turn == null) {
+            turn = sweepScans.acquire(1, () -> context.loop.execute(this::onTurn));
+        }
+        return turn.isGranted();
+    }
+
+    /** Gives the turn up unless a scan of the local log starts, since any other wait can take seconds. */
+    private void onTurn() {
+        context.wake();
+        context.loop.execute(() -> {
+            if (turn != null && turn.isGranted() && status != Status.LOCAL) {
+                endTurn();
+            }
+        });
+    }
+
+    private void endTurn() {
+        if (turn != null) {
+            turn.release();
+            turn = null;
+        }
     }
 
     /** Returns whether a scan has started, or waits for memory. */
@@ -181,23 +230,34 @@ final class ShareScanner {
         long from = state.progress().nextOffset();
         int limit = (int) Math.min(recordsMax, reader.readableEnd() - from);
         if (limit > 0) {
+            ScanFilter filter =
+                    hasFilter() ? new ScanFilter(current.filter(), context.ports.schemas(), loadedSchemas) : null;
             startScan(
                     state,
                     state.scanBytes(limit, limit),
                     reader,
                     from,
-                    () -> reader.readAt(context.ports.readers(), from, part -> part.scan(from, limit, current)),
+                    () -> reader.readAt(context.ports.readers(), from, part -> part.scan(from, limit, current, filter)),
                     scan -> {
+                        loadedSchemas = ScanFilter.Loaded.NONE;
                         // A purge or retention may have counted some of it meanwhile.
                         if (state.progress().nextOffset() == from && current.equals(config.get())) {
-                            state.progress()
-                                    .onCompacted(
-                                            scan.end() - from - scan.records().size() - scan.hidden(), scan.end());
+                            count(state.progress(), scan);
                             onScanned.accept(scan);
+                            if (filter != null && filter.hasMissing()) {
+                                await(state, filter.loadMissing(), loaded -> loadedSchemas = loaded);
+                            }
                         }
                     });
         }
         return limit > 0;
+    }
+
+    /** Counts the scanned offsets whose records the group does not get. */
+    private static void count(PartitionProgress progress, ShareLogReader.Scan scan) {
+        long found = scan.records().size() + scan.hidden() + scan.skipped().count();
+        progress.onCompacted(scan.end() - progress.nextOffset() - found, scan.end());
+        progress.onSkipped(scan.skipped());
     }
 
     private <T> void startScan(
@@ -207,17 +267,9 @@ final class ShareScanner {
             long from,
             Supplier<CompletableFuture<T>> scan,
             Consumer<T> onScanned) {
-        Consumer<FlotillaError> failed = error -> {
-            endScan(state);
-            purges.onScanFailed();
-            cancels.failAll(error);
-            failSweep(error);
-            onFailure.accept(error);
-        };
         CompletableFuture<ShareLogReader> download = reader.at(from);
-        if (!download.isDone()) { // reserves no memory meanwhile
-            status = Status.REMOTE;
-            context.then(download, cached -> endScan(state), failed);
+        if (!download.isDone()) {
+            await(state, download, cached -> {});
             return;
         }
         if (!memory.reserveScan(bytes)) {
@@ -227,18 +279,43 @@ final class ShareScanner {
         context.then(
                 scan.get(),
                 result -> {
+                    status = Status.IDLE;
                     onScanned.accept(result);
                     endScan(state);
                 },
-                failed);
+                error -> onFailed(state, error));
+    }
+
+    /** Starts no scan until the object store or the schema registry has responded. Reserves no memory meanwhile. */
+    private <T> void await(SharePartition state, CompletableFuture<T> response, Consumer<T> onResponse) {
+        status = Status.REMOTE;
+        context.then(
+                response,
+                result -> {
+                    status = Status.IDLE;
+                    onResponse.accept(result);
+                },
+                error -> onFailed(state, error));
+    }
+
+    private void onFailed(SharePartition state, FlotillaError error) {
+        status = Status.IDLE;
+        endScan(state);
+        purges.onScanFailed();
+        cancels.failAll(error);
+        failSweep(error);
+        onFailure.accept(error);
     }
 
     private void endScan(SharePartition state) {
-        status = Status.IDLE;
+        if (turn != null && turn.isGranted()) {
+            endTurn();
+        }
         memory.settle(state.heapBytes(), state.parkedBytes());
     }
 
     void failSweep(FlotillaError error) {
+        endTurn();
         if (sweep != null) {
             sweep.result().completeExceptionally(error.exception());
             sweep = null;

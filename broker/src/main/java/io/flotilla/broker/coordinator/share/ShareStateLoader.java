@@ -5,7 +5,6 @@ import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.replication.partition.request.EpochEndParams;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.LoadShareState;
@@ -25,7 +24,8 @@ final class ShareStateLoader {
 
     /**
      * @param first the request that creates the state if there is none; null to fail then
-     * @param sweeping creates the state even without a request, unless that would create the group
+     * @param sweeping creates the state even without a request, if the topic is retained for the group or the group has
+     *     read it. Only for a retained topic and a group with a filter does it create the group
      */
     static CompletableFuture<Loaded> load(
             ShareContext context,
@@ -39,17 +39,18 @@ final class ShareStateLoader {
                 .setReservedBytes(reservedBytes)
                 .setPrincipal(first == null ? "" : first.principal())
                 .setLeaderEpoch(context.leaderEpoch);
-        if (first != null
-                && config.offsetReset().isEmpty()) { // as in Kafka, Kafka's consumers start at the end by default
-            request.setEarliestOffset(reader.log().logStart()).setFromEarliest(first.member() == null);
+        boolean retained = isRetained(context);
+        boolean filtered = !config.filter().isEmpty();
+        boolean creates = first != null || (sweeping && (retained || filtered));
+        if (first == null && creates) {
+            request.setExistingGroup(!(retained && filtered)).setExistingTopic(!retained);
         }
-        if (first == null && sweeping && context.ports.image().get().featureLevel() >= FeatureRange.JOB_CONTROL) {
-            request.setInitialOffset(reader.log().logStart()).setExistingGroup(true);
+        if (creates && config.offsetReset().isEmpty()) { // as in Kafka, Kafka's consumers start at the end by default
+            request.setEarliestOffset(reader.log().logStart()).setFromEarliest(first != null && first.member() == null);
         }
-        String offsetReset =
-                isRetained(context) ? "earliest" : config.offsetReset().isEmpty() ? "latest" : config.offsetReset();
+        String offsetReset = retained ? "earliest" : config.offsetReset().isEmpty() ? "latest" : config.offsetReset();
         long nowMs = context.ports.clock().wallMs();
-        return (first == null
+        return (!creates
                         ? ShareLogReader.async(context.ports.readers().cached(), () -> request)
                         : reader.initialOffset(context.ports.readers(), offsetReset, nowMs)
                                 .thenApply(request::setInitialOffset))

@@ -65,6 +65,7 @@ class LeaderQueueBacklogTest {
                     new LogReaders(this::read, loop),
                     this::coordinate,
                     (group, topic, entries) -> new CompletableFuture<>(),
+                    new FakeRegistry(),
                     quota),
             List.of(loop));
     private final List<Long> bytesAtReads = new ArrayList<>();

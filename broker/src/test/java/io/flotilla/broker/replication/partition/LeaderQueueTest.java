@@ -76,10 +76,11 @@ class LeaderQueueTest {
                     new LogReaders(Runnable::run, loop),
                     this::coordinate,
                     (group, topic, entries) -> writeDeadLetters(entries),
+                    new FakeRegistry(),
                     new ShareQuota(1 << 20)),
             List.of(loop));
 
-    private final QueueSweeper sweeper = new QueueSweeper(queues, () -> image, loop, 1);
+    private final QueueSweeper sweeper = new QueueSweeper(queues);
 
     LeaderQueueTest() {
         groups.loaded(image);

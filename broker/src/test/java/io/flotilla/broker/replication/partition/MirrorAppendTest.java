@@ -186,7 +186,8 @@ class MirrorAppendTest {
 
         var reader = new ShareLogReader(leader.partition.publisher().current(), true);
 
-        assertThat(reader.scan(1, 10, MetadataImage.EMPTY.shareGroupConfig("g")).hidden())
+        assertThat(reader.scan(1, 10, MetadataImage.EMPTY.shareGroupConfig("g"), null)
+                        .hidden())
                 .isEqualTo(4);
     }
 

@@ -7,6 +7,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BackupRules;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.FilterRules;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.MirrorRules;
@@ -81,7 +82,8 @@ public final class AlterTopicConfigs {
             configs.compute(change.getKey(), (key, old) -> change.hasValue() ? change.getValue() : null);
         }
         Optional<String> conflict = TieringRules.validate(draft.image(), topic.name(), configs)
-                .or(() -> BackupRules.validate(draft.image(), topic.name(), configs));
+                .or(() -> BackupRules.validate(draft.image(), topic.name(), configs))
+                .or(() -> FilterRules.validateTopic(draft.image(), topic.name(), configs));
         if (conflict.isPresent()) {
             return Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, conflict.get()));
         }

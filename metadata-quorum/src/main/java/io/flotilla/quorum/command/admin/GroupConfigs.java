@@ -5,6 +5,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.DeadLetterPrincipal;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.FilterRules;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.ConfigChange;
@@ -51,6 +52,10 @@ final class GroupConfigs {
             return Optional.empty();
         }
 
+        Optional<String> conflict = FilterRules.validateGroup(image, group, after);
+        if (conflict.isPresent()) {
+            return refused(ErrorCode.INVALID_CONFIG, conflict.get());
+        }
         if (before.isEmpty() && image.groupConfigs().size() >= GroupConfigKey.GROUPS_MAX) {
             return refused(
                     ErrorCode.POLICY_VIOLATION,

@@ -8,6 +8,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.BackupRules;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.FilterRules;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TieringRules;
@@ -81,8 +82,9 @@ final class NewTopic {
                 return refused(ErrorCode.INVALID_CONFIG, badConfig.get());
             }
         }
-        Optional<String> conflict =
-                TieringRules.validate(image, name(), configs).or(() -> BackupRules.validate(image, name(), configs));
+        Optional<String> conflict = TieringRules.validate(image, name(), configs)
+                .or(() -> BackupRules.validate(image, name(), configs))
+                .or(() -> FilterRules.validateTopic(image, name(), configs));
         if (conflict.isPresent()) {
             return refused(ErrorCode.INVALID_CONFIG, conflict.get());
         }

@@ -107,6 +107,14 @@ public final class PartitionProgress {
         removals.add(Kind.LOST, nextOffset(), count);
     }
 
+    /** Counts the records that the filter left out of a scan. The cleaner may remove them, so no rewind passes them. */
+    public void onSkipped(SkippedRecords skipped) {
+        for (SkippedRecords.InPage page : skipped.pages) {
+            touchBelow(page.lastOffset + 1);
+            removals.add(Kind.SKIPPED, page.lastOffset, page.count);
+        }
+    }
+
     /** Counts the parked records of a page that its rescan no longer found. */
     void onCompacted(ParkedPage page, int found) {
         removals.add(Kind.LOST, page.baseOffset(), (long) page.count() - found);

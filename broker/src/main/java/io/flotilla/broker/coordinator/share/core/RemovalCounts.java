@@ -14,7 +14,8 @@ final class RemovalCounts {
         DEAD_LETTERED,
         DROPPED,
         LOST,
-        PURGED
+        PURGED,
+        SKIPPED
     }
 
     private final NavigableMap<Long, ShareProgress.Builder> byPage = new TreeMap<>();
@@ -30,6 +31,7 @@ final class RemovalCounts {
             case DROPPED -> page.setDropped(page.getDropped() + count);
             case LOST -> page.setLost(page.getLost() + count);
             case PURGED -> page.setPurged(page.getPurged() + count);
+            case SKIPPED -> page.setSkipped(page.getSkipped() + count);
         }
     }
 
@@ -49,7 +51,8 @@ final class RemovalCounts {
             progress.setDeadLettered(progress.getDeadLettered() + page.getDeadLettered())
                     .setDropped(progress.getDropped() + page.getDropped())
                     .setLost(progress.getLost() + page.getLost())
-                    .setPurged(progress.getPurged() + page.getPurged());
+                    .setPurged(progress.getPurged() + page.getPurged())
+                    .setSkipped(progress.getSkipped() + page.getSkipped());
         }
         written.clear();
     }

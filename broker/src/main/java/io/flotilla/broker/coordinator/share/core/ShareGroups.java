@@ -221,10 +221,9 @@ public final class ShareGroups {
                     .setStateEpoch(store.nextEpoch(image.firstEpochSinceRecovery()))
                     .setWriteNumber(0);
         } else {
-            Optional<FlotillaError> error =
-                    request.hasInitialOffset() && (contains(group) || !request.getExistingGroup())
-                            ? checkNew(group, List.of(id))
-                            : Optional.of(ShareErrors.notFound(group));
+            Optional<FlotillaError> error = mayCreate(group, id, request)
+                    ? checkNew(group, List.of(id))
+                    : Optional.of(ShareErrors.notFound(group));
             if (error.isPresent()) {
                 return reject(error.get());
             }
@@ -236,6 +235,17 @@ public final class ShareGroups {
         store.writeHead(group, id, head.setLeaderEpoch(request.getLeaderEpoch()));
         return accept(
                 LoadedShareState.newBuilder().setHead(head).addAllPages(pages).build());
+    }
+
+    private boolean mayCreate(String group, PartitionId id, LoadShareState request) {
+        var partitions = store.groups.get(group);
+        if (!request.hasInitialOffset() || partitions == null) {
+            return request.hasInitialOffset() && !request.getExistingGroup();
+        }
+        return !request.getExistingTopic()
+                || !partitions
+                        .subMap(new PartitionId(id.topic(), 0), new PartitionId(id.topic(), Integer.MAX_VALUE))
+                        .isEmpty();
     }
 
     /** Never rejected for lack of memory, since acknowledgements are what frees it. */

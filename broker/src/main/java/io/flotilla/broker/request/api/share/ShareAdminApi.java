@@ -138,6 +138,9 @@ public record ShareAdminApi(
                                 .filter(topic -> authorizer.mayDescribeTopic(caller, topic))
                                 .toList()));
             }
+            if (authorizer.allows(caller, AclOperation.DESCRIBE_CONFIGS, Resource.group(group))) {
+                response.setFilter(image().shareGroupConfig(group).filter());
+            }
             deadLetterWarning(group, topics(stored), caller).ifPresent(response::addWarnings);
             if (image().shareGroupConfig(group).deadLetterTopic().isEmpty()
                     && stored.getPartitionsList().stream()

@@ -126,6 +126,7 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
                             .setDeadLettered(partition.progress().getDeadLettered())
                             .setDropped(partition.progress().getDropped())
                             .setPurged(partition.progress().getPurged())
+                            .setSkipped(partition.progress().getSkipped())
                             .setLost(partition.progress().getLost()));
         }
         return stored.build();

@@ -1,0 +1,36 @@
+package io.flotilla.model.image;
+
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * The controller's rules for {@code share.filter}. A queue's own group cannot have one: no worker would take the other
+ * jobs, and retention would delete them. Each method returns an error message if its rule is broken.
+ */
+public final class FilterRules {
+    private FilterRules() {}
+
+    /** @param configs those that the group would have */
+    public static Optional<String> validateGroup(MetadataImage image, String group, Map<String, String> configs) {
+        return image.topics().named(group).flatMap(topic -> validate(group, topic.configs(), configs));
+    }
+
+    /** @param configs those that the topic would have */
+    public static Optional<String> validateTopic(MetadataImage image, String topic, Map<String, String> configs) {
+        return validate(topic, configs, image.groupOverrides(topic));
+    }
+
+    public static String refusalForQueue(String queue) {
+        return "share group '" + queue + "' cannot both have " + GroupConfigKey.SHARE_FILTER.key()
+                + " and be the group of queue '" + queue + "', because the other jobs would be lost; give the filter"
+                + " to a group with another name";
+    }
+
+    private static Optional<String> validate(
+            String name, Map<String, String> topicConfigs, Map<String, String> groupConfigs) {
+        return !GroupConfigKey.SHARE_FILTER.valueIn(groupConfigs).isEmpty()
+                        && Queues.retainingGroups(topicConfigs).contains(name)
+                ? Optional.of(refusalForQueue(name))
+                : Optional.empty();
+    }
+}
