@@ -37,18 +37,20 @@ class DescribeShareGroupRequest(_message.Message):
     def __init__(self, group: _Optional[str] = ...) -> None: ...
 
 class DescribeShareGroupResponse(_message.Message):
-    __slots__ = ["coordinator_endpoint", "coordinator_id", "members", "partitions", "warnings"]
+    __slots__ = ["coordinator_endpoint", "coordinator_id", "filter", "members", "partitions", "warnings"]
     COORDINATOR_ENDPOINT_FIELD_NUMBER: _ClassVar[int]
     COORDINATOR_ID_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
     MEMBERS_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     WARNINGS_FIELD_NUMBER: _ClassVar[int]
     coordinator_endpoint: str
     coordinator_id: int
+    filter: str
     members: _containers.RepeatedCompositeFieldContainer[ShareGroupMember]
     partitions: _containers.RepeatedCompositeFieldContainer[SharePartitionDescription]
     warnings: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, coordinator_id: _Optional[int] = ..., coordinator_endpoint: _Optional[str] = ..., members: _Optional[_Iterable[_Union[ShareGroupMember, _Mapping]]] = ..., partitions: _Optional[_Iterable[_Union[SharePartitionDescription, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, coordinator_id: _Optional[int] = ..., coordinator_endpoint: _Optional[str] = ..., members: _Optional[_Iterable[_Union[ShareGroupMember, _Mapping]]] = ..., partitions: _Optional[_Iterable[_Union[SharePartitionDescription, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ..., filter: _Optional[str] = ...) -> None: ...
 
 class ListShareGroupsRequest(_message.Message):
     __slots__ = []
@@ -135,7 +137,7 @@ class ShareOffsetsResult(_message.Message):
     def __init__(self, error: _Optional[_Union[_error_pb2.Error, _Mapping]] = ...) -> None: ...
 
 class SharePartitionDescription(_message.Message):
-    __slots__ = ["dead_lettered", "dead_lettering", "depth", "dropped", "end_offset", "full", "locked", "lost", "oldest_age_ms", "partition", "purged", "redelivered", "start_offset", "topic", "waiting"]
+    __slots__ = ["dead_lettered", "dead_lettering", "depth", "dropped", "end_offset", "full", "locked", "lost", "oldest_age_ms", "partition", "purged", "redelivered", "skipped", "start_offset", "topic", "waiting"]
     DEAD_LETTERED_FIELD_NUMBER: _ClassVar[int]
     DEAD_LETTERING_FIELD_NUMBER: _ClassVar[int]
     DEPTH_FIELD_NUMBER: _ClassVar[int]
@@ -148,6 +150,7 @@ class SharePartitionDescription(_message.Message):
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     PURGED_FIELD_NUMBER: _ClassVar[int]
     REDELIVERED_FIELD_NUMBER: _ClassVar[int]
+    SKIPPED_FIELD_NUMBER: _ClassVar[int]
     START_OFFSET_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     WAITING_FIELD_NUMBER: _ClassVar[int]
@@ -163,10 +166,11 @@ class SharePartitionDescription(_message.Message):
     partition: int
     purged: int
     redelivered: int
+    skipped: int
     start_offset: int
     topic: str
     waiting: int
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., start_offset: _Optional[int] = ..., depth: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., locked: _Optional[int] = ..., waiting: _Optional[int] = ..., dead_lettering: _Optional[int] = ..., redelivered: _Optional[int] = ..., dead_lettered: _Optional[int] = ..., dropped: _Optional[int] = ..., lost: _Optional[int] = ..., purged: _Optional[int] = ..., end_offset: _Optional[int] = ..., full: bool = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., start_offset: _Optional[int] = ..., depth: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., locked: _Optional[int] = ..., waiting: _Optional[int] = ..., dead_lettering: _Optional[int] = ..., redelivered: _Optional[int] = ..., dead_lettered: _Optional[int] = ..., dropped: _Optional[int] = ..., lost: _Optional[int] = ..., purged: _Optional[int] = ..., end_offset: _Optional[int] = ..., full: bool = ..., skipped: _Optional[int] = ...) -> None: ...
 
 class ShareStartOffset(_message.Message):
     __slots__ = ["offset", "partition", "topic"]
