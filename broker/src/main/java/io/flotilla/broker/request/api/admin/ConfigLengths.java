@@ -2,12 +2,15 @@ package io.flotilla.broker.request.api.admin;
 
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.DeadLetterPrincipal;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.CreateTopicsRequest;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Limits the length of config keys and values, since even a valid number can have any number of leading zeros. Checked
@@ -16,8 +19,14 @@ import java.util.Optional;
 public final class ConfigLengths {
     public static final int CHARS_MAX = 256;
 
-    /** For lists of hosts and of throttled replicas. */
+    /** For the values of {@link #LONG_KEYS}. */
     public static final int LIST_CHARS_MAX = 8_192;
+
+    private static final Set<String> LONG_KEYS = Set.of(
+            BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES.key(),
+            TopicConfigKey.LEADER_REPLICATION_THROTTLED_REPLICAS.key(),
+            TopicConfigKey.FOLLOWER_REPLICATION_THROTTLED_REPLICAS.key(),
+            TopicConfigKey.RETENTION_SHARE_GROUPS.key());
 
     private ConfigLengths() {}
 
@@ -37,10 +46,9 @@ public final class ConfigLengths {
     }
 
     private static Optional<FlotillaError> check(String key, String value) {
-        boolean list = key.equals(BrokerConfigKey.MAX_CONNECTIONS_PER_IP_OVERRIDES.key())
-                || key.equals(TopicConfigKey.LEADER_REPLICATION_THROTTLED_REPLICAS.key())
-                || key.equals(TopicConfigKey.FOLLOWER_REPLICATION_THROTTLED_REPLICAS.key());
-        int max = list ? LIST_CHARS_MAX : CHARS_MAX;
+        int max = key.equals(GroupConfigKey.SHARE_FILTER.key())
+                ? RecordFilter.BYTES_MAX
+                : LONG_KEYS.contains(key) ? LIST_CHARS_MAX : CHARS_MAX;
         return tooLong("a config key", key, CHARS_MAX).or(() -> tooLong("the value of '" + key + "'", value, max));
     }
 
