@@ -1,0 +1,319 @@
+package io.flotilla.broker.replication.partition;
+
+import static io.flotilla.broker.membership.metadata.Cluster.ORDERS_0;
+import static io.flotilla.broker.replication.partition.PartitionFixture.EPOCH;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.group.core.GroupQuota;
+import io.flotilla.broker.coordinator.share.AcquireResult;
+import io.flotilla.broker.coordinator.share.QueueSweeper;
+import io.flotilla.broker.coordinator.share.SharePartitionManager;
+import io.flotilla.broker.coordinator.share.SharePorts;
+import io.flotilla.broker.coordinator.share.ShareQuota;
+import io.flotilla.broker.coordinator.share.core.AcquireParams;
+import io.flotilla.broker.coordinator.share.core.Acquisition;
+import io.flotilla.broker.coordinator.share.core.ShareDecision;
+import io.flotilla.broker.coordinator.share.core.ShareGroups;
+import io.flotilla.broker.coordinator.share.core.SharePartitionSummary;
+import io.flotilla.broker.loop.SimulatedLoop;
+import io.flotilla.broker.membership.metadata.Cluster;
+import io.flotilla.broker.replication.partition.request.Acks;
+import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.model.delta.MetadataRecord;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.SchemaKey;
+import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
+import io.flotilla.proto.internal.v1.ShareRequest;
+import io.flotilla.proto.internal.v1.ShareResponse;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** A partition's leader scans and sweeps for groups with a filter. */
+class LeaderFilterTest {
+    private static final String GROUP = "eu";
+    private static final String EU = "{\"region\":\"eu\"}";
+    private static final String US = "{\"region\":\"us\"}";
+    private static final int WAIT_MS = 20_000;
+
+    private final PartitionFixture leader = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
+    private final SimulatedLoop loop = new SimulatedLoop();
+    private final ShareGroups groups = new ShareGroups(GroupQuota.unlimited(), group -> false);
+    private final FakeRegistry registry = new FakeRegistry();
+    private final Deque<Runnable> reads = new ArrayDeque<>();
+    private int readsMax;
+    private int readsRun;
+    private MetadataImage image = Cluster.change(Cluster.threeBrokers(), Cluster.orders(Cluster.led(1, EPOCH, 0)))
+            .after()
+            .withFeatureLevel(FeatureRange.FILTERS);
+    private final SharePartitionManager partitions = new SharePartitionManager(
+            new SharePorts(
+                    1,
+                    loop,
+                    () -> image,
+                    id -> Optional.of(leader.partition),
+                    new LogReaders(reads::add, loop),
+                    this::coordinate,
+                    (group, topic, entries) -> new CompletableFuture<>(),
+                    registry,
+                    new ShareQuota(64 << 20)),
+            List.of(loop));
+    private final QueueSweeper sweeper = new QueueSweeper(partitions);
+
+    LeaderFilterTest() {
+        groups.loaded(image);
+        configure(GROUP, Map.of("share.filter", "$value.region = 'eu'"));
+        registry.registered.put(SchemaKey.of(7), (payload, bytesMax) -> payload);
+    }
+
+    @Test
+    void skippedRecordsAreNeitherDepthNorLost() {
+        produce(plain(US), plain(EU), plain("not JSON"), null, plain(EU), plain(US));
+
+        assertThat(offsets(receive(GROUP))).containsExactly(1L, 4L);
+        assertCounts(GROUP, 2, 4);
+    }
+
+    @Test
+    void parkedRecordsAreDeliveredAfterTheFilterHasChanged() {
+        retain(GROUP);
+        produce(plain(EU), plain(US));
+        sweepFor(2);
+        configure(GROUP, Map.of("share.filter", "$value.region = 'us'"));
+        produce(plain(EU), plain(US));
+        sweepFor(2);
+
+        assertThat(offsets(receive(GROUP))).containsExactly(0L, 3L);
+        assertCounts(GROUP, 2, 2);
+    }
+
+    @Test
+    void changedOrderingCountsNoSkippedRecordTwice() {
+        retain(GROUP);
+        produce(plain(EU), plain(US), plain(EU));
+        sweepFor(2);
+        configure(GROUP, Map.of("share.filter", "$value.region = 'eu'", "share.ordering", "key"));
+        sweepFor(2);
+
+        assertCounts(GROUP, 2, 1);
+    }
+
+    @Test
+    void scanWaitsForTheRegistryAndSkipsNothingWhileItIsUnreachable() {
+        produce(plain(US), plain(EU), encoded(7, EU), encoded(7, US), plain(EU));
+        registry.response = new CompletableFuture<>();
+        assertThat(offsets(receive(GROUP))).containsExactly(1L);
+
+        var failed = receive(GROUP);
+        registry.response.completeExceptionally(
+                FlotillaError.notApplied(ErrorCode.KAFKA_STORAGE_ERROR, "down").exception());
+        assertThat(settled(failed).getNow(null).errors()).isNotEmpty();
+        assertCounts(GROUP, 1, 1);
+
+        registry.response = CompletableFuture.completedFuture(true);
+        assertThat(offsets(receive(GROUP))).containsExactly(2L, 4L);
+        assertCounts(GROUP, 3, 2);
+    }
+
+    @Test
+    void valuesThatOnlyLookLikeSchemaIdsShareScans() {
+        IntStream.range(100, 1_100).forEach(id -> produce(encoded(id, EU)));
+        produce(encoded(7, EU));
+
+        assertThat(offsets(receive(GROUP))).containsExactly(1_000L);
+        assertCounts(GROUP, 1, 1_000);
+        assertThat(registry.lookups).hasSize(1_001);
+        assertThat(readsRun).as("two scans for each of the small segments").isLessThan(100);
+    }
+
+    @Test
+    void scanAdvancesAlthoughNoSchemaStaysCached() {
+        registry.registered.put(SchemaKey.of(8), (payload, bytesMax) -> payload);
+        produce(encoded(7, US), encoded(8, US), encoded(7, US), encoded(8, EU));
+
+        assertThat(offsets(receive(GROUP))).containsExactly(3L);
+    }
+
+    @Test
+    void scanOfValuesThatExpandEndsEarlyAndResumes() {
+        ByteBuffer large = UTF_8.encode(US + " ".repeat(1 << 20));
+        registry.registered.put(SchemaKey.of(9), (payload, bytesMax) -> bytesMax < large.limit() ? null : large);
+        produce(Stream.generate(() -> encoded(9, "")).limit(40).toArray(byte[][]::new));
+        produce(plain(EU));
+
+        assertThat(offsets(receive(GROUP))).containsExactly(40L);
+        assertCounts(GROUP, 1, 40);
+        assertThat(readsRun).isGreaterThan(5);
+    }
+
+    @Test
+    void filterOnHeadersNeedsNoRegistry() {
+        configure(GROUP, Map.of("share.filter", "type IS NULL OR $value.region = 'eu'"));
+        produce(encoded(7, US));
+
+        assertThat(offsets(receive(GROUP))).containsExactly(0L);
+        assertThat(registry.lookups).isEmpty();
+    }
+
+    @Test
+    void groupIsSweptOnceItHasReadATopicAndUntilThatStateIsDeleted() {
+        produce(plain(US));
+        sweepFor(5);
+        assertThat(groups.contains(GROUP)).isFalse();
+
+        groups.reset(GROUP, Map.of(ORDERS_0, 0L));
+        produce(plain(US), plain(EU));
+        sweepFor(5);
+        assertCounts(GROUP, 1, 2);
+
+        groups.deleteTopics(GROUP, Set.of(Cluster.ORDERS));
+        partitions.unload(GROUP);
+        produce(plain(US));
+        sweepFor(5);
+        assertThat(groups.describe(GROUP, now()).value().partitions()).isEmpty();
+    }
+
+    @Test
+    void sweepsOfManyGroupsReadOneAtATime() {
+        List<String> names = IntStream.range(0, 64).mapToObj(i -> "g" + i).toList();
+        names.forEach(name -> configure(name, Map.of("share.filter", "$value.region = 'eu'")));
+        retain(String.join(",", names));
+        sweepFor(2);
+        produce(plain(US), plain(EU));
+        readsMax = 0;
+        sweepFor(2);
+
+        assertThat(readsMax).isOne();
+        names.forEach(name -> assertCounts(name, 1, 1));
+    }
+
+    @Test
+    void groupThatWaitsForTheRegistryHoldsUpNoOtherSweep() {
+        configure("keys", Map.of("share.filter", "$key = 'a'"));
+        retain(GROUP + ",keys");
+        registry.response = new CompletableFuture<>();
+        produce(encoded(7, EU));
+        sweepFor(2);
+
+        assertCounts("keys", 0, 1);
+        assertCounts(GROUP, 0, 0);
+    }
+
+    private void assertCounts(String group, long unfinished, long skipped) {
+        loop.pass(50);
+        SharePartitionSummary stored =
+                groups.describe(group, now()).value().partitions().get(0);
+        assertThat(List.of(
+                        (long) stored.unfinished(),
+                        stored.progress().getSkipped(),
+                        stored.progress().getLost()))
+                .as("unfinished, skipped and lost")
+                .containsExactly(unfinished, skipped, 0L);
+    }
+
+    private EventTime now() {
+        return new EventTime(loop.nanos(), loop.wallMs());
+    }
+
+    private void configure(String group, Map<String, String> configs) {
+        image = Cluster.change(image, new MetadataRecord.GroupConfigsSet(group, configs))
+                .after();
+    }
+
+    private void retain(String list) {
+        var retained = new MetadataRecord.TopicConfigSet(Cluster.ORDERS, "retention.share.groups", Optional.of(list));
+        image = Cluster.change(image, retained).after();
+    }
+
+    private static byte[] plain(String json) {
+        return json.getBytes(UTF_8);
+    }
+
+    private static byte[] encoded(int schemaId, String json) {
+        return ByteBuffer.allocate(SchemaKey.ID_BYTES + json.length())
+                .put((byte) 0)
+                .putInt(schemaId)
+                .put(plain(json))
+                .array();
+    }
+
+    /** Appends one batch. */
+    private void produce(byte[]... values) {
+        var batch = new RecordBatchBuilder(Codec.NONE, 0);
+        Stream.of(values).forEach(value -> batch.add(0, null, value));
+        leader.produce(Acks.ALL, batch.build()).get();
+    }
+
+    private CompletableFuture<AcquireResult> receive(String group) {
+        return settled(partitions.acquire(
+                group, List.of(ORDERS_0), new AcquireParams(null, 10, 1 << 20, WAIT_MS, false), WAIT_MS));
+    }
+
+    private static List<Long> offsets(CompletableFuture<AcquireResult> received) {
+        assertThat(received).isDone();
+        return received.join().locked().acquisition().records().stream()
+                .map(Acquisition.Delivery::offset)
+                .toList();
+    }
+
+    private void sweepFor(int seconds) {
+        for (int i = 0; i < seconds; i++) {
+            sweeper.poll(List.of(leader.partition));
+            settle();
+            loop.pass(1_000);
+        }
+    }
+
+    private CompletableFuture<ShareResponse> coordinate(ShareRequest.Builder request) {
+        var response = ShareResponse.newBuilder();
+        String group = request.getGroup();
+        return switch (request.getKindCase()) {
+            case LOAD -> respond(groups.load(group, request.getLoad()), response::setLoaded);
+            case WRITE -> respond(groups.write(group, request.getWrite()), response::setWritten);
+            default -> respond(groups.exportState(group, request.getExportState()), response::setExported);
+        };
+    }
+
+    private static <T> CompletableFuture<ShareResponse> respond(
+            ShareDecision<T> decision, Function<T, ShareResponse.Builder> response) {
+        return decision.error() == null
+                ? CompletableFuture.completedFuture(
+                        response.apply(decision.value()).build())
+                : CompletableFuture.failedFuture(decision.error().exception());
+    }
+
+    private <T> CompletableFuture<T> settled(CompletableFuture<T> response) {
+        settle();
+        return response;
+    }
+
+    /** Runs both loops until they are idle, and one read at a time in between. */
+    private void settle() {
+        while (true) {
+            do {
+                loop.run();
+            } while (leader.loop.runOne() > 0);
+            readsMax = Math.max(readsMax, reads.size());
+            if (reads.isEmpty()) {
+                return;
+            }
+            readsRun++;
+            reads.remove().run();
+        }
+    }
+}
