@@ -19,6 +19,7 @@ RUN useradd --system --user-group --uid 9092 --home-dir /var/lib/flotilla --no-c
 
 # The paths of Apache Kafka's and Confluent's images. A new volume inherits the owner and the mode of its directory.
 RUN install -d -o flotilla -g 0 -m 775 /var/lib/kafka /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs /etc/kafka/secrets \
+      /var/lib/flotilla/kafka \
  && mkdir -p /etc/kafka/docker /etc/confluent/docker \
  && ln -s /opt/flotilla/scripts/entrypoint.sh /etc/kafka/docker/run \
  && ln -s /opt/flotilla/scripts/entrypoint.sh /etc/confluent/docker/run \

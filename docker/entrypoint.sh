@@ -95,7 +95,7 @@ done
 
 # A compose file for Kafka's image may have a volume, and no variables. A directory that holds a node comes first.
 volumes=() nodes=()
-for folder in /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs; do
+for folder in /var/lib/kafka/data /tmp/kafka-logs /tmp/kraft-combined-logs /var/lib/flotilla/kafka; do
   if [ -e "$folder/meta.properties" ] || [ -e "$folder/__metadata" ]; then nodes+=("$folder"); fi
   if grep -qsE " ($folder|${folder%/data}) " /proc/self/mountinfo; then volumes+=("$folder"); fi
 done

@@ -11,7 +11,8 @@ import java.util.stream.Stream;
 /**
  * The volumes of a container at the data paths of Kafka's images. Immutable.
  *
- * @param paths Confluent's default, Apache Kafka's, and that of Apache Kafka's examples
+ * @param paths Confluent's default, Apache Kafka's, that of Apache Kafka's examples, and one in the image's anonymous
+ *     volume. A second anonymous volume, at the first path, would hide a volume at its parent
  * @param mounts the container's mount points below /var and /tmp; one at /tmp itself is often a tmpfs, or shared
  */
 record KafkaVolumes(List<Path> paths, List<Path> mounts) {
@@ -19,7 +20,8 @@ record KafkaVolumes(List<Path> paths, List<Path> mounts) {
 
     /** @param root of the container's file system */
     static KafkaVolumes of(Path root) {
-        List<Path> paths = Stream.of("var/lib/kafka/data", "tmp/kafka-logs", "tmp/kraft-combined-logs")
+        List<Path> paths = Stream.of(
+                        "var/lib/kafka/data", "tmp/kafka-logs", "tmp/kraft-combined-logs", "var/lib/flotilla/kafka")
                 .map(root::resolve)
                 .toList();
         try {

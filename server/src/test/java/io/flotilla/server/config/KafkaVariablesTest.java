@@ -178,7 +178,9 @@ class KafkaVariablesTest {
         "/tmp, var/lib/kafka/data",
         "/tmp /tmp/kraft-combined-logs, tmp/kraft-combined-logs",
         "/tmp /var/lib/kafka, var/lib/kafka/data",
-        "/var/lib/flotilla, var/lib/kafka/data"
+        "/var/lib/flotilla /var/lib/kafka, var/lib/kafka/data",
+        "/var/lib/flotilla /tmp/kafka-logs, tmp/kafka-logs",
+        "/var/lib/flotilla, var/lib/flotilla/kafka"
     })
     void volumeAtOneOfKafkasPathsIsUsed(String volumes, String logDir) throws Exception {
         mount(volumes);
