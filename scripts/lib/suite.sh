@@ -160,7 +160,7 @@ fetch_proxies() {
 }
 
 install_tools() {
-  local packages=(shellcheck libc-l10n)
+  local packages=(shellcheck libc-l10n sqlite3)
   if [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null; then
     # One call, because each one updates the package lists and runs the triggers. The multi-host tests run sshd in network namespaces.
     if $full; then

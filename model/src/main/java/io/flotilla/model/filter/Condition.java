@@ -1,6 +1,5 @@
 package io.flotilla.model.filter;
 
-import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -71,11 +70,11 @@ sealed interface Condition {
         }
     }
 
-    record NumberComparison(int operand, IntPredicate order, BigDecimal literal) implements Condition {
+    record NumberComparison(int operand, IntPredicate order, Decimal literal) implements Condition {
         @Override
         public Truth test(Operands.Values record) {
-            BigDecimal number = record.number(operand);
-            return number == null ? Truth.UNKNOWN : Truth.of(order.test(number.compareTo(literal)));
+            Decimal number = record.number(operand);
+            return number == null ? Truth.UNKNOWN : Truth.of(order.test(number.compare(literal)));
         }
     }
 

@@ -1,10 +1,27 @@
 package io.flotilla.model.filter;
 
 import java.util.List;
+import java.util.Map;
 
-/** Splits a filter into tokens, and holds the current one. Errors are IllegalArgumentExceptions with a position. */
+/**
+ * Splits a filter into tokens, and holds the current one. Errors are IllegalArgumentExceptions with a position.
+ *
+ * <p>Only ASCII is valid outside quotes. Java's classes of characters grow with each release, so a broker on an older
+ * one could otherwise refuse a filter that the controller has accepted.
+ */
 final class FilterLexer {
-    private static final List<String> SYMBOLS = List.of("<>", "<=", ">=", "!=", "<", ">", "=", "(", ")", ",", ".");
+    private static final List<String> SYMBOLS =
+            List.of("<>", "<=", ">=", "!=", "==", "&&", "||", "<", ">", "=", "(", ")", ",", ".");
+
+    /** For the habits of other languages. */
+    private static final Map<String, String> ADVICE = Map.of(
+            "==", "; write =",
+            "&&", "; write AND",
+            "||", "; write OR",
+            "!", "; write NOT",
+            ";", " (a semicolon); remove it");
+
+    private static final String OTHER_QUOTES = "‘’‚“”„`´";
     private static final int QUOTED_CHARACTERS_MAX = 30;
 
     enum Kind {
@@ -45,6 +62,11 @@ final class FilterLexer {
         return (kind == Kind.WORD || kind == Kind.SYMBOL) && token.equalsIgnoreCase(expected);
     }
 
+    /** Whether the token starts with this character, which no quote precedes. */
+    boolean startsWith(char first) {
+        return charAt(start) == first;
+    }
+
     boolean accept(String expected) {
         boolean accepted = is(expected);
         if (accepted) {
@@ -54,8 +76,12 @@ final class FilterLexer {
     }
 
     void expect(String expected) {
+        expect(expected, expected, "");
+    }
+
+    void expect(String expected, String what, String advice) {
         if (!accept(expected)) {
-            throw expected(expected, "");
+            throw expected(what, advice);
         }
     }
 
@@ -64,7 +90,7 @@ final class FilterLexer {
         String previous = token;
         boolean afterName = kind == Kind.WORD || kind == Kind.QUOTED_NAME;
         start = end;
-        while (Character.isWhitespace(charAt(start))) {
+        while (" \t\n\r\f".indexOf(charAt(start)) >= 0) {
             start++;
             afterName = false;
         }
@@ -77,7 +103,7 @@ final class FilterLexer {
             kind = first == '"' ? Kind.QUOTED_NAME : Kind.TEXT;
             token = readQuoted(Character.toString(first));
             return previous;
-        } else if (Character.isLetter(first) || first == '_' || first == '$') {
+        } else if (isLetter(first) || first == '$') {
             kind = Kind.WORD;
             skipWord();
         } else if (startsNumber() && !(afterName && first == '.')) {
@@ -110,19 +136,27 @@ final class FilterLexer {
     }
 
     private void skipWord() {
-        while (Character.isLetterOrDigit(charAt(end)) || charAt(end) == '_') {
-            end += Character.charCount(charAt(end));
+        while (isLetter(charAt(end)) || isDigit(charAt(end))) {
+            end++;
         }
+    }
+
+    private static boolean isLetter(int character) {
+        return (character >= 'a' && character <= 'z') || (character >= 'A' && character <= 'Z') || character == '_';
+    }
+
+    private static boolean isDigit(int character) {
+        return character >= '0' && character <= '9';
     }
 
     private boolean startsNumber() {
         int at = charAt(start) == '-' || charAt(start) == '+' ? start + 1 : start;
-        return Character.isDigit(charAt(charAt(at) == '.' ? at + 1 : at));
+        return isDigit(charAt(charAt(at) == '.' ? at + 1 : at));
     }
 
+    /** Signs continue any number, so that an error quotes all of a date or a UUID. */
     private boolean continuesNumber() {
-        boolean afterExponent = Character.toLowerCase(charAt(end - 1)) == 'e';
-        return charAt(end) == '.' || (afterExponent && (charAt(end) == '-' || charAt(end) == '+'));
+        return charAt(end) == '.' || charAt(end) == '-' || charAt(end) == '+';
     }
 
     /** The code point at an index; 0 at the end. */
@@ -130,17 +164,30 @@ final class FilterLexer {
         return index < filter.length() ? filter.codePointAt(index) : 0;
     }
 
-    /** @param advice empty, or a clause that starts with a semicolon */
+    /** @param advice empty, or a clause that starts with a semicolon; advice on the token itself replaces it */
     IllegalArgumentException expected(String what, String advice) {
         var found = new StringBuilder(kind == Kind.END ? "the end" : "");
         filter.substring(start, end)
                 .codePoints()
                 .limit(QUOTED_CHARACTERS_MAX)
-                .forEach(each -> found.append(
-                        Character.isISOControl(each) || (Character.isSpaceChar(each) && each != ' ')
-                                ? String.format("U+%04X", each)
-                                : Character.toString(each)));
-        return error("expected " + what + ", but found " + found + advice);
+                .forEach(each ->
+                        found.append(isInvisible(each) ? String.format("U+%04X", each) : Character.toString(each)));
+        return error("expected " + what + ", but found " + found + adviceOr(advice));
+    }
+
+    private String adviceOr(String otherwise) {
+        if (kind == Kind.OTHER && OTHER_QUOTES.contains(token)) {
+            return "; write straight quotes: ' around a text, and \" around a name";
+        } else if (kind == Kind.OTHER && Character.isLetter(token.codePointAt(0))) {
+            return "; quote what is not ASCII: ' around a text, and \" around a name";
+        }
+        return kind == Kind.OTHER || kind == Kind.SYMBOL ? ADVICE.getOrDefault(token, otherwise) : otherwise;
+    }
+
+    private static boolean isInvisible(int character) {
+        return Character.isISOControl(character)
+                || Character.getType(character) == Character.FORMAT
+                || (Character.isSpaceChar(character) && character != ' ');
     }
 
     IllegalArgumentException error(String problem) {

@@ -2,7 +2,6 @@ package io.flotilla.model.filter;
 
 import io.flotilla.model.filter.Condition.Truth;
 import io.flotilla.model.filter.FilterLexer.Kind;
-import java.math.BigDecimal;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,9 +37,13 @@ final class FilterParser {
     private static final List<String> KEYWORDS =
             List.of("AND", "BETWEEN", "ESCAPE", "FALSE", "IN", "IS", "LIKE", "NOT", "NULL", "OR", "TRUE");
 
+    /** Bounds the recursion. */
+    private static final int PARENTHESES_MAX = 64;
+
     private final String filter;
     private final FilterLexer lexer;
     private final Operands operands = new Operands();
+    private int openParentheses;
 
     FilterParser(String filter) {
         int bytes = filter.getBytes(StandardCharsets.UTF_8).length;
@@ -75,41 +78,75 @@ final class FilterParser {
     private Condition not() {
         if (lexer.accept("NOT")) {
             return new Condition.Not(not());
-        } else if (lexer.accept("(")) {
+        } else if (lexer.is("(")) {
+            if (++openParentheses > PARENTHESES_MAX) {
+                throw lexer.error("parentheses are nested more than " + PARENTHESES_MAX + " deep; remove some");
+            }
+            lexer.advance();
             Condition inner = or();
-            lexer.expect(")");
+            lexer.expect(")", "AND, OR or )", "");
+            openParentheses--;
             return inner;
         }
         return predicate(operand());
     }
 
     private int operand() {
-        if (lexer.accept("$key")) {
-            return Operands.KEY;
-        } else if (lexer.accept("$value")) {
-            List<String> path = new ArrayList<>();
-            while (lexer.accept(".")) {
-                if (!isName()) {
-                    throw lexer.expected("a field's name", "; write an unusual name in double quotes");
-                }
-                path.add(lexer.advance());
-            }
-            return path.isEmpty() ? Operands.VALUE : operands.field(path);
-        } else if (!isName() || KEYWORDS.stream().anyMatch(lexer::is)) {
-            throw lexer.expected(
-                    "a header's name, $key or $value",
-                    lexer.kind() == Kind.END ? "" : "; start with the name, in double quotes if it is unusual");
+        int operand = lexer.accept("$key") ? key() : lexer.accept("$value") ? value() : header();
+        if (lexer.startsWith('-')) {
+            throw lexer.error("write a name with - in double quotes, as in \"content-type\"");
+        } else if (lexer.startsWith('[')) {
+            throw lexer.error("a filter cannot look into an array; try $value LIKE '%text%'");
         }
+        return operand;
+    }
+
+    private int key() {
+        if (lexer.is(".")) {
+            throw lexer.error("only $value has fields; compare the whole key, or use LIKE");
+        }
+        return Operands.KEY;
+    }
+
+    private int value() {
+        List<String> path = new ArrayList<>();
+        while (lexer.accept(".")) {
+            if (!isName()) {
+                throw lexer.expected(
+                        "a field's name",
+                        lexer.kind() == Kind.NUMBER
+                                ? "; a filter cannot look into an array, and such a name needs double quotes"
+                                : "; write an unusual name in double quotes");
+            }
+            path.add(lexer.advance());
+        }
+        return path.isEmpty() ? Operands.VALUE : operands.field(path);
+    }
+
+    private int header() {
+        if (!isName() || KEYWORDS.stream().anyMatch(lexer::is)) {
+            String advice = lexer.startsWith('$')
+                    ? "; write a header's name without $"
+                    : "; start with the name, in double quotes if it is unusual";
+            throw lexer.expected("a header's name, $key or $value", lexer.kind() == Kind.END ? "" : advice);
+        }
+        int position = lexer.position();
+        boolean isWhere = lexer.is("WHERE");
         int header = operands.header(lexer.advance());
-        if (lexer.is(".") || (lexer.kind() != Kind.TEXT && lexer.token().startsWith("-"))) {
-            throw lexer.error("write a header's name with . or - in double quotes, and a field as $value.NAME");
+        if (isWhere
+                && (lexer.kind() == Kind.WORD || lexer.kind() == Kind.QUOTED_NAME || lexer.is("("))
+                && KEYWORDS.stream().noneMatch(lexer::is)) {
+            throw FilterLexer.errorAt(position, "write the condition without WHERE");
+        } else if (lexer.is(".")) {
+            throw lexer.error("write a field as $value.NAME, and a header's name with . in double quotes");
+        } else if (lexer.is("(")) {
+            throw lexer.error("a filter has no functions");
         }
         return header;
     }
 
     private boolean isName() {
-        return lexer.kind() == Kind.QUOTED_NAME
-                || (lexer.kind() == Kind.WORD && !lexer.token().startsWith("$"));
+        return lexer.kind() == Kind.QUOTED_NAME || (lexer.kind() == Kind.WORD && !lexer.startsWith('$'));
     }
 
     private Condition predicate(int operand) {
@@ -122,12 +159,12 @@ final class FilterParser {
         boolean negated = lexer.accept("NOT");
         Condition condition;
         if (isNull) {
-            lexer.expect("NULL");
+            lexer.expect("NULL", "NULL", "; compare other values with = or <>");
             condition = new Condition.IsNull(operand);
         } else if (lexer.accept("IN")) {
             lexer.expect("(");
             condition = junction(",", Truth.TRUE, () -> comparison(operand, EQUAL));
-            lexer.expect(")");
+            lexer.expect(")", "a comma or )", "");
         } else if (lexer.accept("BETWEEN")) {
             Condition low = comparison(operand, AT_LEAST);
             lexer.expect("AND");
@@ -149,13 +186,13 @@ final class FilterParser {
         } else if (lexer.is("NULL")) {
             throw lexer.error("nothing equals NULL; write IS NULL or IS NOT NULL");
         } else if (lexer.kind() != Kind.NUMBER) {
-            throw lexer.expected("a text in single quotes, a number, TRUE or FALSE", "");
+            throw lexer.expected("a text, a number, TRUE or FALSE", "; write a text in single quotes");
         }
-        BigDecimal number = Decimals.parse(Operands.utf8(lexer.token()));
+        Decimal number = Decimal.parse(Operands.utf8(lexer.token()));
         if (number == null) {
             throw lexer.expected(
-                    "a number of up to " + Decimals.LENGTH_MAX + " characters, with up to "
-                            + Decimals.EXPONENT_DIGITS_MAX + " digits in its exponent",
+                    "a number of up to " + Decimal.LENGTH_MAX + " characters, with up to " + Decimal.EXPONENT_DIGITS_MAX
+                            + " digits in its exponent",
                     "; write a text in single quotes");
         }
         lexer.advance();

@@ -2,42 +2,69 @@ package io.flotilla.model.filter;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds fields in a JSON object (RFC 8259) in one pass. It copies only strings with escapes, so a value of any size can
- * be filtered without a reservation of memory. Each call has an instance of its own.
+ * Finds fields in a JSON object (RFC 8259) in one pass, without recursion. It copies only names and wanted strings that
+ * have escapes. Each call has an instance of its own.
  */
 final class JsonFields {
-    /** Bounds the recursion. A value that is nested deeper has no fields. */
+    /** A value that is nested deeper has no fields. */
     static final int DEPTH_MAX = 1_000;
 
     private static final ByteBuffer CONTAINER = ByteBuffer.allocate(0);
     private static final String BYTE_ORDER_MARK = "\u00EF\u00BB\u00BF";
     private static final String ESCAPES = "\"\\/bfnrt";
     private static final String ESCAPED = "\"\\/\b\f\n\r\t";
+    private static final String REPLACEMENT_CHARACTER = "\uFFFD";
     private static final int END = -1;
 
     private final ByteBuffer json;
     private final @Nullable ByteBuffer[] found;
     private int at;
 
+    /** The number of open objects and arrays. */
+    private int depth;
+
+    /** By depth, whether the open container is an array. */
+    private final BitSet arrays = new BitSet();
+
+    /** The innermost open container that the filter names, and its depth. */
+    private Field parent;
+
+    private int parentDepth = 1;
+
     /** Whether the last string has an escape. */
     private boolean hasEscape;
 
     /** A wanted field, and those below it by name. */
-    record Field(int operand, Map<ByteBuffer, Field> children) {
-        Field(int operand) {
-            this(operand, new HashMap<>());
+    static final class Field {
+        private final int operand;
+        private final Field parent;
+        private final Map<ByteBuffer, Field> children = new HashMap<>();
+
+        Field(int operand, @Nullable Field parent) {
+            this.operand = operand;
+            this.parent = parent == null ? this : parent;
+        }
+
+        int operand() {
+            return operand;
+        }
+
+        Map<ByteBuffer, Field> children() {
+            return children;
         }
     }
 
-    private JsonFields(ByteBuffer json, @Nullable ByteBuffer[] found) {
+    private JsonFields(ByteBuffer json, Field root, @Nullable ByteBuffer[] found) {
         this.json = json;
         this.found = found;
+        this.parent = root;
         this.at = json.position();
     }
 
@@ -47,9 +74,9 @@ final class JsonFields {
      */
     static void read(@Nullable ByteBuffer json, Field root, @Nullable ByteBuffer[] found) {
         if (json != null) {
-            var reader = new JsonFields(json, found);
+            var reader = new JsonFields(json, root, found);
             reader.accept(BYTE_ORDER_MARK);
-            if (!(reader.acceptToken('{') && reader.object(root, 1) && reader.nextToken() == END)) {
+            if (!(reader.acceptToken('{') && reader.members() && reader.nextToken() == END)) {
                 reader.clearBelow(root);
             }
         }
@@ -60,9 +87,8 @@ final class JsonFields {
         return text == CONTAINER;
     }
 
-    /** A field is set before those below it, so this takes no longer than setting them did. */
-    private void clearBelow(Field parent) {
-        for (Field child : parent.children().values()) {
+    private void clearBelow(Field field) {
+        for (Field child : field.children().values()) {
             if (isContainer(found[child.operand()])) {
                 clearBelow(child);
             }
@@ -70,48 +96,60 @@ final class JsonFields {
         }
     }
 
-    /** This and the following methods consume what they name, and return whether it is valid. */
-    private boolean object(@Nullable Field parent, int depth) {
-        if (acceptToken('}')) {
-            return true;
+    /**
+     * Consumes the rest of the outermost object. This and the following methods return whether what they consume is
+     * valid.
+     */
+    private boolean members() {
+        depth = 1;
+        boolean isFirst = true;
+        while (depth > 0) {
+            int before = depth;
+            boolean inArray = arrays.get(depth);
+            if (acceptToken(inArray ? ']' : '}')) {
+                close();
+            } else if (!(isFirst || accept(',')) || !(inArray ? value(null) : member())) {
+                return false;
+            }
+            isFirst = depth > before;
         }
-        do {
-            int start = nextToken() == '"' ? at : END;
-            if (start == END || !string()) {
-                return false;
-            }
-            Field field = parent == null ? null : parent.children().get(content(start));
-            if (!acceptToken(':') || !value(field, depth)) {
-                return false;
-            }
-        } while (acceptToken(','));
-        return acceptToken('}');
+        return true;
     }
 
-    private boolean array(int depth) {
-        if (acceptToken(']')) {
-            return true;
+    private void close() {
+        if (depth == parentDepth) {
+            parent = parent.parent;
+            parentDepth--;
         }
-        do {
-            if (!value(null, depth)) {
-                return false;
-            }
-        } while (acceptToken(','));
-        return acceptToken(']');
+        depth--;
     }
 
-    private boolean value(@Nullable Field field, int depth) {
+    private boolean member() {
+        int start = nextToken() == '"' ? at : END;
+        if (start == END || !string()) {
+            return false;
+        }
+        Field field = depth == parentDepth ? parent.children().get(content(start)) : null;
+        return acceptToken(':') && value(field);
+    }
+
+    /** Of an object or array, consumes only the opening bracket. */
+    private boolean value(@Nullable Field field) {
         int first = nextToken();
         int start = at;
         if (field != null && isContainer(found[field.operand()])) {
             clearBelow(field); // the last of several equal names counts
         }
         if (first == '{' || first == '[') {
+            at++;
+            depth++;
+            arrays.set(depth, first == '[');
             if (field != null) {
                 found[field.operand()] = CONTAINER;
+                parent = field;
+                parentDepth = depth;
             }
-            at++;
-            return depth < DEPTH_MAX && (first == '{' ? object(field, depth + 1) : array(depth + 1));
+            return depth <= DEPTH_MAX;
         }
         boolean valid = switch (first) {
             case '"' -> string();
@@ -190,7 +228,8 @@ final class JsonFields {
                     units.append((char) codeUnit(from + 2));
                     from += 6;
                 }
-                text.put(units.toString().getBytes(StandardCharsets.UTF_8));
+                boolean isUnpaired = units.length() == 1 && Character.isSurrogate(units.charAt(0));
+                text.put((isUnpaired ? REPLACEMENT_CHARACTER : units.toString()).getBytes(StandardCharsets.UTF_8));
             }
         }
         return text.flip();

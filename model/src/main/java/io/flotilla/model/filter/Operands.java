@@ -1,6 +1,5 @@
 package io.flotilla.model.filter;
 
-import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -25,7 +24,7 @@ final class Operands {
     private final List<Source> sources = new ArrayList<>(List.of(Source.KEY, Source.VALUE));
 
     private final Map<ByteBuffer, Integer> headers = new HashMap<>();
-    private final JsonFields.Field root = new JsonFields.Field(VALUE);
+    private final JsonFields.Field root = new JsonFields.Field(VALUE, null);
 
     int header(String name) {
         return headers.computeIfAbsent(utf8(name), bytes -> add(Source.HEADERS));
@@ -35,7 +34,9 @@ final class Operands {
     int field(List<String> path) {
         JsonFields.Field field = root;
         for (String name : path) {
-            field = field.children().computeIfAbsent(utf8(name), bytes -> new JsonFields.Field(add(Source.FIELDS)));
+            JsonFields.Field parent = field;
+            field = parent.children()
+                    .computeIfAbsent(utf8(name), bytes -> new JsonFields.Field(add(Source.FIELDS), parent));
         }
         return field.operand();
     }
@@ -68,7 +69,7 @@ final class Operands {
         /** The last number, which IN and BETWEEN need several times. */
         private int numberOperand = -1;
 
-        private @Nullable BigDecimal number;
+        private @Nullable Decimal number;
 
         private Values(FilterInput record) {
             this.record = record;
@@ -86,10 +87,10 @@ final class Operands {
         }
 
         @Nullable
-        BigDecimal number(int operand) {
+        Decimal number(int operand) {
             if (numberOperand != operand) {
                 ByteBuffer text = text(operand);
-                number = text == null ? null : Decimals.parse(text);
+                number = text == null ? null : Decimal.parse(text);
                 numberOperand = operand;
             }
             return number;

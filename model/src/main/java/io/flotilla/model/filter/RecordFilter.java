@@ -8,7 +8,7 @@ import java.util.Optional;
  * Immutable and thread-safe.
  */
 public final class RecordFilter {
-    /** The longest filter, in UTF-8. It also bounds the parser's recursion, and the work per byte of a record. */
+    /** The longest filter, in UTF-8. It also bounds the work per byte of a record. */
     public static final int BYTES_MAX = 1_024;
 
     private final String text;
