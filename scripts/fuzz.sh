@@ -4,7 +4,7 @@
 #
 # Usage: fuzz.sh [TARGET...] [--seconds N]
 #
-#   TARGET       avro, batch, json, kafka, log, metadata, protobuf or publish (default: all, in sequence)
+#   TARGET       avro, batch, fields, filter, json, kafka, log, metadata, protobuf or publish (default: all, in sequence)
 #   --seconds N  duration per target (default 60)
 #
 # The corpus is seeded with valid inputs, kept in target/fuzz/TARGET and reused by later runs. On a finding, writes a
@@ -20,11 +20,11 @@ while [ $# -gt 0 ]; do
   case "$1" in
     -h | --help) usage_of "$0"; exit 0 ;;
     --seconds) seconds=${2:?--seconds needs a number}; shift 2 ;;
-    avro | batch | json | kafka | log | metadata | protobuf | publish) targets+=("$1"); shift ;;
-    *) die "unknown target '$1'; expected avro, batch, json, kafka, log, metadata, protobuf or publish" ;;
+    avro | batch | fields | filter | json | kafka | log | metadata | protobuf | publish) targets+=("$1"); shift ;;
+    *) die "unknown target '$1'; expected avro, batch, fields, filter, json, kafka, log, metadata, protobuf or publish" ;;
   esac
 done
-[ ${#targets[@]} -gt 0 ] || targets=(avro batch json kafka log metadata protobuf publish)
+[ ${#targets[@]} -gt 0 ] || targets=(avro batch fields filter json kafka log metadata protobuf publish)
 require_java
 require_build
 ensure_chaos_build

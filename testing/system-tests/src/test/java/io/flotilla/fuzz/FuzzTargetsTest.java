@@ -53,6 +53,16 @@ class FuzzTargetsTest {
         fuzz(JsonFuzz::fuzzerTestOneInput, JsonFuzz.seeds());
     }
 
+    @Test
+    void filterParserSurvivesMutations() {
+        fuzz(FilterFuzz::fuzzerTestOneInput, FilterFuzz.seeds());
+    }
+
+    @Test
+    void filterFieldsAgreeWithJacksonOnMutations() {
+        fuzz(FieldsFuzz::fuzzerTestOneInput, FieldsFuzz.seeds());
+    }
+
     private static void fuzz(Consumer<byte[]> target, List<byte[]> seeds) {
         seeds.forEach(seed -> run(target, seed));
         Mutation mutation = new Mutation(SEED, seeds);

@@ -1,0 +1,94 @@
+package io.flotilla.fuzz;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import io.flotilla.model.filter.RecordFilter;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Compares the fields that a filter finds in a value with those that Jackson finds. */
+public final class FieldsFuzz {
+    private static final List<String> PATHS = List.of("a", "b", "a.a", "a.b", "b.a.b");
+    private static final int LITERAL_LENGTH_MAX = 200;
+    private static final JsonFactory JSON = JsonFactory.builder()
+            .streamReadConstraints(StreamReadConstraints.builder()
+                    .maxNumberLength(Integer.MAX_VALUE)
+                    .build())
+            .build();
+
+    /** Names every path first, so that one pass looks for all of them. */
+    private static final String ALL_PATHS = PATHS.stream()
+            .map(path -> "$value." + path + " IS NULL OR $value." + path + " IS NOT NULL")
+            .collect(Collectors.joining(" OR ", "(", ") AND "));
+
+    private FieldsFuzz() {}
+
+    /** Jazzer's entry point. */
+    public static void fuzzerTestOneInput(byte[] input) {
+        String text = new String(input, StandardCharsets.UTF_8);
+        Object document = parse(text.startsWith("\uFEFF") ? text.substring(1) : text);
+        var record = new UniformRecord(ByteBuffer.wrap(input));
+        for (String path : PATHS) {
+            Object field = document;
+            for (String name : path.split("\\.", -1)) {
+                field = field instanceof Map<?, ?> object ? object.get(name) : null;
+            }
+            // Jackson saw U+FFFD in place of malformed UTF-8, which a filter compares as bytes.
+            String filter = ALL_PATHS + "$value." + path + predicate(field, text.indexOf('\uFFFD') < 0);
+            if (!RecordFilter.parse(filter).matches(record)) {
+                throw new AssertionError("Jackson disagrees on " + filter);
+            }
+        }
+    }
+
+    private static String predicate(Object field, boolean isExact) {
+        if (field instanceof String text && isExact && text.length() <= LITERAL_LENGTH_MAX) {
+            return " = '" + text.replaceAll("\\p{Cs}", "\uFFFD").replace("'", "''") + "'";
+        }
+        return field == null ? " IS NULL" : field instanceof String ? " LIKE '%'" : " IS NOT NULL";
+    }
+
+    /** Null if the text is not one JSON value. */
+    private static Object parse(String text) {
+        try (JsonParser parser = JSON.createParser(text)) {
+            Object value = parser.nextToken() == null ? null : read(parser);
+            return parser.nextToken() == null ? value : null;
+        } catch (IOException e) {
+            return null;
+        }
+    }
+
+    /** Unlike Jackson's tree, keeps numbers as they are written. */
+    private static Object read(JsonParser parser) throws IOException {
+        if (parser.hasToken(JsonToken.START_OBJECT)) {
+            Map<String, Object> object = new HashMap<>();
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                String name = parser.currentName();
+                parser.nextToken();
+                object.put(name, read(parser));
+            }
+            return object;
+        } else if (parser.hasToken(JsonToken.START_ARRAY)) {
+            parser.skipChildren();
+            return List.of();
+        }
+        return parser.hasToken(JsonToken.VALUE_NULL) ? null : parser.getText();
+    }
+
+    static List<byte[]> seeds() {
+        return Stream.of(
+                        "{\"a\":{\"a\":-0.5e+10,\"b\":\"é\\n\\\"\\ud83d\\ude00\\ud83d\"},\"b\":{\"a\":{\"b\":true}}}",
+                        "\uFEFF { \"\\u0061\" : [1, {\"a\":null}, [], {}], \"b\" : \"it's\", \"c\":{\"b\":false} }\n",
+                        "{\"a\":{\"b\":1},\"a\":{\"a\":\"\"},\"b\":{\"a\":{\"b\":0}},\"b\":null}")
+                .map(json -> json.getBytes(StandardCharsets.UTF_8))
+                .toList();
+    }
+}
