@@ -228,7 +228,7 @@ class QueueSubscription(_message.Message):
     def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., prefetch: _Optional[int] = ..., lock_ms: _Optional[int] = ..., processing_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ..., reports_idle: bool = ..., decode: bool = ...) -> None: ...
 
 class ReadRequest(_message.Message):
-    __slots__ = ["decode", "isolation_level", "max_message_bytes", "max_records", "offset", "offsets", "partition", "position", "stop_at_end", "timestamp_ms", "topic", "topic_id"]
+    __slots__ = ["decode", "filter", "isolation_level", "max_message_bytes", "max_records", "offset", "offsets", "partition", "position", "stop_at_end", "timestamp_ms", "topic", "topic_id"]
     class OffsetsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -237,6 +237,7 @@ class ReadRequest(_message.Message):
         value: int
         def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
     DECODE_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
     ISOLATION_LEVEL_FIELD_NUMBER: _ClassVar[int]
     MAX_MESSAGE_BYTES_FIELD_NUMBER: _ClassVar[int]
     MAX_RECORDS_FIELD_NUMBER: _ClassVar[int]
@@ -249,6 +250,7 @@ class ReadRequest(_message.Message):
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     decode: bool
+    filter: str
     isolation_level: _log_pb2.IsolationLevel
     max_message_bytes: int
     max_records: int
@@ -260,10 +262,10 @@ class ReadRequest(_message.Message):
     timestamp_ms: int
     topic: str
     topic_id: bytes
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, str]] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., offsets: _Optional[_Mapping[int, int]] = ..., max_records: _Optional[int] = ..., stop_at_end: bool = ..., max_message_bytes: _Optional[int] = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., topic_id: _Optional[bytes] = ..., decode: bool = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, str]] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., offsets: _Optional[_Mapping[int, int]] = ..., max_records: _Optional[int] = ..., stop_at_end: bool = ..., max_message_bytes: _Optional[int] = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., topic_id: _Optional[bytes] = ..., decode: bool = ..., filter: _Optional[str] = ...) -> None: ...
 
 class ReadResponse(_message.Message):
-    __slots__ = ["next_offsets", "records", "topic_id"]
+    __slots__ = ["filtered", "next_offsets", "records", "skipped_records", "topic_id"]
     class NextOffsetsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -271,13 +273,17 @@ class ReadResponse(_message.Message):
         key: int
         value: int
         def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
+    FILTERED_FIELD_NUMBER: _ClassVar[int]
     NEXT_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
+    SKIPPED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
+    filtered: bool
     next_offsets: _containers.ScalarMap[int, int]
     records: _containers.RepeatedCompositeFieldContainer[ConsumedRecord]
+    skipped_records: int
     topic_id: bytes
-    def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next_offsets: _Optional[_Mapping[int, int]] = ..., topic_id: _Optional[bytes] = ...) -> None: ...
+    def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next_offsets: _Optional[_Mapping[int, int]] = ..., topic_id: _Optional[bytes] = ..., filtered: bool = ..., skipped_records: _Optional[int] = ...) -> None: ...
 
 class ReceiveRequest(_message.Message):
     __slots__ = ["compact", "decode", "group", "lock_ms", "max_message_bytes", "max_records", "queues", "topics", "wait_ms"]

@@ -74,6 +74,12 @@ paths:
             Returns only the records with this text in their key, value or a header, ignoring the case of ASCII letters.
             A page then ends after about 100,000 records or 32 MiB were searched, and may be empty. Not for a tail.
           schema: {type: string, minLength: 1, maxLength: 1024}
+        - name: filter
+          in: query
+          description: >-
+            Returns only the records that this condition selects, such as region = 'eu' AND $value.total > 100. A
+            malformed one gets 400, with the position. A page ends as with contains. In this parameter, + is a space.
+          schema: {type: string, minLength: 1, maxLength: 1024}
         - name: max_records
           in: query
           description: For a page, 100 by default and at most 10,000. A tail is unlimited by default.
@@ -95,8 +101,9 @@ paths:
               schema:
                 type: string
                 description: >-
-                  A message event has a cursor as its id and {"records":[...]}, possibly empty, as its data. An error
-                  event with {"error":{...}}, or an end event after max_records, ends the stream.
+                  A message event has a cursor as its id and {"records":[...]}, possibly empty, as its data. With a
+                  filter, the data also has skipped, the records left out since the previous event. An error event with
+                  {"error":{...}}, or an end event after max_records, ends the stream.
         default: {$ref: "#/components/responses/Failure"}
   /v1/topics/{topic}/newest:
     parameters:
@@ -1336,7 +1343,8 @@ components:
         records: {type: array, items: {$ref: "#/components/schemas/Record"}}
         cursor: {type: string, description: Continues after these records on any broker.}
         at_end: {type: boolean, description: False if more records may be available now.}
-        scanned: {type: integer, description: With contains; how many records this page searched.}
+        scanned: {type: integer, description: With contains or filter; how many records this page searched.}
+        skipped: {type: integer, description: With filter; how many of those it left out.}
     Record:
       type: object
       required: [partition, offset, timestamp_ms, headers]

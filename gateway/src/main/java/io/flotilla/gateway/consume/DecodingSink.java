@@ -31,6 +31,11 @@ record DecodingSink<R extends MessageLite>(ResponseSink<R> target, Parser<R> par
     }
 
     @Override
+    public void onSkipped(long bytes) {
+        target.onSkipped(bytes);
+    }
+
+    @Override
     public void complete() {
         target.complete();
     }

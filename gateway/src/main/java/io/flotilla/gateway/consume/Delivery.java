@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
+import io.flotilla.gateway.consume.FeedFilter.Verdict;
 import io.flotilla.gateway.stream.ConsumeMemory;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.gateway.stream.ResponseArrays;
@@ -26,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /** Serializes the records of one response within its size limits, and advances their partitions' positions. */
 final class Delivery {
     /** Response bytes reserved for one entry of next_offsets, or for the two delivery ids of a ConsumeResponse. */
-    private static final int PARTITION_OVERHEAD_BYTES = 24;
+    static final int PARTITION_OVERHEAD_BYTES = 24;
 
     /** Decoded headers take far more heap than wire bytes, so they count extra towards the target size. */
     private static final int HEADER_HEAP_BYTES = 64;
@@ -42,12 +43,19 @@ final class Delivery {
     /** Lower for a stream that decodes, which takes some 30 microseconds of the loop per kilobyte. */
     private static final int DECODING_TARGET_BYTES_MAX = 128 << 10;
 
+    /** A filter lets the loop's other streams run after reading this much, even if it has selected nothing. */
+    private static final int FILTERED_BYTES_MAX = 128 << 10;
+
+    /** What a record counts for a filter besides its bytes, so that empty records are not free. */
+    private static final int FILTERED_RECORD_BYTES = 32;
+
     private static final ConsumedRecord TOO_MANY_HEADERS = ConsumedRecord.newBuilder()
             .setDecodeError("a record with over " + DECODED_HEADERS_BYTES_MAX + " bytes of headers is not decoded")
             .build();
 
     private final ConsumeMemory memory;
     private final @Nullable FeedDecoder decoder;
+    private final @Nullable FeedFilter filter;
     private final int recordsMax;
     private final int messageBytesMax;
     private final int targetBytes;
@@ -60,6 +68,9 @@ final class Delivery {
     private int recordCount;
     private long bytes;
     private long decompressedBytes;
+    private long filteredBytes;
+    private int skippedRecords;
+    private long skippedBytes;
     private boolean outOfMemory;
 
     /** Records with consecutive offsets from {@code start} to before {@code end}. Empty if it only skips a gap. */
@@ -85,7 +96,9 @@ final class Delivery {
             int recordsMax,
             int messageBytesMax,
             long deliveredBytes,
-            @Nullable FeedDecoder decoder) {
+            @Nullable FeedDecoder decoder,
+            @Nullable FeedFilter filter) {
+        this.filter = filter;
         this.decoder = decoder;
         this.memory = memory;
         this.recordsMax = recordsMax;
@@ -97,11 +110,15 @@ final class Delivery {
     }
 
     /**
-     * Adds the current record of {@code stored}. Returns false if it has to wait for a later response.
+     * Adds or skips the current record of {@code stored}. Returns false if it has to wait for a later response.
      *
      * @throws FlotillaException if it fits no response
      */
     boolean add(PartitionPosition partition, ConsumedRecordWriter writer, RecordReader stored, int epoch) {
+        Verdict verdict = filter == null ? Verdict.SELECTED : filter.test(stored, this);
+        if (verdict != Verdict.SELECTED) {
+            return verdict == Verdict.SKIPPED && skip(partition, stored, epoch);
+        }
         boolean manyHeaders = stored.overheadBytes() > DECODED_HEADERS_BYTES_MAX;
         if (manyHeaders && (bytes > 0 || !makeRoom(stored.sizeBytes()))) {
             return false; // before the headers are parsed
@@ -222,6 +239,18 @@ final class Delivery {
         return true;
     }
 
+    private boolean skip(PartitionPosition partition, RecordReader stored, int epoch) {
+        if (last != null && last.partition == partition) {
+            partition.offset = stored.offset() + 1;
+            partition.epoch = epoch;
+        } else if (!skipTo(partition, stored.offset() + 1, epoch)) {
+            return false;
+        }
+        skippedRecords++;
+        skippedBytes += stored.sizeBytes() + FILTERED_RECORD_BYTES;
+        return true;
+    }
+
     private void advance(PartitionPosition partition, long start, long end, int epoch) {
         if (last == null || last.partition != partition || last.end != start || last.epoch != epoch) {
             last = new Range(partition, start, epoch);
@@ -237,10 +266,15 @@ final class Delivery {
         decompressedBytes += batchBytes;
     }
 
+    void onFiltered(long readBytes) {
+        filteredBytes += readBytes + FILTERED_RECORD_BYTES;
+    }
+
     boolean isFull() {
         return encoded != null
                 || recordCount == recordsMax
                 || bytes >= targetBytes
+                || filteredBytes >= FILTERED_BYTES_MAX
                 || decompressedBytes > TARGET_BYTES_MAX;
     }
 
@@ -255,6 +289,14 @@ final class Delivery {
 
     int recordCount() {
         return recordCount;
+    }
+
+    int skippedRecords() {
+        return skippedRecords;
+    }
+
+    long skippedBytes() {
+        return skippedBytes;
     }
 
     /** The serialized records; none if there is a {@link #largeRecord} or an {@link #encodedRecord}. */

@@ -93,7 +93,7 @@ final class GatewayMember implements RecordFeed.Listener {
         GatewayContext context = session.context;
         this.session = session;
         this.settings = settings;
-        this.feed = new RecordFeed(session, json, settings.reset(), settings.readCommitted(), this);
+        this.feed = new RecordFeed(session, json, /* filter= */ null, settings.reset(), settings.readCommitted(), this);
         this.window = new AckWindow(session.sink.memory(), this::onAcked);
         this.pacer = new DeliveryPacer(settings);
         this.leaders = new LeaderCheck(context, context.unreachable(), this::neededPartitions);

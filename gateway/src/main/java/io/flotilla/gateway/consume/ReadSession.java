@@ -41,6 +41,11 @@ import org.jspecify.annotations.Nullable;
 final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> implements RecordFeed.Listener {
     private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** A filter that selects nothing reports its progress after this time, or after skipping this much. */
+    private static final long PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    private static final int PROGRESS_BYTES = 1 << 20;
+
     private final ReadRequest request;
     private final JsonContext json;
     private final LeaderCheck leaders;
@@ -52,9 +57,15 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
     /** Start offsets that the client has yet to be sent. */
     private final Map<Integer, Long> startOffsets = new TreeMap<>();
 
+    /** The next offsets and the skipped records that the client has yet to be sent. */
+    private final ReadResponse.Builder progress = ReadResponse.newBuilder();
+
+    private long skippedBytes;
+
     /** See {@link ConsumeApi#read}. */
     private @Nullable Map<Integer, Long> endOffsets;
 
+    private @Nullable FeedFilter filter;
     private @Nullable RecordFeed feed;
     private @Nullable FlotillaError failure;
     private ByteString topicId = ByteString.EMPTY;
@@ -94,6 +105,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         Limits.requireNotNegative("offset", request.getOffset());
         Limits.requireNotNegative("timestamp_ms", request.getTimestampMs());
         Limits.requireNotNegative("max_records", request.getMaxRecords());
+        filter = request.getFilter().isEmpty() ? null : new FeedFilter(request.getFilter(), this, loop::execute, json);
         recordsLeft = request.getMaxRecords() == 0 ? Long.MAX_VALUE : request.getMaxRecords();
         int highest = request.getPartition();
         for (Map.Entry<Integer, Long> entry : request.getOffsetsMap().entrySet()) {
@@ -122,7 +134,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             throw Limits.invalid("offset is ambiguous because topic '" + topic.name() + "' has " + count
                     + " partitions; set partition, or use offsets");
         }
-        feed = new RecordFeed(this, request.getDecode() ? json : null, ResetPolicy.NONE, readCommitted, this);
+        feed = new RecordFeed(this, request.getDecode() ? json : null, filter, ResetPolicy.NONE, readCommitted, this);
         addPartitions(topic, request.hasPartition() ? 1 : count, partition -> {
             int number = partition.name.partition();
             if (endOffsets != null) {
@@ -250,15 +262,41 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             deliver(records.poll((int) Math.min(recordsLeft, Limits.RESPONSE_RECORDS_MAX), messageBytesMax));
         }
         if (failure != null || recordsLeft == 0 || (unfinished.isEmpty() && startOffsets.isEmpty())) {
-            close(failure);
+            finish(failure);
             return NEVER;
         }
         FlotillaError corrupt = records.corruptOnlyCopy();
         if (corrupt != null) {
-            close(corrupt);
+            finish(corrupt);
             return NEVER;
         }
-        return Math.min(keepAlive(now), records.advance(now, !canDeliver()));
+        long wait = Math.min(reportProgress(now), keepAlive(now));
+        return Math.min(wait, records.advance(now, !canDeliver()));
+    }
+
+    private void finish(@Nullable FlotillaError error) {
+        sendProgress(RegionBytes.NONE);
+        close(error);
+    }
+
+    /** Returns the nanoseconds until the next report is due. */
+    private long reportProgress(long now) {
+        if (progress.getNextOffsetsCount() == 0 || !canDeliver()) {
+            return NEVER;
+        } else if (skippedBytes < PROGRESS_BYTES && now - sentNanos < PROGRESS_NANOS) {
+            return sentNanos + PROGRESS_NANOS - now;
+        }
+        sendProgress(RegionBytes.NONE);
+        return NEVER;
+    }
+
+    private void sendProgress(RegionBytes records) {
+        if (progress.getNextOffsetsCount() > 0) {
+            ReadResponse response = progress.build();
+            progress.clear();
+            skippedBytes = 0;
+            send(response, records);
+        }
     }
 
     /** Returns the nanoseconds until the next keepalive is due. */
@@ -289,6 +327,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         ReadResponse response = ReadResponse.newBuilder()
                 .putAllNextOffsets(startOffsets)
                 .setTopicId(topicId)
+                .setFiltered(filter != null)
                 .build();
         if (response.getSerializedSize() > messageBytesMax) {
             throw Limits.tooLarge(
@@ -304,27 +343,37 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         if (delivery.ranges().isEmpty()) {
             return;
         }
-        ReadResponse.Builder response = ReadResponse.newBuilder()
-                .addAllRecords(delivery.largeRecord())
-                .setUnknownFields(delivery.encodedRecord());
+        long progressBytes = (long) progress.getNextOffsetsCount() * Delivery.PARTITION_OVERHEAD_BYTES;
+        if (progressBytes + delivery.bytes() > messageBytesMax) {
+            sendProgress(RegionBytes.NONE);
+        }
+        if (delivery.skippedRecords() > 0) {
+            progress.setSkippedRecords(progress.getSkippedRecords() + delivery.skippedRecords());
+            skippedBytes += delivery.skippedBytes();
+            sink.onSkipped(delivery.skippedBytes());
+        }
         PartitionPosition partition = null;
         for (Delivery.Range range : delivery.ranges()) {
             if (range.partition == partition) {
                 continue; // a compacted partition has a range per gap
             }
             partition = range.partition;
-            response.putNextOffsets(partition.name.partition(), partition.offset);
+            progress.putNextOffsets(partition.name.partition(), partition.offset);
             atEarliest.remove(partition);
             if (partition.isAtEnd()) {
                 unfinished.remove(partition);
             }
         }
         recordsLeft -= delivery.recordCount();
-        send(response.build(), delivery.takeRecords());
+        if (filter == null || delivery.recordCount() > 0) {
+            progress.addAllRecords(delivery.largeRecord()).setUnknownFields(delivery.encodedRecord());
+            sendProgress(delivery.takeRecords());
+        }
     }
 
     @Override
     public void onReset(PartitionPosition partition) {
+        progress.removeNextOffsets(partition.name.partition());
         startOffsets.put(partition.name.partition(), partition.offset);
     }
 
@@ -349,7 +398,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
 
     @Override
     protected void onError(FlotillaError error) {
-        close(error);
+        finish(error);
     }
 
     @Override
@@ -359,6 +408,8 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         }
         // Frees memory now: the transport references this session until the client has read the last response.
         feed = null;
+        filter = null;
+        progress.clear();
         unfinished.clear();
         atEarliest.clear();
         startOffsets.clear();

@@ -52,6 +52,7 @@ final class RecordFeed {
     private final Runnable wake;
     private final Listener listener;
     private final @Nullable FeedDecoder decoder;
+    private final @Nullable FeedFilter filter;
     private final BudgetedFetchTransport transport;
     private final OffsetLookup lookup;
     private final OffsetLookup uncommittedLookup;
@@ -104,6 +105,7 @@ final class RecordFeed {
     RecordFeed(
             AbstractSession<?> session,
             @Nullable JsonContext json,
+            @Nullable FeedFilter filter,
             ResetPolicy reset,
             boolean readCommitted,
             Listener listener) {
@@ -112,6 +114,7 @@ final class RecordFeed {
         Executor loop = session::execute;
         this.memory = session.memory;
         this.decoder = json == null ? null : new FeedDecoder(session, json);
+        this.filter = filter;
         this.controllerLost = context.controllerLost();
         this.wake = () -> loop.execute(() -> {});
         this.listener = listener;
@@ -189,7 +192,7 @@ final class RecordFeed {
 
     /** Takes the records for one response, which the caller must send before it returns to the loop. */
     Delivery poll(int recordsMax, int messageBytesMax) {
-        Delivery delivery = new Delivery(memory, recordsMax, messageBytesMax, deliveredBytes, decoder);
+        Delivery delivery = new Delivery(memory, recordsMax, messageBytesMax, deliveredBytes, decoder, filter);
         if (isWaitingForRegistry()) {
             return delivery;
         }
@@ -215,7 +218,7 @@ final class RecordFeed {
 
     /** Such a stream yields its memory, and fetches nothing, like one whose client is not reading. */
     private boolean isWaitingForRegistry() {
-        return decoder != null && decoder.isWaitingForRegistry();
+        return (decoder != null && decoder.isWaitingForRegistry()) || (filter != null && filter.isWaitingForRegistry());
     }
 
     private void onDrained(FetchedBatches batches) {
@@ -314,7 +317,11 @@ final class RecordFeed {
 
     private void release(FetchedBatches batches) {
         bufferedBytes -= batches.region().sizeBytes();
-        batches.close();
+        if (filter == null) {
+            batches.close();
+        } else {
+            filter.release(batches);
+        }
     }
 
     private void dropBuffered() {

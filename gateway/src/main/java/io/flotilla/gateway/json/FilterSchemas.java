@@ -35,7 +35,7 @@ public record FilterSchemas(SchemaSource source, Clock clock) implements ValueSc
                 return Optional.of(decoder(schema));
             }
             FlotillaError error = StatusErrors.ofFailure(failure);
-            if (error.code() == ErrorCode.SCHEMA_NOT_FOUND || error.code() == ErrorCode.INVALID_SCHEMA) {
+            if (isUnknown(error)) {
                 return Optional.empty();
             }
             // Kafka's share consumers retry this code, and would fail on the registry's.
@@ -51,7 +51,12 @@ public record FilterSchemas(SchemaSource source, Clock clock) implements ValueSc
         return source.resolve(key, BROKER.until(clock.nanos() + TIMEOUT_NANOS));
     }
 
-    private static Decoder decoder(ResolvedSchema schema) {
+    /** Whether a failed look-up makes a value's fields unknown. */
+    public static boolean isUnknown(FlotillaError error) {
+        return error.code() == ErrorCode.SCHEMA_NOT_FOUND || error.code() == ErrorCode.INVALID_SCHEMA;
+    }
+
+    public static Decoder decoder(ResolvedSchema schema) {
         return (payload, bytesMax) -> {
             try {
                 return payload.remaining() > bytesMax

@@ -30,9 +30,9 @@ public final class RecordDecoder {
     public static final long REGISTRY_WAIT_MS = StreamSchemas.WAIT_MS;
 
     /** The most that is converted on the loop: a record, and the JSON of its key or value. */
-    private static final int INLINE_RECORD_BYTES_MAX = 16 << 10;
+    public static final int INLINE_RECORD_BYTES_MAX = 16 << 10;
 
-    private static final int INLINE_JSON_BYTES_MAX = 64 << 10;
+    public static final int INLINE_JSON_BYTES_MAX = 64 << 10;
 
     /** Heap estimate for the parsed form of a byte, beside the JSON and the buffer in which that grew. */
     private static final int HEAP_BYTES_PER_BYTE = 8;
@@ -126,9 +126,7 @@ public final class RecordDecoder {
                 return CompletableFuture.completedFuture(converted);
             }
         }
-        long heapBytes = (long) HEAP_BYTES_PER_BYTE * Math.min(size, SchemaLimits.JSON_BYTES_MAX)
-                + 2L * SchemaLimits.JSON_BYTES_MAX;
-        return json.convert(json.decoding(), heapBytes, lease -> {
+        return json.convert(json.decoding(), heapBytes(size), lease -> {
                     ConsumedRecord converted = Objects.requireNonNull(toJson(record, parts, bytesMax, false));
                     lease.release();
                     return converted;
@@ -142,6 +140,12 @@ public final class RecordDecoder {
                                         "the conversion failed: " + StatusErrors.unwrap(failure),
                                         bytesMax),
                         loop);
+    }
+
+    /** The memory that a worker needs to convert a record of this size. */
+    public static long heapBytes(int recordBytes) {
+        return (long) HEAP_BYTES_PER_BYTE * Math.min(recordBytes, SchemaLimits.JSON_BYTES_MAX)
+                + 2L * SchemaLimits.JSON_BYTES_MAX;
     }
 
     /** Returns null if an inline conversion fails, which may be due to its lower limit. */

@@ -1,6 +1,7 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.request.network.CallMemory;
+import io.flotilla.broker.request.rpc.ConsumeQuota;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.wire.StatusErrors;
@@ -38,6 +39,11 @@ final class CallSink<R> implements ResponseSink<R> {
             call.sendHeaders(new Metadata());
         }
         call.sendMessage(response);
+    }
+
+    @Override
+    public void onSkipped(long bytes) {
+        ConsumeQuota.of(call).record(bytes);
     }
 
     @Override

@@ -11,6 +11,9 @@ public interface ResponseSink<R> {
     /** The transport counts the response against the memory budget until the socket has taken it. */
     void send(R response);
 
+    /** Counts records that a filter has left out against the client's quota. */
+    default void onSkipped(long bytes) {}
+
     /** Ends the stream after the responses already sent. */
     void complete();
 

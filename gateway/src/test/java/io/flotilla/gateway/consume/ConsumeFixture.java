@@ -85,6 +85,9 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         /** "open", "OK" or the error. */
         String status = "open";
 
+        long skippedBytes;
+        Runnable onSend = () -> {};
+
         @Override
         public boolean isReady() {
             return responses.size() < capacity;
@@ -97,6 +100,12 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
             @SuppressWarnings("unchecked") // equal messages have the same class
             R shared = (R) RESPONSES.intern(response);
             responses.add(shared);
+            onSend.run();
+        }
+
+        @Override
+        public void onSkipped(long bytes) {
+            skippedBytes += bytes;
         }
 
         @Override
@@ -204,9 +213,13 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         pass(1_000);
     }
 
-    void assertNothingLeaks() {
+    void cancelAll() {
         sessions.forEach(StreamSession::cancel);
         pass(2 * Limits.TIMEOUT_MS);
+    }
+
+    void assertNothingLeaks() {
+        cancelAll();
         assertThat(budget.usedBytes()).isZero();
         assertThat(leader.openStreams).isZero();
         assertThat(leader.unreleasedResponses).isZero();

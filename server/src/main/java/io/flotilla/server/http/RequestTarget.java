@@ -45,7 +45,9 @@ public final class RequestTarget {
                         "unknown query parameter " + HttpException.quote(name) + "; this route takes "
                                 + (known.isEmpty() ? "none" : String.join(", ", known)));
             }
-            if (parameters.put(name, parts.length > 1 ? decode(parts[1]) : "") != null) {
+            String value = parts.length > 1 ? parts[1] : "";
+            // Nearly every filter has spaces, which curl --data-urlencode and most libraries write as plus signs.
+            if (parameters.put(name, decode(name.equals("filter") ? value.replace('+', ' ') : value)) != null) {
                 throw HttpException.invalid(400, "query parameter '" + name + "' is repeated; give it once");
             }
         }

@@ -57,7 +57,8 @@ public final class ScanFilter {
         static final Loaded NONE = new Loaded(Map.of(), Set.of());
     }
 
-    private record EncodedValue(SchemaKey schema, ByteBuffer payload) {}
+    /** A value that names a schema, without that prefix. */
+    public record EncodedValue(SchemaKey schema, ByteBuffer payload) {}
 
     /** Each scan parses the filter again, so that an idle share partition holds none of its tables. */
     ScanFilter(String filter, ValueSchemas schemas, Loaded loaded) {
@@ -146,7 +147,7 @@ public final class ScanFilter {
     }
 
     /** Null unless the value names a schema, in its first bytes or in a header. */
-    private static @Nullable EncodedValue encodedValue(RecordReader record) {
+    public static @Nullable EncodedValue encodedValue(RecordReader record) {
         ByteBuffer value = record.value();
         if (value == null) {
             return null;

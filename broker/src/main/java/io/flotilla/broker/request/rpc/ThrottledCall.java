@@ -56,6 +56,7 @@ final class ThrottledCall extends ForwardingServerCall.SimpleForwardingServerCal
         this.caller = caller;
         this.attributes = call.getAttributes().toBuilder()
                 .set(CallContexts.CALLER, caller)
+                .set(ConsumeQuota.ATTRIBUTE, bytes -> quotas.record(caller, QuotaKey.Type.CONSUMER_BYTE_RATE, bytes))
                 .build();
         this.quotas = quotas;
         this.loop = loop;

@@ -92,7 +92,7 @@ record ApiCall(
         return exchange.security().authorizer().allows(caller, operation, target);
     }
 
-    void recordQuota(QuotaKey.Type type, int bytes) {
+    void recordQuota(QuotaKey.Type type, long bytes) {
         exchange.security().quotas().record(caller, type, bytes);
     }
 

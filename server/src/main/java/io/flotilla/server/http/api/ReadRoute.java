@@ -1,10 +1,12 @@
 package io.flotilla.server.http.api;
 
+import io.flotilla.gateway.consume.RecordSearch;
 import io.flotilla.gateway.json.RecordDecoder;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
@@ -32,6 +34,7 @@ final class ReadRoute {
             "cursor",
             "end_cursor",
             "contains",
+            "filter",
             "max_records",
             "encoding",
             "decode",
@@ -69,16 +72,16 @@ final class ReadRoute {
             Cursor end = endCursor(call, request, topic.id());
             Cursor cursor = applyCursor(call, request, topic.id());
             if (tail) {
-                RecordTail sink = new RecordTail(exchange, call.memory(), cursor, base64);
+                RecordTail sink = new RecordTail(
+                        call, cursor, base64, !request.getFilter().isEmpty());
                 sink.attach(open(call, request, null, sink));
                 exchange.every(KEEP_ALIVE_MS, sink::keepAlive);
             } else {
                 RecordSearch search = search(call);
-                RecordPage sink =
-                        new RecordPage(exchange, call.memory(), cursor, base64, request.getMaxRecords(), search);
+                RecordPage sink = new RecordPage(exchange, call.memory(), cursor, base64, request, search);
                 open(
                         call,
-                        search == null ? request : request.clearMaxRecords(),
+                        call.parameters().containsKey("contains") ? request.clearMaxRecords() : request,
                         end == null ? null : end.offsets(),
                         sink);
                 exchange.every(PAGE_TIMEOUT_MS + registryWaitMs(request), () -> sink.fail(timedOut()));
@@ -89,7 +92,7 @@ final class ReadRoute {
     /** The bytes that a search reads count against the caller's quota, although few of them are sent. */
     private static @Nullable RecordSearch search(ApiCall call) {
         String text = call.parameters().get("contains");
-        return text == null
+        return text == null && !call.parameters().containsKey("filter")
                 ? null
                 : new RecordSearch(text, bytes -> call.recordQuota(QuotaKey.Type.CONSUMER_BYTE_RATE, bytes));
     }
@@ -118,9 +121,9 @@ final class ReadRoute {
         return session;
     }
 
-    /** Extends a timeout, so that records whose schema is unavailable are returned with an error. */
+    /** Extends a timeout, so that an unavailable schema is reported as such. */
     static long registryWaitMs(ReadRequest.Builder request) {
-        return request.getDecode() ? RecordDecoder.REGISTRY_WAIT_MS : 0;
+        return request.getDecode() || !request.getFilter().isEmpty() ? RecordDecoder.REGISTRY_WAIT_MS : 0;
     }
 
     static FlotillaError timedOut() {
@@ -150,6 +153,13 @@ final class ReadRoute {
                 .setDecode(call.decode())
                 .setMaxRecords(tail ? 0 : PAGE_RECORDS_DEFAULT)
                 .setMaxMessageBytes(Integer.MAX_VALUE);
+        String filter = call.parameters().get("filter");
+        if (filter != null) {
+            RecordFilter.validate(filter).ifPresent(problem -> {
+                throw HttpException.invalid(400, problem);
+            });
+            request.setFilter(filter);
+        }
         call.number("partition", 0, Integer.MAX_VALUE).ifPresent(partition -> request.setPartition((int) partition));
         call.number("offset", 0, Long.MAX_VALUE).ifPresent(request::setOffset);
         call.number("timestamp_ms", 0, Long.MAX_VALUE).ifPresent(request::setTimestampMs);

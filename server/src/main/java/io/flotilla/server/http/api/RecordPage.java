@@ -2,13 +2,16 @@ package io.flotilla.server.http.api;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.request.network.CallMemory;
+import io.flotilla.gateway.consume.RecordSearch;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.proto.v1.ReadRequestOrBuilder;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.server.http.Exchange;
 import io.flotilla.server.http.HttpException;
 import io.flotilla.server.http.Json;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +26,7 @@ final class RecordPage implements ResponseSink<ReadResponse> {
     private final CallMemory memory;
     private final Cursor cursor;
     private final boolean base64;
+    private final boolean filtered;
     private final @Nullable RecordSearch search;
     private long remainingRecords;
     private ByteString records = ByteString.EMPTY;
@@ -33,14 +37,15 @@ final class RecordPage implements ResponseSink<ReadResponse> {
             CallMemory memory,
             Cursor cursor,
             boolean base64,
-            long maxRecords,
+            ReadRequestOrBuilder request,
             @Nullable RecordSearch search) {
         this.search = search;
         this.exchange = exchange;
         this.memory = memory;
         this.cursor = cursor;
         this.base64 = base64;
-        this.remainingRecords = maxRecords;
+        this.remainingRecords = request.getMaxRecords();
+        this.filtered = !request.getFilter().isEmpty();
     }
 
     @Override
@@ -70,6 +75,11 @@ final class RecordPage implements ResponseSink<ReadResponse> {
         if (records.size() >= FULL_BYTES || remainingRecords == 0 || (search != null && search.isAtLimit())) {
             respond(false);
         }
+    }
+
+    @Override
+    public synchronized void onSkipped(long bytes) {
+        Objects.requireNonNull(search).onScanned(bytes);
     }
 
     @Override
@@ -117,8 +127,9 @@ final class RecordPage implements ResponseSink<ReadResponse> {
 
     private ByteString end(boolean atEnd) {
         String scanned = search == null ? "" : ",\"scanned\":" + search.scannedRecords();
+        String skipped = search != null && filtered ? ",\"skipped\":" + search.skippedRecords() : "";
         return ByteString.copyFromUtf8(
-                "],\"cursor\":\"" + cursor.encode() + "\",\"at_end\":" + atEnd + scanned + "}\n");
+                "],\"cursor\":\"" + cursor.encode() + "\",\"at_end\":" + atEnd + scanned + skipped + "}\n");
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.security.QuotaKey;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.server.http.Exchange;
 import io.flotilla.server.http.HttpException;
@@ -17,16 +18,18 @@ import java.util.Optional;
  */
 final class RecordTail implements ResponseSink<ReadResponse> {
     private final Exchange exchange;
-    private final CallMemory memory;
+    private final ApiCall call;
     private final Cursor cursor;
     private final boolean base64;
+    private final boolean filtered;
     private volatile Runnable onReady = () -> {};
     private boolean started;
     private boolean ended;
 
-    RecordTail(Exchange exchange, CallMemory memory, Cursor cursor, boolean base64) {
-        this.exchange = exchange;
-        this.memory = memory;
+    RecordTail(ApiCall call, Cursor cursor, boolean base64, boolean filtered) {
+        this.exchange = call.exchange();
+        this.call = call;
+        this.filtered = filtered;
         this.cursor = cursor;
         this.base64 = base64;
     }
@@ -45,14 +48,15 @@ final class RecordTail implements ResponseSink<ReadResponse> {
     public void send(ReadResponse response) {
         cursor.advance(response.getNextOffsetsMap());
         Optional<LargeRecordJson> large = LargeRecordJson.of(response, base64);
+        String end = filtered ? "],\"skipped\":" + response.getSkippedRecords() + "}\n" : "]}\n";
         if (large.isPresent()) {
-            sendEvent("id: " + cursor.encode(), large.get());
+            sendEvent("id: " + cursor.encode(), large.get(), end);
         } else {
             sendEvent(
                     "id: " + cursor.encode(),
                     RecordJson.START
                             .concat(RecordJson.encode(response.getRecordsList(), base64))
-                            .concat(ByteString.copyFromUtf8("]}\n")));
+                            .concat(ByteString.copyFromUtf8(end)));
         }
     }
 
@@ -63,6 +67,11 @@ final class RecordTail implements ResponseSink<ReadResponse> {
         } else if (exchange.isDrained()) {
             exchange.send(ByteString.copyFromUtf8(": keep-alive\n\n"));
         }
+    }
+
+    @Override
+    public void onSkipped(long bytes) {
+        call.recordQuota(QuotaKey.Type.CONSUMER_BYTE_RATE, bytes);
     }
 
     @Override
@@ -94,11 +103,11 @@ final class RecordTail implements ResponseSink<ReadResponse> {
         }
     }
 
-    private synchronized void sendEvent(String field, LargeRecordJson record) {
+    private synchronized void sendEvent(String field, LargeRecordJson record, String end) {
         start();
         exchange.send(ByteString.copyFromUtf8(field + "\ndata: ").concat(RecordJson.START));
         record.sendTo(exchange);
-        exchange.send(ByteString.copyFromUtf8("]}\n\n"));
+        exchange.send(ByteString.copyFromUtf8(end + "\n"));
     }
 
     private synchronized void sendEvent(String field, ByteString dataLine) {
@@ -109,6 +118,6 @@ final class RecordTail implements ResponseSink<ReadResponse> {
 
     @Override
     public CallMemory memory() {
-        return memory;
+        return call.memory();
     }
 }

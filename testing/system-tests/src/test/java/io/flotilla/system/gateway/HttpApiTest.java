@@ -24,6 +24,7 @@ import java.io.InputStreamReader;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -256,6 +257,31 @@ class HttpApiTest {
 
         call(400, to(2, records + "?contains=" + "x".repeat(1_025)));
         call(400, to(2, records + "?contains=x").header("Accept", "text/event-stream"));
+    }
+
+    @Test
+    void aFilterSelectsTheRecordsOfPagesAndTails() throws Exception {
+        String records = topic("filtered", 1);
+        publish(records, 0, 20, "");
+        String filtered = records + "?filter=" + URLEncoder.encode("$key IN (3, 12, 13)", UTF_8);
+
+        JsonNode first = get(3, filtered + "&max_records=2");
+        assertThat(values(first)).containsExactly("3", "12");
+        assertThat(first.get("skipped").asInt()).isEqualTo(11);
+        JsonNode second = get(2, filtered + "&cursor=" + first.get("cursor").asText());
+        assertThat(values(second)).containsExactly("13");
+        assertThat(second.get("scanned").asInt()).isEqualTo(7);
+        assertThat(second.get("at_end").asBoolean()).isTrue();
+        assertThat(values(get(2, filtered + "&contains=3&max_records=2"))).containsExactly("3", "13");
+        try (Tail tail = new Tail(2, filtered, first.get("cursor").asText())) {
+            assertThat(values(tail.next())).isEmpty();
+            JsonNode event = tail.next();
+            assertThat(values(event)).containsExactly("13");
+            assertThat(event.get("skipped").asInt()).isEqualTo(6);
+        }
+
+        assertThat(call(400, to(2, records + "?filter=a%3D")).toString()).contains("INVALID_REQUEST", "position 3");
+        call(400, to(2, records + "?filter=").header("Accept", "text/event-stream"));
     }
 
     @Test

@@ -1,20 +1,20 @@
-package io.flotilla.server.http.api;
+package io.flotilla.gateway.consume;
 
 import com.google.common.base.Ascii;
 import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
-import io.flotilla.gateway.consume.EncodedRecord;
+import io.flotilla.gateway.stream.Limits;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.ReadResponse;
-import io.flotilla.server.http.HttpException;
-import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the records whose key, value or a header contains a text, ignoring the case of ASCII letters. Matching takes
- * linear time (Knuth-Morris-Pratt), because it runs on a loop that other streams share. Not thread-safe.
+ * Bounds and meters what one page scans, including the records that its read's filter skips. Given a text, it keeps the
+ * records whose key, value or a header contains it, ignoring the case of ASCII letters. Matching takes linear time
+ * (Knuth-Morris-Pratt), because it runs on a loop that other streams share. Not thread-safe.
  */
-final class RecordSearch {
+public final class RecordSearch {
     private static final int TEXT_BYTES_MAX = 1_024;
     private static final int SCANNED_RECORDS_MAX = 100_000;
     private static final long SCANNED_BYTES_MAX = 32 << 20;
@@ -24,15 +24,17 @@ final class RecordSearch {
     /** For each length of a partial match, the length of its longest proper prefix that is also its suffix. */
     private final int[] fallback;
 
-    private final IntConsumer onScannedBytes;
+    private final LongConsumer onScannedBytes;
     private long scannedRecords;
     private long scannedBytes;
+    private long skippedRecords;
 
-    RecordSearch(String wanted, IntConsumer onScannedBytes) {
-        this.text = ByteString.copyFromUtf8(Ascii.toLowerCase(wanted)).toByteArray();
-        if (text.length == 0 || text.length > TEXT_BYTES_MAX) {
-            throw HttpException.invalid(
-                    400, "query parameter contains has " + text.length + " bytes; use 1 to " + TEXT_BYTES_MAX);
+    /** @param wanted null keeps every record */
+    public RecordSearch(@Nullable String wanted, LongConsumer onScannedBytes) {
+        this.text = ByteString.copyFromUtf8(wanted == null ? "" : Ascii.toLowerCase(wanted))
+                .toByteArray();
+        if ((wanted != null && text.length == 0) || text.length > TEXT_BYTES_MAX) {
+            throw Limits.invalid("query parameter contains has " + text.length + " bytes; use 1 to " + TEXT_BYTES_MAX);
         }
         this.onScannedBytes = onScannedBytes;
         this.fallback = new int[text.length + 1];
@@ -42,9 +44,12 @@ final class RecordSearch {
     }
 
     /** The response with only its matches. It ends after {@code matchesMax} of them, and so do its next offsets. */
-    ReadResponse filter(ReadResponse response, long matchesMax) {
-        scannedBytes += response.getSerializedSize();
-        onScannedBytes.accept(response.getSerializedSize());
+    public ReadResponse filter(ReadResponse response, long matchesMax) {
+        if (text.length == 0) { // the page counts these bytes against the quota as it sends them
+            scannedBytes += response.getSerializedSize();
+        } else {
+            onScanned(response.getSerializedSize());
+        }
         ReadResponse.Builder matches = ReadResponse.newBuilder();
         for (ConsumedRecord record : response.getRecordsList()) {
             if (matches.getRecordsCount() == matchesMax) {
@@ -63,15 +68,27 @@ final class RecordSearch {
                 matches.setUnknownFields(response.getUnknownFields());
             }
         });
+        skippedRecords += response.getSkippedRecords();
+        scannedRecords += response.getSkippedRecords();
         return matches.putAllNextOffsets(response.getNextOffsetsMap()).build();
     }
 
-    long scannedRecords() {
+    public void onScanned(long bytes) {
+        scannedBytes += bytes;
+        onScannedBytes.accept(bytes);
+    }
+
+    /** Those of the scanned records that the read's filter has left out. */
+    public long skippedRecords() {
+        return skippedRecords;
+    }
+
+    public long scannedRecords() {
         return scannedRecords;
     }
 
     /** Whether the page must end, so that one request does a bounded amount of work. */
-    boolean isAtLimit() {
+    public boolean isAtLimit() {
         return scannedRecords >= SCANNED_RECORDS_MAX || scannedBytes >= SCANNED_BYTES_MAX;
     }
 

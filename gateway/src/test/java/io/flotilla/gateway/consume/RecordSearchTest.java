@@ -1,4 +1,4 @@
-package io.flotilla.server.http.api;
+package io.flotilla.gateway.consume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,7 +7,7 @@ import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.ReadResponse;
 import java.util.Locale;
 import java.util.Random;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -27,7 +27,7 @@ class RecordSearchTest {
 
     @Test
     void recordsThatDoNotMatchAdvanceTheOffsetsAndCountTowardsTheLimitAndTheQuota() {
-        AtomicInteger metered = new AtomicInteger();
+        AtomicLong metered = new AtomicLong();
         RecordSearch search = new RecordSearch("needle", metered::addAndGet);
         ReadResponse hay = response("x".repeat(1 << 20));
         for (int mebibytes = 0; mebibytes < 32; mebibytes++) {
@@ -36,7 +36,7 @@ class RecordSearchTest {
                     .isEqualTo(hay.toBuilder().clearRecords().build());
         }
         assertThat(search.isAtLimit()).isTrue();
-        assertThat(metered).hasValue(32 * hay.getSerializedSize());
+        assertThat(metered).hasValue(32L * hay.getSerializedSize());
     }
 
     private static String letters(Random random, int length) {
