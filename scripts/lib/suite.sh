@@ -287,6 +287,8 @@ run_suite() {
   list_classes=$full
   : >"$timings"
   [ -z "$shard" ] || say "$plan"
+  # Not in tools_lane, because the tests of model need it early in the build.
+  command -v sqlite3 >/dev/null || (ensure_debian_packages sqlite3) || say "could not install sqlite3"
   if $checks; then together build_lane tools_lane; else step "build and tests" maven_tests verify; fi
   # Not beside idle_lane: a low priority does not yield to containers, which are in another cgroup.
   if $containers; then step "container tests" run_container_tests; fi
