@@ -11,23 +11,21 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
+import java.util.StringJoiner;
 import java.util.stream.Stream;
 
 /** Compares the fields that a filter finds in a value with those that Jackson finds. */
 public final class FieldsFuzz {
     private static final List<String> PATHS = List.of("a", "b", "a.a", "a.b", "b.a.b");
-    private static final int LITERAL_LENGTH_MAX = 200;
+
+    /** Keeps a filter with a literal for each path within its limit. */
+    private static final int LITERAL_LENGTH_MAX = 50;
+
     private static final JsonFactory JSON = JsonFactory.builder()
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNumberLength(Integer.MAX_VALUE)
                     .build())
             .build();
-
-    /** Names every path first, so that one pass looks for all of them. */
-    private static final String ALL_PATHS = PATHS.stream()
-            .map(path -> "$value." + path + " IS NULL OR $value." + path + " IS NOT NULL")
-            .collect(Collectors.joining(" OR ", "(", ") AND "));
 
     private FieldsFuzz() {}
 
@@ -35,17 +33,17 @@ public final class FieldsFuzz {
     public static void fuzzerTestOneInput(byte[] input) {
         String text = new String(input, StandardCharsets.UTF_8);
         Object document = parse(text.startsWith("\uFEFF") ? text.substring(1) : text);
-        var record = new UniformRecord(ByteBuffer.wrap(input));
+        var filter = new StringJoiner(" AND ");
         for (String path : PATHS) {
             Object field = document;
             for (String name : path.split("\\.", -1)) {
                 field = field instanceof Map<?, ?> object ? object.get(name) : null;
             }
             // Jackson saw U+FFFD in place of malformed UTF-8, which a filter compares as bytes.
-            String filter = ALL_PATHS + "$value." + path + predicate(field, text.indexOf('\uFFFD') < 0);
-            if (!RecordFilter.parse(filter).matches(record)) {
-                throw new AssertionError("Jackson disagrees on " + filter);
-            }
+            filter.add("$value." + path + predicate(field, text.indexOf('\uFFFD') < 0));
+        }
+        if (!RecordFilter.parse(filter.toString()).matches(new UniformRecord(ByteBuffer.wrap(input)))) {
+            throw new AssertionError("Jackson disagrees on " + filter);
         }
     }
 
