@@ -11,7 +11,7 @@ import java.util.List;
 final class DecodeBenchmark {
     private static final int ROUNDS = 8;
     private static final int RECORDS = 200_000;
-    private static final String SCHEMA = """
+    static final String SCHEMA = """
             {"type":"record","name":"Order","fields":[
               {"name":"id","type":{"type":"string","logicalType":"uuid"}},
               {"name":"customer_id","type":"long"},
@@ -24,7 +24,7 @@ final class DecodeBenchmark {
               {"name":"lines","type":{"type":"array","items":{"type":"record","name":"Line","fields":[
                 {"name":"sku","type":"string"},{"name":"title","type":"string"},{"name":"count","type":"int"},
                 {"name":"price","type":"double"},{"name":"gift","type":"boolean"}]}}}]}""";
-    private static final String ORDER = """
+    static final String ORDER = """
             {"id":"7f9c24e8-3b12-4fef-91e0-56a2d5a246ec","customer_id":48213377,"created_at":1799082000123,
              "state":"PAID","total":"184.35","address":"Hauptstraße 128, 10827 Berlin, Germany",
              "note":"Please ring twice, and leave the parcel with the neighbour in number 130 b",
