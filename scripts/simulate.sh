@@ -3,8 +3,8 @@
 # replication invariants are checked after every event; at the end all faults are healed and the cluster must converge.
 #
 # Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--upgrades]
-#                    [--transactions | --queues | --kv | --jobs | --mirror | --remote | --settings | --schemas | --features N]
-#                    [--mutant NAME]
+#                    [--transactions | --queues | --kv | --jobs | --mirror | --remote | --settings | --schemas | --filters
+#                     | --features N] [--mutant NAME]
 #        simulate.sh --seeds 1 --from S --trace [--mutant NAME]
 #
 #   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N are tried
@@ -21,7 +21,8 @@
 #   --remote     the same for tiered topics and checkpoints, from 5000000
 #   --settings   the same for nodes whose server.properties differ, from 6000000
 #   --schemas    the same for the schema registry, from 7000000
-#   --features N  run plain seeds, whatever S is, and then N of each family from --queues to --schemas
+#   --filters    the same for share groups whose filters change, from 8000000
+#   --features N  run plain seeds, whatever S is, and then N of each family from --queues to --filters
 #   --trace      print every event of seed S
 #   --mutant N   apply a known bug (see mutants.sh); failing seeds are not saved
 #

@@ -181,6 +181,13 @@ public final class Operator {
         administer(operation);
     }
 
+    public void resetGroupConfig(String name, String key) {
+        alter(
+                ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP,
+                name,
+                ConfigChange.newBuilder().setKey(key));
+    }
+
     private void alterMinIsr(ConfigResourceType type, String name, OptionalInt minIsr) {
         ConfigChange.Builder change = ConfigChange.newBuilder().setKey(TopicConfigKey.MIN_INSYNC_REPLICAS.key());
         minIsr.ifPresent(value -> change.setValue(Integer.toString(value)));

@@ -28,6 +28,13 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
 
     public static final String QUEUE_DEAD_LETTERS = "jobs.dlq";
 
+    /** The topic of the share groups with filters. */
+    public static final String ORDERS = "orders";
+
+    public static TopicPlan orders(int partitions) {
+        return new TopicPlan(ORDERS, partitions, 3, 2, Durability.SYNCED);
+    }
+
     /** One or two topics with few partitions, usually with three replicas and min.insync.replicas=2. */
     public static List<TopicPlan> drawn(Random random, int nodes) {
         List<TopicPlan> plans = new ArrayList<>();
@@ -56,6 +63,11 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
 
     public static boolean isOfQueue(String name) {
         return name.equals(QUEUE) || name.equals(QUEUE_DEAD_LETTERS);
+    }
+
+    /** Whether share groups must get all of its records, so that no fault may delete any. */
+    public static boolean isKeptForGroups(String name) {
+        return isOfQueue(name) || name.equals(ORDERS);
     }
 
     public static boolean isCompacted(String name) {

@@ -19,7 +19,7 @@ final class DeletedRecords implements Fault {
                 .topics()
                 .withId(partition.topic())
                 .filter(topic -> context.image().isInternalTopic(topic.name())
-                        || TopicPlan.isOfQueue(topic.name())
+                        || TopicPlan.isKeptForGroups(topic.name())
                         || topic.isMirrored())
                 .isPresent();
     }

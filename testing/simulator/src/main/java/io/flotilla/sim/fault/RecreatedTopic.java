@@ -12,12 +12,12 @@ final class RecreatedTopic implements Fault {
         return "topic-recreated";
     }
 
-    /** Skips the dead letters and the first topic, which last for the whole run, and the queue. */
+    /** Skips the dead letters and the first topic, which last for the whole run, the queue and the orders. */
     @Override
     public boolean inject(FaultContext context) {
         List<String> names = context.image().topics().byName().keySet().stream()
                 .filter(topic -> !context.image().isInternalTopic(topic))
-                .filter(topic -> !topic.equals(TopicPlan.DEAD_LETTERS.name()) && !TopicPlan.isOfQueue(topic))
+                .filter(topic -> !topic.equals(TopicPlan.DEAD_LETTERS.name()) && !TopicPlan.isKeptForGroups(topic))
                 .skip(1)
                 .toList();
         if (names.isEmpty()) {

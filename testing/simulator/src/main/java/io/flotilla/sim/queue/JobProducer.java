@@ -49,6 +49,7 @@ final class JobProducer {
         PartitionName target =
                 context.names().get(random.nextInt(context.names().size()));
         boolean toQueue = TopicPlan.isOfQueue(target.topic());
+        boolean busy = toQueue || checker.orders.isPresent();
         var request = PublishRequest.newBuilder().setTopic(target.topic()).setTimeoutMs(3_000);
         for (int i = random.nextInt(6); i >= 0; i--) {
             request.addRecordsBuilder()
@@ -57,7 +58,9 @@ final class JobProducer {
                     .setValue(ByteString.copyFrom(
                             Arrays.copyOf(Longs.toByteArray(nextValue++), toQueue ? JOB_BYTES : Long.BYTES)))
                     .setTimestampMs(process.clock().wallMs() + (random.nextInt(5) == 0 ? random.nextInt(10_000) : 0));
-            if (toQueue && random.nextInt(4) == 0) {
+            checker.orders.ifPresent(
+                    orders -> orders.fill(request.getRecordsBuilder(request.getRecordsCount() - 1), random));
+            if (busy && random.nextInt(4) == 0) {
                 request.getRecordsBuilder(request.getRecordsCount() - 1)
                         .addHeadersBuilder()
                         .setKey(DELAY_HEADER)
@@ -70,7 +73,7 @@ final class JobProducer {
                         checker.count("publishes to a full queue");
                     }
                 });
-        process.at(random.nextLong(toQueue ? 400 * World.MS : 2 * World.SECOND), this::publish);
+        process.at(random.nextLong(busy ? 400 * World.MS : 2 * World.SECOND), this::publish);
     }
 
     void kill() {

@@ -25,6 +25,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -43,24 +44,43 @@ public final class QueueChecker implements Predicate {
     final JobsKept jobs;
     final List<GroupPlan> groups = new ArrayList<>();
 
-    private final List<QueuePredicate> predicates;
+    /** Empty in a run without filters. */
+    final Optional<DeliveredOrSkipped> orders;
+
+    private final List<QueuePredicate> predicates = new ArrayList<>();
     private final Map<String, Map<PartitionId, SharePartitionHistory>> queues = new TreeMap<>();
     private final Map<String, Long> counts = new TreeMap<>();
 
-    /** @param ofQueue whether the only group is that of {@link TopicPlan#QUEUE} */
-    public QueueChecker(ClusterView cluster, Random random, boolean ofQueue, ClockHistory clocks) {
+    /** What the groups read. */
+    public enum Source {
+        TOPICS,
+        /** {@link TopicPlan#QUEUE}, whose group is the only one. */
+        QUEUE,
+        /** {@link TopicPlan#ORDERS}, through filters. */
+        ORDERS
+    }
+
+    public QueueChecker(ClusterView cluster, Random random, Source source, ClockHistory clocks) {
         this.logs = new QueueLogs(cluster);
         this.jobs = new JobsKept(logs, this::count);
-        this.predicates = List.of(
+        this.orders = source == Source.ORDERS
+                ? Optional.of(new DeliveredOrSkipped(cluster, logs, this::count))
+                : Optional.empty();
+        orders.ifPresent(predicates::add); // first, since it tells RecordsAccounted which records are skipped
+        predicates.addAll(List.of(
                 jobs,
                 new AcceptStands(logs),
                 new LatestReceiptCounts(logs),
                 new RecordsAccounted(logs),
                 new OneLiveLock(clocks),
                 new OnlyDeliverable(logs, clocks),
-                new KeyOrder(logs));
-        for (int i = random.nextInt(3) == 0 && !ofQueue ? 2 : 1; i > 0; i--) {
-            groups.add(GroupPlan.drawn(ofQueue ? TopicPlan.QUEUE : "workers-" + i, random));
+                new KeyOrder(logs)));
+        if (source == Source.ORDERS) {
+            groups.addAll(GroupPlan.filtered(random));
+        } else {
+            for (int i = random.nextInt(3) == 0 && source == Source.TOPICS ? 2 : 1; i > 0; i--) {
+                groups.add(GroupPlan.drawn(source == Source.QUEUE ? TopicPlan.QUEUE : "workers-" + i, random));
+            }
         }
         counts.put(Queues.ACCEPTED, 0L);
     }
@@ -90,6 +110,14 @@ public final class QueueChecker implements Predicate {
         return Stream.of(TopicPlan.QUEUE, TopicPlan.QUEUE_DEAD_LETTERS)
                 .flatMap(name -> logs.partitions(name).stream().map(partition -> queue(name, partition)))
                 .toList();
+    }
+
+    /** The share partitions whose unfinished records must stay on every replica. */
+    private Stream<SharePartitionHistory> retained() {
+        return Stream.concat(
+                ofQueue().stream(),
+                logs.partitions(TopicPlan.ORDERS).stream()
+                        .flatMap(partition -> groups.stream().map(group -> queue(group.name(), partition))));
     }
 
     private void notify(SharePartitionHistory queue, Consumer<QueuePredicate> event) {
@@ -165,13 +193,14 @@ public final class QueueChecker implements Predicate {
 
     @Override
     public void wholeLogs(ClusterView view) {
-        ofQueue().forEach(queue -> jobs.checkReplicas(queue, view.replicas(queue.partition)));
+        retained().forEach(queue -> jobs.checkReplicas(queue, view.replicas(queue.partition)));
     }
 
     @Override
     public void afterEvent(ClusterView view, EventChanges changed) {
+        orders.ifPresent(each -> each.afterEvent(view, changed));
         if (changed.controller()) { // JobsKept checks what these logs remove, instead of the invariants of replication
-            ofQueue().forEach(queue -> view.histories().deleting(queue.partition, Long.MAX_VALUE));
+            retained().forEach(queue -> view.histories().deleting(queue.partition, Long.MAX_VALUE));
         }
         for (ReplicaView replica : changed.replicas()) {
             for (StoredBatch batch : logs.committed.poll(replica.partition())) {

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /**
  * The share groups of a run, which read all topics. Each has two gRPC workers and a Kafka member, which are killed or
  * paused until the faults are healed. The first group also has a stuck worker. In a run with a queue, its group is the
- * only one.
+ * only one. In a run with filters, only the first group has these workers; see {@link GroupPlan#filtered}.
  */
 public final class Queues {
     /** Name of the count of confirmed ACCEPTs that were checked against the committed state. */
@@ -49,6 +49,7 @@ public final class Queues {
     private final Random random;
     private final JobProducer producer;
     private final Optional<QueueOperator> queueOperator;
+    private final Optional<FilterOperator> filterOperator;
     private final List<WorkerProcess> processes = new ArrayList<>();
     private Optional<StuckWorker> stuck = Optional.empty();
     private boolean healed;
@@ -63,6 +64,7 @@ public final class Queues {
         this.queueOperator = checker.groups.get(0).isOfQueue()
                 ? Optional.of(new QueueOperator(context, checker, operator, OPERATOR_HOST))
                 : Optional.empty();
+        this.filterOperator = checker.orders.map(any -> new FilterOperator(context, checker, operator, OPERATOR_HOST));
         context.world().at(SETUP_NANOS, this::configure);
     }
 
@@ -88,12 +90,13 @@ public final class Queues {
         stuck = Optional.of(new StuckWorker(setup(checker.groups.get(0), STUCK_HOST)));
         processes.add(stuck.orElseThrow());
         int host = STUCK_HOST;
-        for (GroupPlan group : checker.groups) {
+        for (GroupPlan group : filterOperator.isPresent() ? checker.groups.subList(0, 1) : checker.groups) {
             context.world().trace().say("queues", "%s", group);
             run(PollingWorker::new, group, ++host);
             run(setup -> random.nextBoolean() ? new PollingWorker(setup) : new StreamWorker(setup), group, ++host);
             run(SessionWorker::new, group, ++host);
         }
+        filterOperator.ifPresent(any -> visit(checker.groups.get(1), lastHost()));
     }
 
     /** Gives LevelEnforced a call to check. Its topic does not exist, so it takes no record if it arrives late. */
@@ -131,27 +134,48 @@ public final class Queues {
         });
     }
 
+    /** Runs a worker for a few seconds at a time, until the faults are healed. */
+    private void visit(GroupPlan group, int host) {
+        if (!healed) {
+            WorkerProcess worker = new PollingWorker(setup(group, host));
+            processes.add(worker);
+            context.world().at(random.nextLong(8 * World.SECOND), () -> {
+                worker.client.kill();
+                context.world().at(random.nextLong(12 * World.SECOND), () -> visit(group, host));
+            });
+        }
+    }
+
+    private int lastHost() {
+        return STUCK_HOST + 3 * checker.groups.size();
+    }
+
     public IntStream hosts() {
         return IntStream.rangeClosed(
-                queueOperator.isPresent() ? OPERATOR_HOST : PRODUCER_HOST, STUCK_HOST + 3 * checker.groups.size());
+                queueOperator.isPresent() || filterOperator.isPresent() ? OPERATOR_HOST : PRODUCER_HOST, lastHost());
     }
 
     /** From now on the workers live and accept every record, except for the stuck one. */
     public void heal() {
         healed = true;
+        filterOperator.ifPresent(FilterOperator::heal);
         queueOperator.ifPresentOrElse(each -> each.enter(QueueOperator.Phase.IDLE), producer::kill);
     }
 
-    /** Starts to compare the queue's reported counts, which needs a stable cluster. Empty once that is done. */
+    /** Starts to compare the reported counts, which needs a stable cluster. Empty once that is done. */
     public Optional<String> uncounted() {
         queueOperator.ifPresent(each -> each.enter(QueueOperator.Phase.COUNTING));
         return queueOperator
                 .filter(each -> each.needsComparisons() && isStateKnown())
-                .map(each -> "DescribeQueue does not report the counts");
+                .map(each -> "DescribeQueue does not report the counts")
+                .or(() -> filterOperator.flatMap(FilterOperator::uncounted).filter(missing -> isStateKnown()));
     }
 
-    /** From now on the queue gets no new jobs, and its dead letters are redriven. */
+    /** From now on every group has a worker, the queue gets no new jobs, and its dead letters are redriven. */
     public void drain() {
+        for (int i = 1; filterOperator.isPresent() && i < checker.groups.size(); i++) {
+            run(PollingWorker::new, checker.groups.get(i), lastHost() - i);
+        }
         queueOperator.ifPresent(each -> {
             producer.kill();
             each.enter(QueueOperator.Phase.DRAINING);
@@ -216,6 +240,7 @@ public final class Queues {
      */
     public Supplier<Optional<String>> kill() {
         processes.forEach(worker -> worker.client.kill());
+        filterOperator.ifPresent(FilterOperator::kill);
         queueOperator.ifPresent(each -> {
             producer.kill();
             each.kill();

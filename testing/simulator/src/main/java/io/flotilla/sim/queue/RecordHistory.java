@@ -23,6 +23,15 @@ final class RecordHistory {
     /** Whether it was stored below feature level 16, which forgets the ids of expired locks. */
     boolean storedInEarlierFormat;
 
+    /** Whether it was stored with a lock or a delivery count, and not parked. */
+    boolean storedAsDelivered;
+
+    /** In a run with filters, whether it was stored as unfinished. */
+    boolean selected;
+
+    /** Whether it is counted as skipped. */
+    boolean skipped;
+
     /** Whether its dead letter is committed. */
     boolean deadLettered;
 

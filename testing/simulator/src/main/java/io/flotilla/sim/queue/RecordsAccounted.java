@@ -6,8 +6,8 @@ import io.flotilla.sim.check.StoredBatch;
 import java.util.List;
 
 /**
- * A record is finished only if a worker accepted it, its dead letter is committed, it is counted as dropped, or the
- * group cannot read it. It fails only if it was rejected, has used up its deliveries, or can expire.
+ * A record is finished only if a worker accepted it, its dead letter is committed, it is counted as dropped or skipped,
+ * or the group cannot read it. It fails only if it was rejected, has used up its deliveries, or can expire.
  */
 record RecordsAccounted(QueueLogs logs) implements QueuePredicate {
     @Override
@@ -23,8 +23,9 @@ record RecordsAccounted(QueueLogs logs) implements QueuePredicate {
                         run.getDeliveries());
             }
         });
-        List<RecordHistory> unaccepted =
-                change.finished().stream().filter(record -> !record.accepted).toList();
+        List<RecordHistory> unaccepted = change.finished().stream()
+                .filter(record -> !record.accepted && !record.skipped)
+                .toList();
         if (unaccepted.isEmpty()) {
             return;
         }

@@ -33,9 +33,17 @@ final class SharePartitionHistory {
      * The effect of one committed batch.
      *
      * @param reopened the offsets that were finished before it, and no longer are
+     * @param rewound whether the next offset has decreased
      * @param dropped the increase of that counter, as are the following
      */
-    record Change(List<RecordHistory> finished, List<Long> reopened, long dropped, long deadLettered, long purged) {}
+    record Change(
+            List<RecordHistory> finished,
+            List<Long> reopened,
+            boolean rewound,
+            long dropped,
+            long deadLettered,
+            long purged,
+            long skipped) {}
 
     SharePartitionHistory(GroupPlan group, PartitionId partition) {
         this.group = group;
@@ -111,7 +119,7 @@ final class SharePartitionHistory {
         List<RecordHistory> finished = Stream.concat(
                         before.keySet().stream(),
                         LongStream.range(previous.getNextOffset(), nextOffset()).boxed())
-                .filter(offset -> !unfinished.containsKey(offset))
+                .filter(offset -> offset < nextOffset() && !unfinished.containsKey(offset))
                 .map(this::record)
                 .toList();
         finished.forEach(record -> settle(record, nowMs));
@@ -123,14 +131,17 @@ final class SharePartitionHistory {
         return new Change(
                 finished,
                 reopened,
+                nextOffset() < previous.getNextOffset(),
                 progress.getDropped() - previous.getDropped(),
                 progress.getDeadLettered() - previous.getDeadLettered(),
-                progress.getPurged() - previous.getPurged());
+                progress.getPurged() - previous.getPurged(),
+                progress.getSkipped() - previous.getSkipped());
     }
 
     private void add(RecordHistory record, ShareRun run, long nowMs) {
         unfinished.put(record.offset, run);
         record.storedInEarlierFormat |= run.getDeliveries() > 0 && progress.getClientWrites() == 0;
+        record.storedAsDelivered |= run.getDeliveries() > 0 || run.getLockId() != 0;
         if (run.getLockId() != 0) {
             record.storedLocks.add(Math.abs(run.getLockId()));
         }

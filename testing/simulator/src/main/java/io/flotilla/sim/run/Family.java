@@ -15,7 +15,9 @@ public enum Family {
     REMOTE(5_000_000),
     /** The plain workloads, on nodes whose files differ. */
     SETTINGS(6_000_000),
-    SCHEMAS(7_000_000);
+    SCHEMAS(7_000_000),
+    /** Share groups whose filters change. */
+    FILTERS(8_000_000);
 
     private static final long SEEDS = 1_000_000;
 

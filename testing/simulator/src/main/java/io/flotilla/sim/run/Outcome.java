@@ -75,6 +75,8 @@ public record Outcome(
                     case QUEUES -> Map.of(Queues.ACCEPTED, ACCEPTED_MIN);
                     case KV -> Map.of(SimulatedKv.TRANSACTIONS, ACCEPTED_MIN);
                     case JOBS -> Map.of(Queues.ACCEPTED, ACCEPTED_MIN, "queues: jobs acknowledged", 1L);
+                    case FILTERS ->
+                        Map.of("queues: records skipped", ACCEPTED_MIN, "queues: deliveries through a filter", 1L);
                     case MIRROR ->
                         Map.of(MirrorLoad.COPIED, COPIED_MIN, MirrorLoad.OFFSETS_COPIED, 1L, MirrorLoad.VERIFIED, 1L);
                     case REMOTE -> Map.of("remote: objects committed", 1L);

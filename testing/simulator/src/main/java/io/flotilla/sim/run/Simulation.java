@@ -28,6 +28,7 @@ import io.flotilla.sim.node.Drive;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.NodeSettings;
 import io.flotilla.sim.queue.QueueChecker;
+import io.flotilla.sim.queue.QueueChecker.Source;
 import io.flotilla.sim.queue.Queues;
 import io.flotilla.sim.remote.RemoteChecker;
 import io.flotilla.sim.remote.RemoteLoad;
@@ -231,18 +232,21 @@ public final class Simulation {
     }
 
     private Queues queues(ClientContext context) {
+        Source source = workload.jobs() ? Source.QUEUE : workload.filters() ? Source.ORDERS : Source.TOPICS;
         var checker = new QueueChecker(
-                cluster, world.random("share groups"), workload.jobs(), new ClockHistory(world, cluster.machines()));
+                cluster, world.random("share groups"), source, new ClockHistory(world, cluster.machines()));
         predicates.add(checker);
-        if (workload.jobs()) {
-            List<PartitionName> names = IntStream.rangeClosed(
-                            0, world.random("queue partitions").nextInt(2))
-                    .mapToObj(number -> new PartitionName(TopicPlan.QUEUE, number))
-                    .toList();
-            return new Queues(context.of(names, cluster.observers()), checker, cluster, operator);
+        if (source != Source.QUEUE) {
+            operator.want(TopicPlan.DEAD_LETTERS);
         }
-        operator.want(TopicPlan.DEAD_LETTERS);
-        return new Queues(context, checker, cluster, operator);
+        if (source == Source.TOPICS) {
+            return new Queues(context, checker, cluster, operator);
+        }
+        List<PartitionName> names = IntStream.rangeClosed(
+                        0, world.random("queue partitions").nextInt(2))
+                .mapToObj(number -> new PartitionName(workload.jobs() ? TopicPlan.QUEUE : TopicPlan.ORDERS, number))
+                .toList();
+        return new Queues(context.of(names, cluster.observers()), checker, cluster, operator);
     }
 
     /**

@@ -26,6 +26,7 @@ import java.util.Random;
  * @param mirror whether it mirrors a topic of another cluster
  * @param remote whether it has an object store, and tiers its topics
  * @param schemas whether it has clients of the schema registry
+ * @param filters whether its share groups have filters
  * @param internalPartitions of each internal topic
  */
 public record Workload(
@@ -40,40 +41,58 @@ public record Workload(
         boolean mirror,
         boolean remote,
         boolean schemas,
+        boolean filters,
         int internalPartitions) {
     /** One in this many runs without groups has a compacted topic. More of those with transactions do. */
     private static final int COMPACTED_ONE_IN = 3;
 
-    /** Runs with groups or stubs have no transactions, because their checks expect a record at every offset. */
     static Workload of(World world) {
-        Random groups = world.random("grouped");
+        Random random = world.random("grouped");
         Family family = Family.of(world.seed());
-        if (family == Family.REMOTE) {
-            return drawRemote(groups);
-        } else if (family == Family.QUEUES) {
-            return new Workload(
-                    false,
-                    groups.nextInt(4) == 0,
-                    false,
-                    false,
-                    groups.nextInt(3) == 0,
-                    true,
-                    false,
-                    false,
-                    false,
-                    false,
-                    false,
-                    1 + groups.nextInt(2));
-        } else if (family == Family.KV) {
-            return new Workload(false, false, false, false, false, false, false, true, false, false, false, 1);
-        } else if (family == Family.MIRROR) {
-            return new Workload(false, false, false, false, false, false, false, false, true, false, false, 1);
-        } else if (family == Family.SCHEMAS) {
-            return new Workload(false, false, false, false, false, false, false, false, false, false, true, 1);
-        } else if (family == Family.JOBS) {
-            return new Workload(
-                    false, false, false, false, false, true, true, false, false, false, false, 1 + groups.nextInt(2));
-        }
+        return switch (family) {
+            case PLAIN, SETTINGS -> drawPlain(world, random);
+            case REMOTE -> drawRemote(random);
+            case QUEUES ->
+                new Workload(
+                        false,
+                        random.nextInt(4) == 0,
+                        false,
+                        false,
+                        random.nextInt(3) == 0,
+                        true,
+                        false,
+                        false,
+                        false,
+                        false,
+                        false,
+                        false,
+                        1 + random.nextInt(2));
+            case JOBS, FILTERS -> only(family, 1 + random.nextInt(2));
+            case KV, MIRROR, SCHEMAS -> only(family, 1);
+        };
+    }
+
+    private static Workload only(Family family, int internalPartitions) {
+        boolean jobs = family == Family.JOBS;
+        boolean filters = family == Family.FILTERS;
+        return new Workload(
+                false,
+                false,
+                false,
+                false,
+                false,
+                jobs || filters,
+                jobs,
+                family == Family.KV,
+                family == Family.MIRROR,
+                false,
+                family == Family.SCHEMAS,
+                filters,
+                internalPartitions);
+    }
+
+    /** Runs with groups or stubs have no transactions, because their checks expect a record at every offset. */
+    private static Workload drawPlain(World world, Random groups) {
         boolean grouped = groups.nextBoolean();
         boolean compacted = !grouped && world.random("compacted").nextInt(COMPACTED_ONE_IN) == 0;
         boolean stale = !grouped && !compacted && StaleCoordinator.isEnabled(world);
@@ -93,6 +112,7 @@ public record Workload(
                 false,
                 false,
                 false,
+                false,
                 1 + groups.nextInt(2));
     }
 
@@ -101,7 +121,7 @@ public record Workload(
         boolean grouped = !transactional && random.nextBoolean();
         boolean compacted = !grouped && random.nextBoolean();
         return new Workload(
-                grouped, compacted, false, grouped, transactional, false, false, false, false, true, false, 1);
+                grouped, compacted, false, grouped, transactional, false, false, false, false, true, false, false, 1);
     }
 
     static boolean isRemote(long seed) {
@@ -130,7 +150,7 @@ public record Workload(
 
     NodeSettings applyTo(NodeSettings settings) {
         NodeSettings coordinating = internalTopics() > 0 ? settings.withGroups(internalPartitions) : settings;
-        NodeSettings cleaning = compacted || jobs || schemas ? coordinating.withCleaning() : coordinating;
+        NodeSettings cleaning = compacted || jobs || schemas || filters ? coordinating.withCleaning() : coordinating;
         if (isDense()
                 && !remote) { // each acknowledgement or change is a batch, and the checks take longer with every file
             // A compacted log must still roll, or the cleaner has nothing to do.
@@ -142,16 +162,16 @@ public record Workload(
 
     /** The topics that the run creates besides those of {@link #topics}. */
     int otherTopics() {
-        return internalTopics() + (jobs ? 2 : queues || mirror || schemas ? 1 : 0);
+        return internalTopics() + (jobs || filters ? 2 : queues || mirror || schemas ? 1 : 0);
     }
 
     int internalTopics() {
-        return transactional || kv ? 2 : grouped || stale || queues || mirror || schemas ? 1 : 0;
+        return transactional || kv || filters ? 2 : grouped || stale || queues || mirror || schemas ? 1 : 0;
     }
 
     /** Draws the topics. Transactions get at least two partitions. */
     List<TopicPlan> topics(long seed, Random random, int nodes) {
-        if (jobs || mirror || schemas) {
+        if (jobs || mirror || schemas || filters) {
             return List.of(new TopicPlan("topic0", 1, 3, 2, Durability.SYNCED));
         }
         List<TopicPlan> drawn = TopicPlan.drawn(random, nodes);

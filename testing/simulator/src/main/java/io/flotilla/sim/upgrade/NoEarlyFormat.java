@@ -78,7 +78,7 @@ public final class NoEarlyFormat implements Predicate {
                     "ShareProgress.client_writes",
                     "ShareProgress.scan_settings",
                     "ShareProgress.untouched_offset" -> 16;
-            case "SchemaRecord.schema", "SchemaRecord.subject" -> 17;
+            case "SchemaRecord.schema", "SchemaRecord.subject", "ShareProgress.skipped" -> 17;
             default -> 0;
         };
     }
@@ -126,6 +126,7 @@ public final class NoEarlyFormat implements Predicate {
         image.security().quotas().keySet().forEach(key -> require(key.isExtended() ? 17 : 0, key.toString(), where));
         image.security().acls().stream().forEach(acl -> require(acl.hasHostRange() ? 17 : 0, acl.host(), where));
         for (Map<String, String> configs : image.groupConfigs().values()) {
+            require(configs.containsKey("share.filter") ? 17 : 0, "share.filter", where);
             configs.keySet().forEach(key -> require(key.equals(DeadLetterPrincipal.KEY) ? 15 : 11, key, where));
         }
     }

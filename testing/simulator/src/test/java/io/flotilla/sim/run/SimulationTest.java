@@ -116,6 +116,29 @@ class SimulationTest {
     }
 
     @Test
+    void filteredRecordsAreDeliveredOrSkippedAndAreDeterministic() {
+        List<Outcome> outcomes = LongStream.rangeClosed(1, 4)
+                .map(Family.FILTERS::seed)
+                .mapToObj(SimulationTest::run)
+                .toList();
+
+        assertThat(outcomes)
+                .allSatisfy(outcome -> assertThat(outcome.failure())
+                        .as("seed %d", outcome.seed())
+                        .isEmpty());
+        assertThat(outcomes.stream().flatMap(outcome -> outcome.counts().keySet().stream()))
+                .contains(
+                        "queues: deliveries through a filter",
+                        "queues: records skipped under a single filter",
+                        "queues: records skipped by their schema",
+                        "queues: rewinds",
+                        "queues: pages with parked records",
+                        "queues: logs checked after cleaning",
+                        "queues: depths compared without a worker");
+        assertThat(run(outcomes.get(0).seed())).isEqualTo(outcomes.get(0));
+    }
+
+    @Test
     void aMirrorCopiesItsSourceAndIsDeterministic() {
         Outcome outcome = run(Family.MIRROR.seed(2));
 

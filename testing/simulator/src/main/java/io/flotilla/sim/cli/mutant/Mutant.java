@@ -38,6 +38,7 @@ record Mutant(
     private static final List<String> HEADERS = List.of("bug", "rule", "predicate", "workload", "fault", "test");
     private static final List<String> WORKLOADS = List.of(
             "compaction",
+            "filters",
             "gateway",
             "groups",
             "jobs",
@@ -162,6 +163,7 @@ record Mutant(
         LongStream all = LongStream.iterate(first, seed -> seed + 1).map(Family.PLAIN::seed);
         return switch (workload) {
             case "compaction" -> all.filter(seed -> Workload.of(seed).compacted());
+            case "filters" -> all.map(Family.FILTERS::seed);
             case "gateway" -> all.filter(seed -> Workload.of(seed).stubs());
             case "groups" -> all.filter(seed -> Workload.of(seed).grouped());
             case "jobs" -> all.map(Family.JOBS::seed);

@@ -30,7 +30,8 @@ import picocli.CommandLine.Spec;
 public final class SimulateCommand implements Callable<Integer> {
     private static final int TWICE_ONE_IN = 100;
     private static final long NANOS_PER_MINUTE = 60_000_000_000L;
-    private static final String FEATURES = "--queues, --kv, --jobs, --mirror, --remote, --settings and --schemas";
+    private static final String FEATURES =
+            "--queues, --kv, --jobs, --mirror, --remote, --settings, --schemas and --filters";
 
     private final LongFunction<Outcome> simulation;
     private final Clock clock = new SystemClock();
@@ -89,6 +90,9 @@ public final class SimulateCommand implements Callable<Integer> {
 
     @Option(names = "--schemas", description = "run the seeds with the schema registry, which are those from 7000000")
     private boolean schemas;
+
+    @Option(names = "--filters", description = "run the seeds with filtered share groups, which are those from 8000000")
+    private boolean filters;
 
     @Option(names = "--features", paramLabel = "N", description = "run plain seeds, and then N each of " + FEATURES)
     private int featureSeeds;
@@ -153,6 +157,7 @@ public final class SimulateCommand implements Callable<Integer> {
             case REMOTE -> remote;
             case SETTINGS -> settings;
             case SCHEMAS -> schemas;
+            case FILTERS -> filters;
         };
     }
 

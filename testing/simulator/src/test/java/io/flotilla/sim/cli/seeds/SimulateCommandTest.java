@@ -35,7 +35,9 @@ class SimulateCommandTest {
                     "mirror: offsets copied",
                     "mirror: promotions verified",
                     "queues: accepted",
+                    "queues: deliveries through a filter",
                     "queues: jobs acknowledged",
+                    "queues: records skipped",
                     "remote: objects committed",
                     "schemas: versions added",
                     "settings: responses that differ from the node's file",
@@ -51,7 +53,15 @@ class SimulateCommandTest {
         assertThat(run("--seeds 1 --features 1 --from 2000007")).isZero();
         assertThat(ran)
                 .containsExactly(
-                        7L, 1_000_007L, 2_000_007L, 3_000_007L, 4_000_007L, 5_000_007L, 6_000_007L, 7_000_007L);
+                        7L,
+                        1_000_007L,
+                        2_000_007L,
+                        3_000_007L,
+                        4_000_007L,
+                        5_000_007L,
+                        6_000_007L,
+                        7_000_007L,
+                        8_000_007L);
     }
 
     @ParameterizedTest
@@ -62,7 +72,8 @@ class SimulateCommandTest {
         "--from 71999999 --remote, 5999999, 5000000",
         "--from 999999 --settings, 6999999, 6000000",
         "--from 999999 --schemas, 7999999, 7000000",
-        "--from 8999999, 8999999, 9000000"
+        "--from 999999 --filters, 8999999, 8000000",
+        "--from 9999999, 9999999, 10000000"
     })
     void seedsStayInTheirFamily(String options, long first, long second) {
         assertThat(run("--seeds 2 " + options)).isZero();
@@ -80,6 +91,7 @@ class SimulateCommandTest {
         "--seeds 1 --remote, remote: objects committed",
         "--seeds 1 --settings, settings: stored values changed",
         "--seeds 1 --schemas, schemas: versions added",
+        "--seeds 1 --filters, queues: records skipped",
         "--seeds 20, transactions: committed",
         "--seeds 20, groups: commits acknowledged",
         "--seeds 20, groups: commits and stubs' confirmations",

@@ -1,0 +1,192 @@
+package io.flotilla.sim.queue;
+
+import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.v1.PublishRecord;
+import io.flotilla.sim.check.ClusterView;
+import io.flotilla.sim.check.EventChanges;
+import io.flotilla.sim.check.NodeView;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * A group delivers or keeps only records that one of its filters selects. It finishes a record without a delivery only
+ * if one of them does not, and counts exactly those as skipped. It loses none. The filters that count for a record are
+ * those from the oldest metadata that any broker had when the record was published.
+ */
+final class DeliveredOrSkipped implements QueuePredicate {
+    private final ClusterView cluster;
+    private final QueueLogs logs;
+    private final Consumer<String> count;
+
+    /** By the first eight bytes of the value. */
+    private final Map<Long, Published> published = new HashMap<>();
+
+    /** By revision, all that the controller or a broker has had. */
+    private final NavigableMap<Long, MetadataImage> images = new TreeMap<>();
+
+    /** Of {@link Order#SCHEMA}; 0 until it is registered. */
+    int schemaId;
+
+    private record Published(Order order, long revision) {}
+
+    /** An order, and the configs with which a group can have scanned it. */
+    private record Scanned(Order order, List<Map<String, String>> configs) {
+        List<String> values(String key) {
+            return configs.stream()
+                    .map(each -> each.getOrDefault(key, ""))
+                    .distinct()
+                    .toList();
+        }
+
+        @Override
+        public String toString() {
+            return order + " under the filters " + values(OrderFilter.KEY);
+        }
+    }
+
+    DeliveredOrSkipped(ClusterView cluster, QueueLogs logs, Consumer<String> count) {
+        this.cluster = cluster;
+        this.logs = logs;
+        this.count = count;
+    }
+
+    /** Gives a record that is about to be published a new order. */
+    void fill(PublishRecord.Builder record, Random random) {
+        Order order = Order.drawn(random, schemaId != 0);
+        order.writeTo(record, published.size() + 1, schemaId);
+        published.put(record.getValue().asReadOnlyByteBuffer().getLong(), new Published(order, observeImages()));
+    }
+
+    @Override
+    public void afterEvent(ClusterView view, EventChanges changed) {
+        observeImages();
+    }
+
+    /** Returns the oldest revision in use. */
+    private long observeImages() {
+        MetadataImage committed = cluster.controller().image();
+        images.putIfAbsent(committed.revision(), committed);
+        long oldest = committed.revision();
+        for (NodeView node : cluster.nodes()) {
+            MetadataImage applied = node.applied();
+            if (applied.revision() > 0) {
+                images.putIfAbsent(applied.revision(), applied);
+                oldest = Math.min(oldest, applied.revision());
+            }
+        }
+        return oldest;
+    }
+
+    @Override
+    public void delivered(Delivery delivery) {
+        withScanned(delivery.record, scanned -> {
+            check(mayYield(true, scanned), "%s is not selected: %s", delivery, scanned);
+            if (!scanned.values(OrderFilter.KEY).contains("")) {
+                count.accept("deliveries through a filter");
+            }
+        });
+    }
+
+    @Override
+    public void stored(SharePartitionHistory queue, SharePartitionHistory.Change change) {
+        check(
+                queue.progress().getLost() == 0,
+                "%s has lost %d records",
+                queue,
+                queue.progress().getLost());
+        for (long offset : queue.unfinished().keySet()) {
+            RecordHistory record = queue.record(offset);
+            if (!record.selected) {
+                record.selected = true;
+                withScanned(
+                        record,
+                        scanned -> check(mayYield(true, scanned), "%s is kept, but not selected: %s", record, scanned));
+            }
+        }
+        List<RecordHistory> undelivered =
+                change.finished().stream().filter(each -> !isDelivered(each)).toList();
+        List<RecordHistory> skipped =
+                undelivered.stream().filter(each -> !mayBeAcknowledged(each)).toList();
+        check(
+                skipped.size() <= change.skipped() && change.skipped() <= undelivered.size(),
+                "%s counts %d more records as skipped, but has finished these without a delivery: %s",
+                queue,
+                change.skipped(),
+                undelivered.stream().map(each -> each.offset).toList());
+        (change.skipped() == skipped.size() ? skipped : undelivered).forEach(each -> each.skipped = true);
+        skipped.forEach(record -> withScanned(record, scanned -> checkSkipped(record, scanned)));
+        if (change.rewound()) {
+            count.accept("rewinds");
+        }
+    }
+
+    /** A delivery that the last leader has not stored does not count: the next one may scan with another filter. */
+    private static boolean isDelivered(RecordHistory record) {
+        return record.storedAsDelivered
+                || record.deliveries.stream().anyMatch(each -> each.stateEpoch() == record.queue.stateEpoch());
+    }
+
+    /** The history does not decode the locks of parked records, so it cannot tell whether their receipts are valid. */
+    private static boolean mayBeAcknowledged(RecordHistory record) {
+        return record.selected && (record.accepted || record.rejected);
+    }
+
+    private void checkSkipped(RecordHistory record, Scanned scanned) {
+        check(mayYield(false, scanned), "%s was skipped, but is selected: %s", record, scanned);
+        check(
+                !record.selected
+                        || scanned.values(GroupPlan.ORDERING).size() > 1
+                        || scanned.values(GroupPlan.DELAY).size() > 1,
+                "%s was skipped after it had been selected, although the ordering and the delay are unchanged",
+                record);
+        count.accept("records skipped");
+        if (scanned.values(OrderFilter.KEY).size() == 1) {
+            count.accept("records skipped under a single filter");
+        }
+        if (scanned.order.encoding() != Order.Encoding.JSON
+                && scanned.values(OrderFilter.KEY).stream().allMatch(text -> text.contains("$value"))) {
+            count.accept("records skipped by their schema");
+        }
+        if (record.selected) {
+            count.accept("records skipped after a rewind");
+        }
+        if (!record.deliveries.isEmpty()) {
+            count.accept("records skipped after a delivery that was not stored");
+        }
+    }
+
+    private boolean mayYield(boolean selected, Scanned scanned) {
+        boolean keepsSchema = logs.committed
+                .partitionOf(InternalTopics.SCHEMAS, "")
+                .map(logs.committed::isIntact)
+                .orElse(true);
+        return scanned.values(OrderFilter.KEY).stream()
+                .map(OrderFilter::of)
+                .anyMatch(
+                        filter -> Stream.of(scanned.order, keepsSchema ? scanned.order : scanned.order.withoutSchema())
+                                .anyMatch(order -> filter.selects().test(order) == selected));
+    }
+
+    /** Runs the check once the record is known, with the configs until now. */
+    private void withScanned(RecordHistory record, Consumer<Scanned> check) {
+        long revision = cluster.controller().image().revision();
+        logs.defer(List.of(record.queue.partition), () -> {
+            Published source = logs.history(record.queue)
+                    .committedAt(record.offset)
+                    .map(batch -> published.get(batch.valueAt(record.offset)))
+                    .orElseThrow();
+            check.accept(new Scanned(
+                    source.order,
+                    images.subMap(source.revision, true, revision, true).values().stream()
+                            .map(image -> image.groupOverrides(record.queue.group.name()))
+                            .toList()));
+        });
+    }
+}

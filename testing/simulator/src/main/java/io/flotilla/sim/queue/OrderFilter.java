@@ -1,0 +1,41 @@
+package io.flotilla.sim.queue;
+
+import java.util.List;
+import java.util.Random;
+import java.util.function.Predicate;
+
+/** A value of {@code share.filter}, and the orders that it selects. Shares no code with the product's filters. */
+record OrderFilter(String text, Predicate<Order> selects) {
+    static final String KEY = "share.filter";
+
+    /** The first is that of a group without a filter. */
+    private static final List<OrderFilter> ALL = List.of(
+            new OrderFilter("", order -> true),
+            new OrderFilter("region = 'eu-west'", order -> order.region().equals("eu-west")),
+            new OrderFilter("region NOT LIKE 'eu-%'", order -> order.region().startsWith("us-")),
+            new OrderFilter("regoin = 'eu-west'", order -> false),
+            new OrderFilter(
+                    "$key IN ('c-01', 'c-02', 'c-03')", order -> order.customer() >= 1 && order.customer() <= 3),
+            new OrderFilter(
+                    "$value.tier = 'gold'",
+                    order -> order.hasFields() && order.tier().equals("gold")),
+            new OrderFilter("NOT $value.amount >= 24", order -> order.hasFields() && order.amount() < 24),
+            new OrderFilter(
+                    "region IS NULL OR $value.tier IS NULL",
+                    order -> order.region().isEmpty() || !order.hasFields()),
+            new OrderFilter(
+                    "$key <> 'c-00' AND $value.amount BETWEEN 20 AND 50",
+                    order -> order.customer() != 0
+                            && order.hasFields()
+                            && order.amount() >= 20
+                            && order.amount() <= 50));
+
+    /** Never the empty one. */
+    static OrderFilter drawn(Random random) {
+        return ALL.get(1 + random.nextInt(ALL.size() - 1));
+    }
+
+    static OrderFilter of(String text) {
+        return ALL.stream().filter(each -> each.text.equals(text)).findFirst().orElseThrow();
+    }
+}
