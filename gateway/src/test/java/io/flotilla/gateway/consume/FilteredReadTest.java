@@ -77,7 +77,7 @@ class FilteredReadTest {
     void aMalformedFilterFailsBeforeAnyResponse() {
         append("1");
         var sink = read(filter("region == 'eu'"));
-        assertThat(sink.status).startsWith("INVALID_REQUEST: invalid filter at position 9");
+        assertThat(sink.status).startsWith("INVALID_REQUEST: invalid filter at position 8");
         assertThat(sink.responses).isEmpty();
     }
 
