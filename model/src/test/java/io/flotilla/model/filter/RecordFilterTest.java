@@ -183,6 +183,7 @@ class RecordFilterTest {
             {"\\u0061":"\\"\\\\\\/\\u00E9"}      | $value.a = '"\\/é'
             {"a":"\\ud83d\\ude00"}               | $value.a = '😀'
             {"a":"\\ud83d","b":"\\ude00\\u0041"} | $value.a = '\uFFFD' AND $value.b = '\uFFFDA'
+            {"\\ud83d":1,"a":2}                  | $value.a = 2
             {"a":1,"a":2,"b":1,"b":null}         | $value.a = 2 AND $value.b IS NULL
             {"a":{"b":{"c":1}},"a":{"d":2}}      | $value.a.b.c IS NULL AND $value.a.d = 2
             {"a":{"b":1},"a":3}                  | $value.a.b IS NULL AND $value.a = 3
