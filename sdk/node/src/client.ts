@@ -110,6 +110,7 @@ export class Client {
 
   /**
    * Runs the jobs of the queues, which are in order of priority. A job whose handler throws is retried.
+   * With the option `topics`, the first argument is a share group.
    * After `stop`, SIGTERM or SIGINT, it finishes the running jobs and resolves.
    */
   async work(queues: string | string[], handler: (job: Job) => unknown, options: WorkOptions = {}): Promise<void> {

@@ -12,6 +12,8 @@ const DELAY_MS_MAX = 12 * 3_600_000;
 const SIGNALS = ["SIGTERM", "SIGINT"];
 
 export interface WorkOptions {
+  /** The first argument is then a share group, and the jobs are its records of these topics. */
+  topics?: readonly string[];
   /** How many jobs run at once; 1 by default. */
   concurrency?: number;
   /** How long a job stays locked if this process fails or blocks its event loop; 30 s by default. */
@@ -69,6 +71,28 @@ function setSignalled(worker: Worker, listens: boolean): void {
   if (!listens && signalled.delete(worker) && !signalled.size) SIGNALS.forEach((each) => process.off(each, onSignal));
 }
 
+interface Subscription {
+  queues?: string[];
+  group?: string;
+  topics?: string[];
+}
+
+function toSubscription(names: string[], topics: WorkOptions["topics"]): Subscription {
+  if (topics === undefined) return { queues: names };
+  if (!Array.isArray(topics) || !topics.every((topic) => typeof topic === "string")) {
+    throw new TypeError(`topics is ${inspect(topics)}; pass an array of names`);
+  }
+  if (names.length !== 1) {
+    const message = `with topics, work takes one share group, not ${inspect(names)}; call it once for each`;
+    throw new FlotillaError("INVALID_REQUEST", message);
+  }
+  // The broker would read the queue that has the group's name.
+  if (topics.length === 0) {
+    throw new FlotillaError("INVALID_REQUEST", "topics is empty; name a topic, or omit the option to work on a queue");
+  }
+  return { group: names[0], topics: [...topics] };
+}
+
 function idOf(job: Job): string {
   return `${job.topic}-${job.partition}@${job.offset}`;
 }
@@ -81,6 +105,7 @@ export class Worker implements Activity {
   readonly #stopping = newStop();
   readonly #finished = new Deferred();
   readonly #renewed = new Map<string, { job: Job; lost: AbortController; lockedAt: number }>();
+  readonly #subscription: Subscription;
   readonly #concurrency: number;
   readonly #lockMs: number;
   #running = 0;
@@ -89,14 +114,15 @@ export class Worker implements Activity {
 
   constructor(
     private readonly connection: Connection,
-    private readonly queues: string[],
+    names: string[],
     private readonly handler: (job: Job) => unknown,
     private readonly options: WorkOptions,
   ) {
     if (typeof handler !== "function" || types.isGeneratorFunction(handler)) {
       throw new TypeError("the handler must be a plain or an async function");
     }
-    checkOptions(options, ["concurrency", "lockDurationMs", "jobTimeoutMs", "decode", "signal"]);
+    checkOptions(options, ["topics", "concurrency", "lockDurationMs", "jobTimeoutMs", "decode", "signal"]);
+    this.#subscription = toSubscription(names, options.topics);
     checkRange("jobTimeoutMs", options.jobTimeoutMs, 1, 24 * 24 * 3_600_000);
     this.#concurrency = Math.floor(checkRange("concurrency", options.concurrency ?? 1, 1, 1_000));
     this.#lockMs = checkRange("lockDurationMs", options.lockDurationMs ?? 30_000, 1_000, DELAY_MS_MAX);
@@ -134,7 +160,7 @@ export class Worker implements Activity {
 
   async #receive(): Promise<void> {
     const request = {
-      queues: this.queues,
+      ...this.#subscription,
       maxRecords: this.#concurrency - this.#running,
       waitMs: WAIT_MS,
       lockMs: this.#lockMs,
@@ -182,7 +208,7 @@ export class Worker implements Activity {
   }
 
   async #acknowledge(job: Job, receipt: string): Promise<void> {
-    const request = { acknowledgements: [{ ...job.outcome, receipt }] };
+    const request = { group: this.#subscription.group, acknowledgements: [{ ...job.outcome, receipt }] };
     job.outcome = undefined;
     const check = ({ results: [{ error }] }: ResponseOf<typeof streams.Acknowledge>) => {
       if (error) throw fromMessage(error);
@@ -216,6 +242,7 @@ export class Worker implements Activity {
     const receipts = [...this.#renewed.keys()];
     const renewal: Acknowledgement = { type: "ACKNOWLEDGE_TYPE_RENEW", delayMs: this.#lockMs };
     const acknowledgements = receipts.map((receipt) => ({ ...renewal, receipt }));
+    const request = { group: this.#subscription.group, acknowledgements };
     const sent = performance.now();
     const check = ({ results }: ResponseOf<typeof streams.Acknowledge>) => {
       results.forEach(({ error }, index) => {
@@ -232,7 +259,7 @@ export class Worker implements Activity {
       if (retriable) throw fromMessage(retriable);
     };
     try {
-      await this.connection.attempt(streams.Acknowledge, { acknowledgements }, timeoutMs, { check });
+      await this.connection.attempt(streams.Acknowledge, request, timeoutMs, { check });
       return true;
     } catch (error) {
       this.connection.warnOfRetry(known(error));

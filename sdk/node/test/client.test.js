@@ -187,6 +187,60 @@ test("a job outlasts its lock and a stop, and a delayed one can be cancelled", a
   deepEqual([await client.cancel(jobs[0]), await client.cancel(jobs[1])], [true, false]);
 });
 
+/** Creates the topics with the records "us" and "eu", and returns a share group that selects the second. */
+async function filteredGroup(topics) {
+  const resource = { type: "CONFIG_RESOURCE_TYPE_GROUP", name: randomUUID() };
+  const changes = [{ key: "share.filter", value: "region = 'eu'" }];
+  const { results } = await client.call("AdminService/AlterConfigs", { alterations: [{ resource, changes }] });
+  equal(results[0].error, null);
+  for (const topic of topics) {
+    await client.createTopic(topic, { partitions: 1 });
+    for (const region of ["us", "eu"]) await client.publish(topic, region, { headers: { region } });
+  }
+  return resource.name;
+}
+
+async function depths(group) {
+  const { partitions } = await client.call("ShareGroupsService/DescribeShareGroup", { group });
+  return partitions.map(({ depth }) => Number(depth));
+}
+
+test("a share group accepts and retries the records that its filter selects", async () => {
+  const topics = [`${name}-a`, `${name}-b`];
+  const group = await filteredGroup(topics);
+  const runs = [];
+
+  await client.work(group, (job) => {
+    if (runs.push([job.topic, job.text, job.attempt]) === 3) client.stop();
+    if (job.topic === topics[0] && job.attempt === 1) throw new Error("once");
+  }, { topics });
+
+  deepEqual(runs.sort(), [[topics[0], "eu", 1], [topics[0], "eu", 2], [topics[1], "eu", 1]]);
+  deepEqual(await depths(group), [0, 0]);
+});
+
+test("a job of a share group outlasts its lock", async () => {
+  const group = await filteredGroup([name]);
+  const runs = [];
+
+  await client.work(group, async (job) => {
+    await sleep(4_000);
+    runs.push([job.attempt, job.lost.aborted]);
+    client.stop();
+  }, { topics: [name], concurrency: 2, lockDurationMs: 3_000 });
+
+  deepEqual(runs, [[1, false]]);
+  deepEqual(await depths(group), [0]);
+});
+
+test("a share group needs one name and an array of topics", async () => {
+  const work = (names, topics) => client.work(names, () => {}, { topics });
+  for (const names of [["a", "b"], []]) await rejects(work(names, [name]), /with topics, work takes one share group/);
+  await rejects(work(name, []), /topics is empty/);
+  await rejects(work(name, "orders"), /TypeError: topics is 'orders'; pass an array/);
+  await rejects(work("group", [name]), { reason: "UNKNOWN_TOPIC_OR_PARTITION" });
+});
+
 test("a job is lost once it could not be renewed for its lock duration", async () => {
   await client.createQueue(name);
   await client.publish(name, "job");

@@ -19,7 +19,7 @@ from ._keys import Keys
 from ._locks import Lease, Lock
 from ._process import adapt_to_gevent, fail_exit
 from ._publisher import Delivery, Publisher
-from ._records import Data, Fields, OnError, Published, Value, serialize, to_bytes, to_list, to_pairs
+from ._records import Data, Fields, OnError, Published, Value, serialize, to_bytes, to_pairs
 from ._streams import Source
 from ._transactions import Committer, Transaction
 from ._worker import Job, Worker, check_handler, handling, stop_on_signal
@@ -167,6 +167,7 @@ class Client:
         queues: str | Iterable[str],
         handler: Callable[[Job], object],
         *,
+        topics: Iterable[str] | None = None,
         concurrency: int = 1,
         lock_duration: float = 30,
         job_timeout: float | None = None,
@@ -175,10 +176,11 @@ class Client:
         """Runs the jobs of the queues, which are in order of priority. A job whose handler raises is retried.
 
         So is one that runs longer than `job_timeout`. With that option, each handler runs on a new thread.
+        With `topics`, the first argument is a share group, and the jobs are its records of those topics.
         After `stop`, or SIGTERM or SIGINT on the main thread, it finishes the running jobs and returns.
         """
         check_handler(handler)
-        worker = Worker(self._connection, to_list(queues), concurrency, lock_duration, job_timeout, decode)
+        worker = Worker(self._connection, queues, topics, concurrency, lock_duration, job_timeout, decode)
         with stop_on_signal(worker):
             worker.run(worker.limited(handler))
 

@@ -1,4 +1,4 @@
-"""Runs the jobs of queues. It uses no stream, because a broken one would release the jobs that are still running."""
+"""Runs the jobs of queues or a share group. It uses no stream, because a broken one would release the running jobs."""
 
 import inspect
 import os
@@ -6,7 +6,7 @@ import signal
 import threading
 import time
 import traceback
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import Future, wait
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar, copy_context
@@ -16,7 +16,7 @@ from typing import Any
 from . import _errors
 from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
 from ._errors import Error, check_range
-from ._records import Record, to_ms
+from ._records import Record, to_list, to_ms
 from ._threads import Event, Flag, spawn
 from .v1 import stream_pb2
 from .v1.stream_pb2 import Acknowledgement, AcknowledgeRequest, AcknowledgeResponse, ReceivedRecord, ReceiveRequest
@@ -72,7 +72,8 @@ class Worker:
     def __init__(
         self,
         connection: Connection,
-        queues: list[str],
+        names: str | Iterable[str],
+        topics: Iterable[str] | None,
         concurrency: int,
         lock_duration: float,
         job_timeout: float | None,
@@ -89,12 +90,12 @@ class Worker:
         self._concurrency = concurrency
         self._renew_seconds = lock_duration / 4
         self._request = ReceiveRequest(
-            queues=queues,
             wait_ms=_WAIT_MS,
             lock_ms=to_ms(lock_duration),
             max_message_bytes=MESSAGE_BYTES_MAX,
             decode=decode,
         )
+        self._request.MergeFrom(_subscription(to_list(names), topics))
         self._receiving = threading.Lock()
         self._running: set[Job] = set()
         # The handlers that have outlived their time limit, and still hold a thread.
@@ -200,7 +201,7 @@ class Worker:
             if response.results[0].HasField("error"):
                 raise _errors.from_message(response.results[0].error)
 
-        request = AcknowledgeRequest(acknowledgements=[job._outcome])
+        request = AcknowledgeRequest(group=self._request.group, acknowledgements=[job._outcome])
         while True:
             try:
                 self._connection.call("Acknowledge", request, Retry(self._connection, _ACKNOWLEDGE_SECONDS), check)
@@ -220,7 +221,7 @@ class Worker:
                     job.lost.set()
 
     def _try_renew(self, jobs: list[Job]) -> bool:
-        request = AcknowledgeRequest()
+        request = AcknowledgeRequest(group=self._request.group)
         for job in jobs:
             request.acknowledgements.add(
                 receipt=job._outcome.receipt, type=stream_pb2.ACKNOWLEDGE_TYPE_RENEW, delay_ms=self._request.lock_ms
@@ -241,6 +242,19 @@ class Worker:
                 log.warning("Cannot renew the lock of job %s: %s", job._id(), result.error.message)
                 job._locked_at = None
         return not any(result.error.retriable for result in results)
+
+
+def _subscription(names: list[str], topics: Iterable[str] | None) -> ReceiveRequest:
+    if topics is None:
+        return ReceiveRequest(queues=names)
+    if isinstance(topics, (str, bytes)) or not isinstance(topics, Iterable):
+        raise TypeError(f"topics is {topics!r}; pass a list of names")
+    if len(names) != 1:
+        raise Error("INVALID_REQUEST", f"with topics, work takes one share group, not {names}; call it once for each")
+    request = ReceiveRequest(group=names[0], topics=list(topics))
+    if not request.topics:  # The broker would read the queue that has the group's name.
+        raise Error("INVALID_REQUEST", "topics is empty; name a topic, or omit the option to work on a queue")
+    return request
 
 
 def check_handler(handler: object) -> None:

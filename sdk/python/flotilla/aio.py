@@ -10,7 +10,7 @@ from . import _client, _keys
 from ._connection import Options
 from ._errors import Error
 from ._publisher import Delivery
-from ._records import Fields, OnError, Published, Record, Value, serialize, to_list
+from ._records import Fields, OnError, Published, Record, Value, serialize
 from ._threads import in_thread, spawn, with_context
 from ._worker import Job, Worker, check_handler, handling, stop_on_signal
 
@@ -97,6 +97,7 @@ class Client:
         queues: str | Iterable[str],
         handler: Callable[[Job], Awaitable[object]],
         *,
+        topics: Iterable[str] | None = None,
         concurrency: int = 1,
         lock_duration: float = 30,
         job_timeout: float | None = None,
@@ -105,7 +106,7 @@ class Client:
         """Runs each job in a task, which `job_timeout` cancels. A cancelled call first finishes the running jobs."""
         check_handler(handler)
         loop = asyncio.get_running_loop()
-        worker = Worker(self.blocking._connection, to_list(queues), concurrency, lock_duration, job_timeout, decode)
+        worker = Worker(self.blocking._connection, queues, topics, concurrency, lock_duration, job_timeout, decode)
 
         async def handle(job: Job) -> object:
             result = handler(job)

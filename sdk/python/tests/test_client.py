@@ -15,12 +15,35 @@ from contextlib import contextmanager
 from itertools import islice
 
 import flotilla
+from flotilla.v1.admin_operations_pb2 import CONFIG_RESOURCE_TYPE_GROUP, AlterConfigsRequest, ConfigResource
 from flotilla.v1.admin_pb2 import DeleteTopicsRequest, TopicToDelete
 from flotilla.v1.admin_pb2_grpc import AdminServiceStub
 from flotilla.v1.queues_pb2 import DescribeQueueRequest
 from flotilla.v1.queues_pb2_grpc import QueuesServiceStub
+from flotilla.v1.share_groups_pb2 import DescribeShareGroupRequest
+from flotilla.v1.share_groups_pb2_grpc import ShareGroupsServiceStub
 
 SERVERS = os.environ["FLOTILLA_SERVERS"]
+
+
+def filtered_group(client: flotilla.Client, topics: list[str]) -> str:
+    """Creates the topics with the records "us" and "eu", and returns a share group that selects the second."""
+    group = uuid.uuid4().hex
+    request = AlterConfigsRequest()
+    alteration = request.alterations.add(resource=ConfigResource(type=CONFIG_RESOURCE_TYPE_GROUP, name=group))
+    alteration.changes.add(key="share.filter", value="region = 'eu'")
+    (result,) = client.stub(AdminServiceStub).AlterConfigs(request).results
+    assert not result.HasField("error"), result.error
+    for topic in topics:
+        client.create_topic(topic, partitions=1)
+        for region in "us", "eu":
+            client.publish(topic, region, headers={"region": region})
+    return group
+
+
+def depths(client: flotilla.Client, group: str) -> list[int]:
+    described = client.stub(ShareGroupsServiceStub).DescribeShareGroup(DescribeShareGroupRequest(group=group))
+    return [partition.depth for partition in described.partitions if partition.HasField("depth")]
 
 
 class ClientTest(unittest.TestCase):
@@ -208,6 +231,49 @@ class ClientTest(unittest.TestCase):
         self.assertEqual((attempts, self.depth()), ([1], 0))
         self.assertEqual(signal.getsignal(signal.SIGTERM), signal.SIG_DFL)
 
+    def test_share_group_accepts_and_retries_the_records_that_its_filter_selects(self) -> None:
+        topics = [self.name + "-a", self.name + "-b"]
+        group = filtered_group(self.client, topics)
+        runs = []
+
+        def handle(job: flotilla.Job) -> None:
+            runs.append((job.topic, job.text, job.attempt))
+            if len(runs) == 3:
+                self.client.stop()
+            if (job.topic, job.attempt) == (topics[0], 1):
+                raise ValueError("once")
+
+        with self.assertLogs("flotilla") as logs:
+            self.client.work(group, handle, topics=topics)
+
+        self.assertEqual(sorted(runs), [(topics[0], "eu", 1), (topics[0], "eu", 2), (topics[1], "eu", 1)])
+        self.assertEqual([record.getMessage() for record in logs.records], [f"Attempt 1 of job {topics[0]}-0@1 failed"])
+        self.assertEqual(depths(self.client, group), [0, 0])
+
+    def test_job_of_a_share_group_outlasts_its_lock(self) -> None:
+        group = filtered_group(self.client, [self.name])
+        runs = []
+
+        def handle(job: flotilla.Job) -> None:
+            runs.append((job.attempt, job.lost.wait(4)))
+            self.client.stop()
+
+        with self.assertNoLogs("flotilla"):
+            self.client.work(group, handle, topics=[self.name], concurrency=2, lock_duration=3)
+
+        self.assertEqual((runs, depths(self.client, group)), ([(1, False)], [0]))
+
+    def test_share_group_needs_one_name_and_a_list_of_topics(self) -> None:
+        for names in ["a", "b"], []:
+            with self.fails("INVALID_REQUEST: with topics, work takes one share group"):
+                self.client.work(names, print, topics=[self.name])
+        with self.fails("INVALID_REQUEST: topics is empty"):
+            self.client.work(self.name, print, topics=iter([]))
+        with self.assertRaisesRegex(TypeError, "topics is 'orders'; pass a list"):
+            self.client.work(self.name, print, topics="orders")
+        with self.fails(f"UNKNOWN_TOPIC_OR_PARTITION.*{self.name}"):
+            self.client.work("group", print, topics=[self.name])
+
     def test_async_handler_is_refused_and_its_job_can_be_cancelled(self) -> None:
         self.client.create_queue(self.name)
         job = self.client.publish(self.name, "job")
@@ -349,6 +415,18 @@ class AsyncioTest(unittest.IsolatedAsyncioTestCase):
         await asyncio.wait([worker])
 
         self.assertEqual([await self.client.cancel(job) for job in jobs], [False, False])
+
+    async def test_worker_of_a_share_group_gets_what_its_filter_selects(self) -> None:
+        group = await asyncio.to_thread(filtered_group, self.client.blocking, [self.name])
+        texts = []
+
+        async def handle(job: flotilla.Job) -> None:
+            texts.append(job.text)
+            self.client.stop()
+
+        await self.client.work(group, handle, topics=[self.name])
+
+        self.assertEqual((texts, depths(self.client.blocking, group)), (["eu"], [0]))
 
     async def test_loss_of_a_lock_is_awaited(self) -> None:
         async with self.client.lock(self.name, ttl=4) as lock:
