@@ -32,23 +32,16 @@ final class ProtoPrinter {
 
     private final StringBuilder out = new StringBuilder();
     private final Options options;
-    private final boolean keepsEntryPositions;
     private int depth;
 
-    private ProtoPrinter(Linked schema, boolean keepsEntryPositions) {
+    private ProtoPrinter(Linked schema) {
         this.options = new Options(schema.file());
-        this.keepsEntryPositions = keepsEntryPositions;
         file(schema.file(), schema.imports());
     }
 
-    /** Nested messages follow all fields. */
-    static String canonical(Linked schema) {
-        return new ProtoPrinter(schema, false).out.toString();
-    }
-
-    /** Nested messages stand between the map fields as their entries do, so that message indexes stay the same. */
+    /** Nested messages stand between the map fields as they do between the entries, so that their indexes stay. */
     static String text(Linked schema) {
-        return new ProtoPrinter(schema, true).out.toString();
+        return new ProtoPrinter(schema).out.toString();
     }
 
     private void file(FileDescriptor file, List<String> imports) {
@@ -69,17 +62,15 @@ final class ProtoPrinter {
     }
 
     private void message(Descriptor message) {
-        if (message.getOptions().getMapEntry()) {
-            return;
-        }
         open("message " + message.getName(), message.toProto().getOptions());
         List<Descriptor> nested = message.getNestedTypes();
         int printed = 0;
         for (FieldDescriptor field : message.getFields()) {
-            while (keepsEntryPositions
-                    && field.isMapField()
-                    && printed < Math.min(nested.size(), field.getMessageType().getIndex())) {
-                message(nested.get(printed++));
+            if (field.isMapField()) {
+                while (!nested.get(printed).getOptions().getMapEntry()) {
+                    message(nested.get(printed++));
+                }
+                printed++; // the field stands for an entry, which need not be its own
             }
             OneofDescriptor oneof = field.getRealContainingOneof();
             if (oneof == null) {

@@ -38,7 +38,7 @@ public final class ProtobufSchema implements ParsedSchema {
         this.text = text;
         this.references = List.copyOf(references);
         linked = Linker.compile(text, references);
-        canonicalForm = ProtoPrinter.canonical(linked).getBytes(UTF_8);
+        canonicalForm = ProtoPrinter.text(linked).getBytes(UTF_8);
         types = AnyTypes.of(file());
         heapBytes =
                 4096 + 2L * text.length() + 3L * canonicalForm.length + 64L * types.count() + declarationBytes(file());

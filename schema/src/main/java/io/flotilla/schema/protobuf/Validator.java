@@ -45,6 +45,15 @@ final class Validator {
                     field.getFullName(),
                     "its name or its number " + field.getNumber() + " is reserved; choose another");
         }
+        check(
+                message.getNestedTypes().stream()
+                                .filter(type -> type.getOptions().getMapEntry())
+                                .count()
+                        == message.getFields().stream()
+                                .filter(FieldDescriptor::isMapField)
+                                .count(),
+                message.getFullName(),
+                "each map entry must belong to one map field; declare it as map<KEY, VALUE>");
         if (message.getOptions().getMapEntry()) {
             List<FieldDescriptor> fields = message.getFields();
             check(

@@ -72,19 +72,42 @@ class ProtobufSchemaTest {
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "message A { message B {} map<string, .p.A.B> m = 1 [json_name = 'm']; }",
+                "message A { map<string, .p.A.B> m = 1 [json_name = 'm']; message B {} }",
                 "message A { map<string, A.B> m = 1; message B {}; };",
                 """
                 message A {
                   repeated MEntry m = 1;
-                  message B {}
                   message MEntry { option map_entry = true; string key = 1; B value = 2; }
+                  message B {}
                 }"""
             })
     void spellingsOfAMapAreEqual(String messages) {
         assertThat(proto3("package p;" + messages).canonicalForm())
                 .isEqualTo(proto3("package p; message A { map<string, B> m = 1; message B {} }")
                         .canonicalForm());
+    }
+
+    @Test
+    void aMapBeforeANestedMessageChangesItsIndexAndSoTheSchema() {
+        ParsedSchema before = proto3("message A { map<int32, int32> m = 1; message B {} message C {} }");
+        ParsedSchema after = proto3("message A { message B {} message C {} map<int32, int32> m = 1; }");
+        ByteBuffer record = ByteBuffer.wrap(before.encode("{}", "B"));
+
+        assertThat(after.messageName(record)).isEqualTo("A.C");
+        assertThat(after.canonicalForm()).isNotEqualTo(before.canonicalForm());
+    }
+
+    @Test
+    void entriesInAnotherOrderThanTheirFieldsShiftNoIndex() {
+        String entry = "message %sEntry { option map_entry = true; int32 key = 1; int32 value = 2; }";
+        ParsedSchema schema = proto3("message A { repeated MEntry m = 1; repeated NEntry n = 2;" + entry.formatted("N")
+                + "message B {}" + entry.formatted("M") + "}");
+        ByteBuffer record = ByteBuffer.wrap(schema.encode("{}", "B"));
+
+        assertThat(parse(schema.serialized()).messageName(record)).isEqualTo("A.B");
+        assertThat(parse(new String(schema.canonicalForm(), UTF_8)).messageName(record))
+                .isEqualTo("A.B");
+        assertRefused(() -> proto3("message A {" + entry.formatted("M") + "message B {} }"), "one map field");
     }
 
     @Test
