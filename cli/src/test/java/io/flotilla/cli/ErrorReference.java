@@ -102,7 +102,8 @@ final class ErrorReference {
                 "It was never [registered](../develop/schemas.md), or was deleted";
             case INVALID_SCHEMA -> "The message names the mistake, or the [limit](limits.md#schemas)";
             case INCOMPATIBLE_SCHEMA -> "Change the field that the message names, or the subject's compatibility";
-            case SCHEMA_CHANGE_NOT_PERMITTED -> "The subject is read-only, or an imported id or version is taken";
+            case SCHEMA_CHANGE_NOT_PERMITTED ->
+                "The subject is read-only, an imported id or version is taken, or a topic's keys would change";
             case SCHEMA_REFERENCED -> "First delete the schemas that reference this version";
             case SCHEMA_SOFT_DELETED -> "It is soft-deleted already. Set `permanent` to remove it";
             case SCHEMA_NOT_SOFT_DELETED -> "Delete it without `permanent` first";

@@ -17,7 +17,6 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.internal.v1.SchemaStoreResponse;
-import io.flotilla.proto.v1.Subject;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -107,10 +106,16 @@ public final class SchemaCoordinatorService implements Coordinator {
     private static final class StateMachine implements CoordinatorStateMachine {
         final SchemaCore core;
 
-        private Predicate<Subject> isCopied = subject -> false;
+        private MetadataImage image = MetadataImage.EMPTY;
 
         StateMachine(LongSupplier bytesMax) {
-            this.core = new SchemaCore(bytesMax, subject -> isCopied.test(subject));
+            this.core = new SchemaCore(
+                    bytesMax,
+                    subject -> MirrorRules.copiesSubject(image, subject.getMirror(), subject.getName()),
+                    topic -> image.topics()
+                            .named(topic)
+                            .filter(found -> !found.isReadOnly())
+                            .isPresent());
         }
 
         @Override
@@ -131,7 +136,7 @@ public final class SchemaCoordinatorService implements Coordinator {
 
         @Override
         public CoordinatorResult<?> onMetadata(MetadataImage image) {
-            isCopied = subject -> MirrorRules.copiesSubject(image, subject.getMirror(), subject.getName());
+            this.image = image;
             return CoordinatorResult.of(List.of(), image);
         }
 

@@ -1,5 +1,6 @@
 package io.flotilla.server.backup.topic;
 
+import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.client.Admin;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
@@ -54,8 +55,30 @@ final class SchemaRestore {
                 request.topic() + "-key", request.as() + "-key", request.topic() + "-value", request.as() + "-value");
     }
 
-    /** Reads the records only if the cluster lacks a schema of the checkpoint. */
     void run(List<SavedPartition> partitions) throws IOException {
+        importMissing(partitions);
+        saved.all().stream()
+                .flatMap(this::ownVersions)
+                .filter(version -> version.getSubject().endsWith(Subjects.KEY_SUFFIX) && !version.getDeleted())
+                .min(Comparator.comparingInt(SchemaVersion::getVersion))
+                .filter(version -> isInCluster(saved.withId(version.getId()))
+                        && find(version).isPresent())
+                .ifPresent(this::warnIfKeysChange);
+    }
+
+    /** @param before the saved version with which JSON keys were encoded */
+    private void warnIfKeysChange(SchemaVersion before) {
+        String subject = subjectOf(before);
+        oldestIn(subject)
+                .filter(oldest -> oldest.getId() != before.getId())
+                .ifPresent(oldest -> notes.accept("Warning: key_json used schema " + before.getId()
+                        + ", but now uses schema "
+                        + oldest.getId() + ", the oldest version of subject " + subject
+                        + ". To update or delete a restored key, publish with key_schema_id " + before.getId() + "."));
+    }
+
+    /** Reads the records only if the cluster lacks a schema of the checkpoint. */
+    private void importMissing(List<SavedPartition> partitions) throws IOException {
         Map<SchemaKey, StoredSchema> missing = new HashMap<>();
         for (StoredSchema schema : saved.all()) {
             if (!isInCluster(schema)
@@ -129,6 +152,12 @@ final class SchemaRestore {
         return admin.schemas().describe(subject).getSubject().getVersionsList();
     }
 
+    private Optional<SchemaVersion> oldestIn(String subject) {
+        return versionsIn(subject).stream()
+                .filter(version -> !version.getDeleted())
+                .findFirst();
+    }
+
     /** The cluster's version with the subject and the id of a saved one. */
     private Optional<SchemaVersion> find(SchemaVersion version) {
         return versionsIn(subjectOf(version)).stream()
@@ -179,7 +208,14 @@ final class SchemaRestore {
                 .mapToInt(SchemaVersion::getVersion)
                 .max()
                 .orElse(0);
-        boolean hidden = latest > 0 && (taken || version.getVersion() > latest);
+        // The key subject of another topic must keep its oldest version, which encodes that topic's JSON keys.
+        int oldest = subject.endsWith(Subjects.KEY_SUFFIX) && !ownSubjects.containsValue(subject)
+                ? oldestIn(subject).map(SchemaVersion::getVersion).orElse(0)
+                : 0;
+        String stays = latest > 0 && (taken || version.getVersion() > latest)
+                ? latest + " stays the latest"
+                : !taken && version.getVersion() < oldest ? oldest + " stays the oldest" : "";
+        boolean hidden = !stays.isEmpty();
         SchemaVersion imported = admin.schemas()
                 .register(RegisterSchemaRequest.newBuilder()
                         .setSubject(subject)
@@ -194,7 +230,7 @@ final class SchemaRestore {
                 .getVersion();
         own.add(imported.getVersion());
         notes.accept("Imported schema " + stored.getId() + " as version " + imported.getVersion() + " of subject "
-                + subject + (hidden ? ", soft-deleted, so that version " + latest + " stays the latest." : "."));
+                + subject + (hidden ? ", soft-deleted, so that version " + stays + "." : "."));
         return imported;
     }
 }

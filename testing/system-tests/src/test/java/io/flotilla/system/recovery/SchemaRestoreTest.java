@@ -166,6 +166,36 @@ class SchemaRestoreTest extends RestoreFixture {
     }
 
     @Test
+    void restoreChangesNoKeysOfAnotherTopicAndWarnsAboutItsOwn() {
+        int own = register(source, "orders-key", record("OrderKey", "")).getId();
+        int foreign = register(source, "users-key", record("UserKey", "")).getId();
+        try (var producer = new Producer(source.config(Map.of()))) {
+            Stream.of(own, foreign)
+                    .forEach(id -> producer.send(new ProducerRecord("orders", framed(id), null))
+                            .join());
+        }
+        String checkpoint = awaitCheckpoint("0-");
+        InProcessCluster target = open(InProcessCluster.ofNodes(1)).start();
+        target.createTopic(new NewTopic("users", 1, 1));
+        int other = register(target, "orders-key", record("Other", "")).getId();
+        target.admin()
+                .schemas()
+                .register(RegisterSchemaRequest.newBuilder()
+                        .setSubject("users-key")
+                        .setSchema(record("NewUserKey", ""))
+                        .setImported(
+                                SchemaImport.newBuilder().setId(7).setVersion(2).setForce(true))
+                        .build());
+
+        String output = succeeds(restore(target, checkpoint));
+
+        assertThat(versions(target, "users-key")).containsExactly("1=" + foreign + " deleted", "2=7");
+        assertThat(output)
+                .contains("so that version 2 stays the oldest")
+                .contains("Warning: key_json used schema " + own, "now uses schema " + other);
+    }
+
+    @Test
     void idThatHasAnotherSchemaStopsTheRestoreUnlessSchemasAreSkipped() {
         String checkpoint = awaitCheckpoint("0-");
         InProcessCluster target = open(InProcessCluster.ofNodes(1)).start();

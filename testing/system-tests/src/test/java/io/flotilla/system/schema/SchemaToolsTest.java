@@ -175,7 +175,11 @@ class SchemaToolsTest {
         String produce = "console-producer --topic keyed --property parse.key=true --encode-key";
 
         ok("{\"id\":1}\tv\n", produce);
-        ok("", "schemas --delete --subject keyed-key --version 1");
+        var oldest = DeleteSchemasRequest.newBuilder().setSubject("keyed-key").setVersion(1);
+        assertThatThrownBy(() -> CLUSTER.admin().schemas().delete(oldest.build()))
+                .hasMessageContaining("would change their bytes");
+        ok("", "schemas --delete --subject keyed-key");
+        register("keyed-key", V2);
         ok("{\"id\":1}\tv\n", produce);
 
         assertThat(consume("keyed", 2, " --output json --property print.key=true"))

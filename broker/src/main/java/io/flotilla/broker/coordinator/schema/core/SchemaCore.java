@@ -51,15 +51,20 @@ public final class SchemaCore {
     private final SchemaReads unrestricted = new SchemaReads(state, subject -> true);
     private final LongSupplier bytesMax;
     private final Predicate<Subject> isCopied;
+    private final Predicate<String> isWritableTopic;
     private final List<CoordinatorRecord> records = new ArrayList<>();
 
     /** The size of the registry. */
     public record Usage(int subjects, int schemas, long bytes, long bytesMax) {}
 
-    /** @param isCopied whether the mirror that a subject names still copies it */
-    public SchemaCore(LongSupplier bytesMax, Predicate<Subject> isCopied) {
+    /**
+     * @param isCopied whether the mirror that a subject names still copies it
+     * @param isWritableTopic whether a topic of this name exists, and is neither mirrored nor being restored
+     */
+    public SchemaCore(LongSupplier bytesMax, Predicate<Subject> isCopied, Predicate<String> isWritableTopic) {
         this.bytesMax = bytesMax;
         this.isCopied = isCopied;
+        this.isWritableTopic = isWritableTopic;
     }
 
     public static boolean isChange(SchemaStoreRequest request) {
@@ -211,11 +216,13 @@ public final class SchemaCore {
                     "subject '" + subject.getName() + "' has reached the limit of " + Subjects.VERSIONS_MAX
                             + " versions, or the highest version number; delete some permanently");
         }
+        Subject.Builder next = changed(subject, mirror).clearVersions().addAllVersions(versions.values());
+        checkKeepsKeys(subject, next.build(), mirror, "import this one as soft-deleted or under a later number");
         // Equal schemas may reference equal versions of different subjects. Only those of a live version are sure to
         // stay.
         boolean keepsStored = state.hasLiveVersion(id) || (state.isUsed(id) && imported.getDeleted());
         List<SchemaRecord> changes = new ArrayList<>(keepsStored ? List.of() : List.of(record(schema)));
-        changes.add(record(changed(subject, mirror).clearVersions().addAllVersions(versions.values())));
+        changes.add(record(next));
         checkRoom(changes);
         changes.forEach(this::write);
         return RegisterSchemaResponse.newBuilder()
@@ -273,6 +280,7 @@ public final class SchemaCore {
             }
         }
         checkUnreferenced(subject.getName(), ids.keySet(), request.getPermanent());
+        checkKeepsKeys(subject, next.build(), mirror, "keep that version");
         if (!ids.isEmpty()) {
             boolean empty = Subjects.live(next.build()).isEmpty();
             write(record(empty && request.getWithSettings() ? next.clearSettings() : next));
@@ -285,6 +293,27 @@ public final class SchemaCore {
                                     .build())));
         }
         return DeleteSchemasResponse.newBuilder().addAllVersions(named.keySet()).build();
+    }
+
+    /** JSON keys are encoded with the oldest version of TOPIC-key. A mirror must follow its source. */
+    private void checkKeepsKeys(Subject subject, Subject next, String mirror, String remedy) {
+        String name = subject.getName();
+        if (!mirror.isEmpty() || !name.endsWith(Subjects.KEY_SUFFIX)) {
+            return;
+        }
+        String topic = name.substring(0, name.length() - Subjects.KEY_SUFFIX.length());
+        List<SchemaVersion> before = Subjects.live(subject);
+        List<SchemaVersion> after = Subjects.live(next);
+        if (!before.isEmpty()
+                && !after.isEmpty()
+                && before.get(0).getId() != after.get(0).getId()
+                && isWritableTopic.test(topic)) {
+            throw notPermitted(
+                    "JSON keys of topic '" + topic + "' are encoded with the oldest version of subject '" + name
+                            + "', version " + before.get(0).getVersion()
+                            + ". Another would change their bytes and partitions, so "
+                            + remedy + "; or delete the whole subject first");
+        }
     }
 
     /** A soft-deleted schema can still be read, so what it references can be soft-deleted too, but not removed. */

@@ -13,6 +13,9 @@ public final class Subjects {
     public static final int NAME_BYTES_MAX = 1_024;
     public static final int VERSIONS_MAX = 10_000;
 
+    /** Follows a topic's name in the subject of its keys. */
+    public static final String KEY_SUFFIX = "-key";
+
     /** The number by which a GetSchemaVersionRequest, and no other, names a subject's oldest version. */
     public static final int OLDEST = -2;
 

@@ -58,8 +58,8 @@ public record SchemaStoreClient(
                 .toCompletableFuture()
                 .thenCompose(current -> hasTopic()
                         ? router.toCoordinator("", request)
-                        : CompletableFuture.completedFuture(
-                                new SchemaCore(() -> 0, mirror -> false).handle(request, subject -> true)));
+                        : CompletableFuture.completedFuture(new SchemaCore(() -> 0, mirror -> false, topic -> false)
+                                .handle(request, subject -> true)));
     }
 
     private boolean hasTopic() {

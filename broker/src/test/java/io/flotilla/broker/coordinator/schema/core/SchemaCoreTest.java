@@ -150,6 +150,47 @@ class SchemaCoreTest {
     }
 
     @Test
+    void theOldestKeySchemaOfATopicIsNotDisplacedByAnImport() {
+        add(imported("orders-key", "two", 2, 2));
+
+        assertThatThrownBy(() -> add(imported("orders-key", "one", 1, 1)))
+                .hasMessageContainingAll("topic 'orders'", "version 2", "as soft-deleted");
+
+        AddVersion.Builder hidden = imported("orders-key", "one", 1, 1);
+        hidden.getImportedBuilder().setDeleted(true);
+        add(hidden);
+        add(imported("orders-key", "three", 3, 3));
+        assertThat(Subjects.live(subject("orders-key")))
+                .extracting(SchemaVersion::getId)
+                .containsExactly(2, 3);
+    }
+
+    @Test
+    void theOldestKeySchemaOfATopicIsDeletedOnlyWithAllOthers() {
+        SchemaVersion oldest = add(version("orders-key", "one"));
+        SchemaVersion second = add(version("orders-key", "two"));
+        add(version("orders-key", "three"));
+
+        assertThatThrownBy(() -> remove("orders-key", oldest)).hasMessageContaining("delete the whole subject");
+
+        remove("orders-key", second);
+        remove("orders-key", false);
+        assertThat(Subjects.live(subject("orders-key"))).isEmpty();
+    }
+
+    @Test
+    void theOldestVersionOfAnyOtherSubjectMayChange() {
+        for (String name : List.of("orders-value", "absent-key", "orders")) {
+            add(imported(name, "two", 2, 2));
+            remove(name, add(imported(name, "one", 1, 1)));
+
+            assertThat(Subjects.live(subject(name)))
+                    .extracting(SchemaVersion::getId)
+                    .containsExactly(2);
+        }
+    }
+
+    @Test
     void aReferencedVersionOutlivesItsReferrers() {
         int shared = add(version("shared", "address")).getId();
         add(referencing(version("a", "order"), "shared", shared));
@@ -265,7 +306,7 @@ class SchemaCoreTest {
     }
 
     private SchemaCore newCore() {
-        return new SchemaCore(() -> bytesMax, subject -> copying);
+        return new SchemaCore(() -> bytesMax, subject -> copying, "orders"::equals);
     }
 
     /** Replays the last record of each key, in the reverse order of the keys: subjects come before their schemas. */
@@ -331,6 +372,11 @@ class SchemaCoreTest {
                         .setSubject(subject)
                         .addAllVersions(subject(subject).getVersionsList())
                         .setPermanent(permanent)));
+    }
+
+    private void remove(String subject, SchemaVersion version) {
+        run(SchemaStoreRequest.newBuilder()
+                .setDelete(RemoveVersions.newBuilder().setSubject(subject).addVersions(version)));
     }
 
     private void configure(ConfigureSubjectRequest.Builder request) {
