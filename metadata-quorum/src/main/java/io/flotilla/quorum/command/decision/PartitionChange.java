@@ -195,7 +195,7 @@ public final class PartitionChange {
      * Stops the process if the next state could lose committed records unannounced (R6). Every controller would stop at
      * the same log entry, so this checks only what the code above guarantees for any command.
      */
-    private void checkSafe(PartitionState next, boolean risky) {
+    void checkSafe(PartitionState next, boolean risky) {
         int leader = next.leader();
         boolean complete =
                 isr.contains(leader) || old.isr().contains(leader) || old.elr().contains(leader);
