@@ -75,11 +75,11 @@ final class WaitingRequests {
         if (byDeadline.isEmpty()) {
             return;
         }
-        List<Waiter> woken = new ArrayList<>(byRange.getOrDefault(new KeyRange(key, false), Set.of()));
+        List<Waiter> affected = new ArrayList<>(byRange.getOrDefault(new KeyRange(key, false), Set.of()));
         for (int length : prefixLengths.headMap(key.length(), true).keySet()) {
-            woken.addAll(byRange.getOrDefault(new KeyRange(key.substring(0, length), true), Set.of()));
+            affected.addAll(byRange.getOrDefault(new KeyRange(key.substring(0, length), true), Set.of()));
         }
-        woken.forEach(waiter -> resume(waiter, previousRevision, true));
+        affected.forEach(waiter -> resume(waiter, previousRevision, true));
     }
 
     /** Long.MAX_VALUE if no request waits. */

@@ -19,8 +19,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows clusters with the same id which generations are in use. Every broker rewrites its generation's heartbeat, whose
- * lines are its expiry time and the generations that the cluster reads. Thread-safe; polls must not overlap.
+ * Writes and checks the heartbeat objects by which clusters that share a bucket and a cluster id detect each other.
+ * Thread-safe; polls must not overlap.
+ *
+ * <p>A restored cluster writes to a new generation, which is a folder of the bucket, and still reads the objects of
+ * earlier generations. It must not adopt those, and so start to delete their objects, while another cluster reads them.
+ * Each broker therefore rewrites the heartbeat of its current generation once a minute. The first line is an expiry
+ * time, five minutes ahead, and the other lines name the generations that the cluster reads. {@link #requireUnused}
+ * fails if an unexpired heartbeat of another generation names one that is to be adopted.
  */
 public final class Heartbeats {
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);

@@ -27,7 +27,15 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** One broker's part in the checkpoint rounds. Thread-safe; its state is confined to the metadata loop. */
+/**
+ * Runs the phases of a backup checkpoint on this broker, as the {@link CheckpointRound} on the leader of
+ * {@code __flotilla_remote-0} requests them. Thread-safe; its state is confined to the metadata loop.
+ *
+ * <p>The broker parks transaction commits and retention for at most {@link #PARK_MS}, marks the high watermarks of the
+ * partitions that it leads, resumes, and uploads those logs up to their marks. A phase can outlast its request. The
+ * round then repeats the request, which waits for the running phase and does not start it again. A request for an
+ * earlier round or phase fails.
+ */
 public final class CheckpointHandler implements MetadataListener {
     /** The longest time for which a round parks transactions and retention. */
     static final long PARK_MS = 1_000;

@@ -23,9 +23,13 @@ import java.util.zip.InflaterInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The indexes that list one broker's saved logs. A round writes only the logs that have changed, and names the earlier
- * indexes with a bit for each log that it supersedes. So each index can be read without the others. The caller runs one
- * step at a time.
+ * Writes the checkpoint indexes of one broker. An index lists up to {@link #LOGS_MAX} saved logs, each with the byte
+ * ranges in the bucket that hold its batches. The caller runs one step at a time.
+ *
+ * <p>A checkpoint round writes new indexes for the logs that have changed. For the other logs, the checkpoint
+ * references the indexes of earlier rounds, each with a bit set that marks its superseded entries. An index can thus be
+ * read without the others, and the loss of a new one never makes an old entry look current. Once more than half of an
+ * index is superseded, its remaining entries are written again.
  */
 final class Indexes {
     private static final int LOGS_MAX = 1_000;

@@ -17,8 +17,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which saved ranges of a log are kept, and which are uploaded from its mark. Reads the disk. Valid until the mark is
- * released; the caller closes it.
+ * Decides what a checkpoint round must upload of one log. Reads the disk. Valid until the mark is released; the caller
+ * closes it.
+ *
+ * <p>The inputs are the log's saved copy, which is a list of batch ranges in the bucket, and its {@link LogMark}, which
+ * holds the log as of the round's high watermark. Normally the plan keeps the saved ranges, and uploads the batches
+ * between their end and that high watermark. It uploads the log from its start instead if the local log does not
+ * continue the saved one, if the saved one has more than twice its size, or if the cleaner may have removed a tombstone
+ * or a transaction marker that the saved batches need.
  */
 final class LogPlan {
     /** A small range is uploaded again once this many times its size follows it, so at most once per quadrupling. */

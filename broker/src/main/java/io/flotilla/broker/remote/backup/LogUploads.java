@@ -31,8 +31,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What this broker has saved of the logs that it leads, in one generation. It names only objects that the previous
- * checkpoint names, or that a later round wrote; any other may have been deleted. The caller runs one step at a time.
+ * Tracks the saved copy in the bucket of each log that this broker leads, and brings it up to date in each checkpoint
+ * round of one generation. The caller runs one step at a time.
+ *
+ * <p>A saved log may reference only the objects that the previous checkpoint references, and those that a later round
+ * has written, because the sweep may have deleted any other. If a checkpoint completes without this broker's upload,
+ * the broker therefore forgets its saved logs, and reads them from that checkpoint's indexes. It does the same for a
+ * partition whose leadership it has gained.
  */
 final class LogUploads {
     private static final Logger LOG = LoggerFactory.getLogger(LogUploads.class);

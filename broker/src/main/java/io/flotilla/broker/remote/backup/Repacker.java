@@ -18,8 +18,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Copies a broker's ranges out of partly unused objects, which the sweep can then delete. It copies within the bucket,
- * because the local log may be offline, or compacted since. The caller runs one step at a time.
+ * Reclaims the space of backup objects that are mostly unused. The caller runs one step at a time.
+ *
+ * <p>An object holds the byte ranges of many logs, and the sweep can delete it only once no checkpoint references any
+ * of them. {@link #survey} chooses the objects of which less than half is referenced. {@link #copy} then moves this
+ * broker's ranges out of them into new objects, up to {@link #PACKS_PER_ROUND} packs in each checkpoint round. It reads
+ * the ranges from the bucket, because the local log may be offline, or may have been compacted since.
  */
 final class Repacker {
     /** What one round copies, so that checkpoints go on meanwhile. */

@@ -6,9 +6,12 @@ import io.flotilla.broker.replication.partition.request.CommittedLog;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lets local retention delete records only once this leader has seen their object in the store. It checks each object
- * once, when retention first reaches it: until then all of its records are local, so it can be replaced. Remote loop
- * only.
+ * Keeps local retention from deleting a tiered partition's records until this leader has verified the footer of their
+ * object in the object store. Remote loop only.
+ *
+ * <p>Each object is verified once, when local retention first reaches it. All of its records are still local then, so a
+ * missing or corrupt object can be uploaded again. Retention may delete the offsets below both {@link #checkedEnd} and
+ * the first damaged object.
  */
 final class DeletionCheck {
     /** A shorter failure of a lookup is normal while a coordinator moves or loads. */

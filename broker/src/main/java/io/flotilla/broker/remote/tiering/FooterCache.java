@@ -18,7 +18,12 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finds the chunks at an offset, from the manifest and recently used footers. Confined to the loop, as are its futures.
+ * Maps an offset of a tiered partition to the chunks of the object that holds it. Confined to the loop, as are its
+ * futures.
+ *
+ * <p>An object is downloaded in chunks, which its footer lists. On a miss, this cache asks the partition's manifest for
+ * the object, and downloads its footer; concurrent misses of one offset share that download. It evicts the least
+ * recently used footers beyond {@link #ENTRIES_MAX} entries.
  */
 final class FooterCache {
     /** Counts chunks and aborts, which take about 100 bytes each. */

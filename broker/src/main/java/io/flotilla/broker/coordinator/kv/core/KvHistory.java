@@ -16,7 +16,13 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The most recent changes: what watches read, what listings undo, and where retries find their results. */
+/**
+ * Holds the most recent changes of the key-value store by revision, and drops the oldest once their heap exceeds
+ * kv.history.max.bytes. It has every change whose revision is above {@link #start}.
+ *
+ * <p>A watch reads the changes after its revision. A listing at an earlier revision takes the entries that later
+ * changes have replaced. A retried request finds the change of its first attempt by the request id.
+ */
 final class KvHistory {
     /** Heap estimates, besides the serialized size. */
     private static final int CHANGE_BYTES = 400;

@@ -16,7 +16,13 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that the log determines. Only records change it, whether they are replayed or new. */
+/**
+ * The replicated state of the key-value store: its revision, keys, leases and recent history. Only the records of the
+ * store's log change it, so a new leader rebuilds it by replaying them.
+ *
+ * <p>A record is either a change, which raises the revision, or a chunk of a snapshot. The replay of a trimmed log
+ * lacks some keys until it has passed the first and the last chunk of a snapshot; see {@link #isComplete}.
+ */
 final class KvState {
     final Keys keys;
     final Leases leases;
