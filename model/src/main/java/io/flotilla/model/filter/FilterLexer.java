@@ -1,7 +1,6 @@
 package io.flotilla.model.filter;
 
 import java.util.List;
-import java.util.Map;
 
 /**
  * Splits a filter into tokens, and holds the current one. Errors are IllegalArgumentExceptions with a position.
@@ -13,19 +12,11 @@ final class FilterLexer {
     private static final List<String> SYMBOLS =
             List.of("<>", "<=", ">=", "!=", "==", "&&", "||", "<", ">", "=", "(", ")", ",", ".");
 
-    /** For the habits of other languages. */
-    private static final Map<String, String> ADVICE = Map.of(
-            "==", "; write =",
-            "&&", "; write AND",
-            "||", "; write OR",
-            "!", "; write NOT",
-            ";", " (a semicolon); remove it");
-
     private static final String OTHER_QUOTES = "‘’‚“”„`´";
     private static final int QUOTED_CHARACTERS_MAX = 30;
 
     enum Kind {
-        /** A keyword, a name without quotes, or one that starts with {@code $}. */
+        /** A keyword, a name without quotes, an array's index, or a name that starts with {@code $}. */
         WORD,
         QUOTED_NAME,
         TEXT,
@@ -89,6 +80,7 @@ final class FilterLexer {
     String advance() {
         String previous = token;
         boolean afterName = kind == Kind.WORD || kind == Kind.QUOTED_NAME;
+        boolean inPath = is(".");
         start = end;
         while (" \t\n\r\f".indexOf(charAt(start)) >= 0) {
             start++;
@@ -103,7 +95,7 @@ final class FilterLexer {
             kind = first == '"' ? Kind.QUOTED_NAME : Kind.TEXT;
             token = readQuoted(Character.toString(first));
             return previous;
-        } else if (isLetter(first) || first == '$') {
+        } else if (isLetter(first) || first == '$' || (inPath && isDigit(first))) {
             kind = Kind.WORD;
             skipWord();
         } else if (startsNumber() && !(afterName && first == '.')) {
@@ -181,7 +173,14 @@ final class FilterLexer {
         } else if (kind == Kind.OTHER && Character.isLetter(token.codePointAt(0))) {
             return "; quote what is not ASCII: ' around a text, and \" around a name";
         }
-        return kind == Kind.OTHER || kind == Kind.SYMBOL ? ADVICE.getOrDefault(token, otherwise) : otherwise;
+        return switch (kind == Kind.OTHER || kind == Kind.SYMBOL ? token : "") { // the habits of other languages
+            case "==" -> "; write =";
+            case "&&" -> "; write AND";
+            case "||" -> "; write OR";
+            case "!" -> "; write NOT";
+            case ";" -> " (a semicolon); remove it";
+            default -> otherwise;
+        };
     }
 
     private static boolean isInvisible(int character) {

@@ -5,7 +5,6 @@ import io.flotilla.model.filter.FilterLexer.Kind;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 
@@ -16,7 +15,7 @@ import java.util.function.Supplier;
  * or        = and {OR and}
  * and       = not {AND not}
  * not       = NOT not | "(" or ")" | operand predicate
- * operand   = name | $key | $value {"." name}
+ * operand   = name | $key | $value {"." (name | index)}
  * predicate = comparison literal | IS [NOT] NULL | [NOT] IN "(" literal {"," literal} ")"
  *           | [NOT] BETWEEN literal AND literal | [NOT] LIKE text [ESCAPE text]
  * </pre>
@@ -25,14 +24,6 @@ final class FilterParser {
     private static final IntPredicate EQUAL = order -> order == 0;
     private static final IntPredicate AT_LEAST = order -> order >= 0;
     private static final IntPredicate AT_MOST = order -> order <= 0;
-    private static final Map<String, IntPredicate> COMPARISONS = Map.of(
-            "=", EQUAL,
-            "<>", EQUAL.negate(),
-            "!=", EQUAL.negate(),
-            ">=", AT_LEAST,
-            "<", AT_LEAST.negate(),
-            "<=", AT_MOST,
-            ">", AT_MOST.negate());
 
     private static final List<String> KEYWORDS =
             List.of("AND", "BETWEEN", "ESCAPE", "FALSE", "IN", "IS", "LIKE", "NOT", "NULL", "OR", "TRUE");
@@ -96,7 +87,7 @@ final class FilterParser {
         if (lexer.startsWith('-')) {
             throw lexer.error("write a name with - in double quotes, as in \"content-type\"");
         } else if (lexer.startsWith('[')) {
-            throw lexer.error("a filter cannot look into an array; try $value LIKE '%text%'");
+            throw lexer.error("write an array's element as in $value.items.0");
         }
         return operand;
     }
@@ -112,11 +103,7 @@ final class FilterParser {
         List<String> path = new ArrayList<>();
         while (lexer.accept(".")) {
             if (!isName()) {
-                throw lexer.expected(
-                        "a field's name",
-                        lexer.kind() == Kind.NUMBER
-                                ? "; a filter cannot look into an array, and such a name needs double quotes"
-                                : "; write an unusual name in double quotes");
+                throw lexer.expected("a field's name", "; write an unusual name in double quotes");
             }
             path.add(lexer.advance());
         }
@@ -150,7 +137,15 @@ final class FilterParser {
     }
 
     private Condition predicate(int operand) {
-        IntPredicate order = lexer.kind() == Kind.SYMBOL ? COMPARISONS.get(lexer.token()) : null;
+        IntPredicate order = switch (lexer.kind() == Kind.SYMBOL ? lexer.token() : "") {
+            case "=" -> EQUAL;
+            case "<>", "!=" -> EQUAL.negate();
+            case ">=" -> AT_LEAST;
+            case "<" -> AT_LEAST.negate();
+            case "<=" -> AT_MOST;
+            case ">" -> AT_MOST.negate();
+            default -> null;
+        };
         if (order != null) {
             lexer.advance();
             return comparison(operand, order);

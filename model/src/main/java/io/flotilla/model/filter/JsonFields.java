@@ -3,8 +3,8 @@ package io.flotilla.model.filter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
-import java.util.HashMap;
 import java.util.HexFormat;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +38,9 @@ final class JsonFields {
 
     private int parentDepth = 1;
 
+    /** By operand, how many elements of an open array have begun. */
+    private final int[] elements;
+
     /** Whether the last string has an escape. */
     private boolean hasEscape;
 
@@ -45,7 +48,7 @@ final class JsonFields {
     static final class Field {
         private final int operand;
         private final Field parent;
-        private final Map<ByteBuffer, Field> children = new HashMap<>();
+        private final Map<ByteBuffer, Field> children = new LinkedHashMap<>();
 
         Field(int operand, @Nullable Field parent) {
             this.operand = operand;
@@ -64,6 +67,7 @@ final class JsonFields {
     private JsonFields(ByteBuffer json, Field root, @Nullable ByteBuffer[] found) {
         this.json = json;
         this.found = found;
+        this.elements = new int[found.length];
         this.parent = root;
         this.at = json.position();
     }
@@ -108,7 +112,7 @@ final class JsonFields {
             boolean inArray = arrays.get(depth);
             if (acceptToken(inArray ? ']' : '}')) {
                 close();
-            } else if (!(isFirst || accept(',')) || !(inArray ? value(null) : member())) {
+            } else if (!(isFirst || accept(',')) || !(inArray ? element() : member())) {
                 return false;
             }
             isFirst = depth > before;
@@ -122,6 +126,13 @@ final class JsonFields {
             parentDepth--;
         }
         depth--;
+    }
+
+    /** An element's name is its index, as in a JSON Pointer (RFC 6901). */
+    private boolean element() {
+        boolean isNamed = depth == parentDepth && !parent.children().isEmpty();
+        return value(
+                isNamed ? parent.children().get(Operands.utf8(Integer.toString(elements[parent.operand()]++))) : null);
     }
 
     private boolean member() {
@@ -146,6 +157,7 @@ final class JsonFields {
             arrays.set(depth, first == '[');
             if (field != null) {
                 found[field.operand()] = CONTAINER;
+                elements[field.operand()] = 0;
                 parent = field;
                 parentDepth = depth;
             }

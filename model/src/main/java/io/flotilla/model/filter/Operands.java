@@ -3,7 +3,7 @@ package io.flotilla.model.filter;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -23,7 +23,7 @@ final class Operands {
     /** By operand. */
     private final List<Source> sources = new ArrayList<>(List.of(Source.KEY, Source.VALUE));
 
-    private final Map<ByteBuffer, Integer> headers = new HashMap<>();
+    private final Map<ByteBuffer, Integer> headers = new LinkedHashMap<>();
     private final JsonFields.Field root = new JsonFields.Field(VALUE, null);
 
     int header(String name) {

@@ -25,8 +25,7 @@ class FilterParserTest {
             größe = 1              # 3  # but found ö; quote what is not ASCII: ' around a text, and " around a name
             a ın (1)               # 3  # but found ı; quote what is not ASCII: ' around a text, and " around a name
             value.a = 1            # 6  # write a field as $value.NAME, and a header's name with . in double quotes
-            $value.items[0] = 1    # 13 # a filter cannot look into an array; try $value LIKE '%text%'
-            $value.0 = 1           # 8  # a filter cannot look into an array, and such a name needs double quotes
+            $value.items[0] = 1    # 13 # write an array's element as in $value.items.0
             $value. = 1            # 9  # but found =; write an unusual name in double quotes
             $key.id = 1            # 5  # only $value has fields; compare the whole key, or use LIKE
             $headers.a = 1         # 1  # but found $headers; write a header's name without $

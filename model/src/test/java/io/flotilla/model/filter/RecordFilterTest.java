@@ -179,7 +179,11 @@ class RecordFilterTest {
             {"a":true,"b":"False"}               | $value.a = TRUE AND $value.b = FALSE
             {"a":null,"b":""}                    | $value.a IS NULL AND $value.b = ''
             {"a":{},"b":[]}                      | $value.a IS NOT NULL AND $value.b IS NOT NULL
-            {"a":[{"b":1}],"c":{"a":{"b":1}}}    | $value.a.b IS NULL AND $value.a."0" IS NULL
+            {"a":[{"b":1}],"c":{"a":{"b":1}}}    | $value.a.b IS NULL AND $value.a.0.b = 1
+            {"a":[[1,2],[3,[4]],5]}              | $value.a.1.1.0 = 4 AND $value.a.2 = 5 AND $value.a.3 IS NULL
+            {"a":[1,2],"a":[3],"b":{"0":4}}      | $value.a.0 = 3 AND $value.a.1 IS NULL AND $value.b.0 = 4
+            {"Records":[{"s3":{"key":"up/1"}}]}  | $value.Records.0.s3.key LIKE 'up/%'
+            {"d.type":"a","d":{"type":"b"}}      | $value."d.type" = 'a' AND $value.d.type = 'b'
             {"\\u0061":"\\"\\\\\\/\\u00E9"}      | $value.a = '"\\/é'
             {"a":"\\ud83d\\ude00"}               | $value.a = '😀'
             {"a":"\\ud83d","b":"\\ude00\\u0041"} | $value.a = '\uFFFD' AND $value.b = '\uFFFDA'

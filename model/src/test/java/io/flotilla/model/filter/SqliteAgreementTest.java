@@ -31,7 +31,7 @@ class SqliteAgreementTest {
     private static final int RECORDS = 100;
 
     private static final List<String> HEADERS = List.of("a", "A", "\"b-é\"");
-    private static final List<String> FIELDS = List.of(".a", ".b", ".a.b", ".b.a.a");
+    private static final List<String> FIELDS = List.of(".a", ".b", ".a.b", ".b.a.a", ".a.1", ".b.0.a");
     private static final List<String> OTHERS = List.of("$key", "$value");
     private static final List<String> NUMBERS = words(
             "0 -0 1 1.0 1e0 -1 -1.5 2 10 9 0.25 25e-2 1E+2 100 9007199254740992 9007199254740993 -9223372036854775807");
@@ -129,7 +129,7 @@ class SqliteAgreementTest {
                         + " ORDER BY rowid DESC LIMIT 1)";
                 present = text;
             } else if (!OTHERS.contains(operand)) {
-                String path = quote(operand.replace("$value", "$"));
+                String path = quote(operand.replace("$value", "$").replaceAll("\\.(\\d)", "[$1]"));
                 present = "iif(json_valid(value), nullif(json_type(value, " + path + "), 'null'), NULL)";
                 text = ("CASE WHEN %1$s = 'text' THEN value ->> %2$s"
                                 + " WHEN %1$s NOT IN ('object', 'array') THEN value -> %2$s END")
@@ -175,7 +175,7 @@ class SqliteAgreementTest {
             case 1, 2, 3 -> any(NUMBERS);
             case 4, 5, 6 ->
                 text().codePoints().mapToObj(this::jsonCharacter).collect(Collectors.joining("", "\"", "\""));
-            case 7 -> "[" + json(depth - 1) + ", " + json(depth - 1) + "]";
+            case 7, 8 -> "[" + json(depth - 1) + ", " + json(depth - 1) + "]";
             default -> object(depth);
         };
     }

@@ -16,10 +16,10 @@ import java.util.stream.Stream;
 
 /** Compares the fields that a filter finds in a value with those that Jackson finds. */
 public final class FieldsFuzz {
-    private static final List<String> PATHS = List.of("a", "b", "a.a", "a.b", "b.a.b");
+    private static final List<String> PATHS = List.of("a", "b", "a.a", "a.b", "b.a.b", "a.1", "a.1.a", "a.2.0");
 
     /** Keeps a filter with a literal for each path within its limit. */
-    private static final int LITERAL_LENGTH_MAX = 50;
+    private static final int LITERAL_LENGTH_MAX = 30;
 
     private static final JsonFactory JSON = JsonFactory.builder()
             .streamReadConstraints(StreamReadConstraints.builder()
@@ -80,8 +80,11 @@ public final class FieldsFuzz {
             }
             return object;
         } else if (parser.hasToken(JsonToken.START_ARRAY)) {
-            parser.skipChildren();
-            return List.of();
+            Map<String, Object> array = new HashMap<>();
+            while (parser.nextToken() != JsonToken.END_ARRAY) {
+                array.put(Integer.toString(array.size()), read(parser));
+            }
+            return array;
         }
         return parser.hasToken(JsonToken.VALUE_NULL) ? null : parser.getText();
     }
