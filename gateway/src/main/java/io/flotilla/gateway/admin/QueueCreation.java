@@ -6,6 +6,7 @@ import com.google.common.collect.Maps;
 import io.flotilla.broker.request.api.group.GroupApi;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.FilterRules;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
@@ -70,6 +71,11 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
         adoption().ifPresent(TopicAdoption::checkMetadata);
         if (letters.isPresent() && !Queues.isDeadLetterTopic(letters.get())) {
             throw taken("topic '" + call.deadLetters() + "' exists, and does not belong to a queue");
+        }
+        for (String group : List.of(call.name(), call.deadLetters())) {
+            if (!image.shareGroupConfig(group).filter().isEmpty()) { // the controller would refuse only a later step
+                throw QueueCall.error(ErrorCode.INVALID_CONFIG, FilterRules.refusalForQueue(group));
+            }
         }
         Map<String, String> ofGroup = image.groupOverrides(call.name());
         String target = ofGroup.getOrDefault(QueueConfigs.DEAD_LETTER_TOPIC, "");

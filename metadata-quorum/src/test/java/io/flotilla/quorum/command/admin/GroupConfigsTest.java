@@ -21,13 +21,18 @@ import io.flotilla.quorum.command.TestCluster;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The controller's decisions on group configs. */
 class GroupConfigsTest {
     private static final String ORDERING = "share.ordering";
+    private static final String FILTER = "share.filter";
+    private static final String RETAINED = "retention.share.groups";
 
     private final TestCluster cluster = TestCluster.of(1);
 
@@ -182,6 +187,82 @@ class GroupConfigsTest {
 
         TestCluster.atLevel(FeatureRange.SHARE_GROUPS - 1, 1)
                 .refused(ErrorCode.INVALID_REQUEST, Operations.command(both));
+    }
+
+    @Test
+    void malformedFilterIsRejectedWithItsPositionAndThePreviousOneStays() {
+        alter(groupConfig("eu", FILTER, "region = 'eu'"));
+
+        Error error = error(cluster, groupConfig("eu", FILTER, "region = 'eu' AND AND"));
+
+        assertThat(error.getReason()).isEqualTo("INVALID_CONFIG");
+        assertThat(error.getMessage()).contains("share.filter: invalid filter at position 19");
+        assertThat(cluster.image().shareGroupConfig("eu").filter()).isEqualTo("region = 'eu'");
+    }
+
+    @Test
+    void filterNeedsItsFeatureLevel() {
+        TestCluster old = TestCluster.atLevel(FeatureRange.FILTERS - 1, 1);
+
+        assertThat(error(old, groupConfig("eu", FILTER, "a = 1")).getMessage()).contains("feature level 17");
+        assertThat(old.image().groupConfigs()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"jobs", "jobs.dlq"})
+    void onlyTheOwnGroupOfAQueueRefusesAFilter(String queue) {
+        cluster.topic(queue, Map.of(RETAINED, "eu," + queue), 1);
+
+        assertThat(error(cluster, groupConfig(queue, FILTER, "a = 1")).getMessage())
+                .contains("would be lost");
+        assertThat(cluster.image().groupConfigs()).isEmpty();
+        alter(groupConfig("eu", FILTER, "a = 1"));
+    }
+
+    @Test
+    void topicCannotBecomeTheQueueOfAGroupWithAFilter() {
+        alter(groupConfig("jobs", FILTER, "a = 1"));
+
+        var creation =
+                cluster.accepted(TestCluster.create(cluster.newTopic("jobs").putConfigs(RETAINED, "jobs")));
+        assertThat(creation.getCreateTopics()
+                        .getResponse()
+                        .getResults(0)
+                        .getError()
+                        .getMessage())
+                .contains("would be lost");
+        cluster.topic("jobs", Map.of(), 1);
+        assertThat(error(cluster, Operations.topicConfig("jobs", RETAINED, "jobs"))
+                        .getMessage())
+                .contains("would be lost");
+
+        alter(deleting(groupConfig("jobs", FILTER, "")));
+        alter(Operations.topicConfig("jobs", RETAINED, "jobs"));
+    }
+
+    @Test
+    void oneRequestCannotSetBothTheFilterAndTheQueue() {
+        cluster.topic("jobs", Map.of(), 1);
+        var both = groupConfig("jobs", FILTER, "a = 1")
+                .mergeFrom(Operations.topicConfig("jobs", RETAINED, "jobs").build());
+
+        assertThat(Operations.run(cluster, both).getAlterConfigs().getResultsList())
+                .filteredOn(result -> result.getError().getMessage().contains("would be lost"))
+                .hasSize(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"16, 16, feature level 17", "17, 64, up to 64"})
+    void retainingGroupsAreLimitedByTheFeatureLevel(int level, int limit, String message) {
+        TestCluster at = TestCluster.atLevel(level, 1);
+        at.topic("orders", Map.of(), 1);
+        String groups = IntStream.range(0, limit).mapToObj(n -> "g" + n).collect(Collectors.joining(","));
+
+        assertThat(error(at, Operations.topicConfig("orders", RETAINED, groups)).getMessage())
+                .isEmpty();
+        assertThat(error(at, Operations.topicConfig("orders", RETAINED, groups + ",more"))
+                        .getMessage())
+                .contains(message);
     }
 
     private void alter(AdministrativeOperation.Builder operation) {
