@@ -32,8 +32,11 @@ record ShareGroupConfigCopier(Pass pass, ShareGroupComparison comparison) {
         Set<String> own = Sets.intersection(
                 Set.of(image.shareGroupConfig(group).deadLetterTopic()),
                 image.topics().byName().keySet());
-        Map<String, String> wanted =
-                ConfigMapping.shareGroup(group, source, Sets.union(mirrored(), own), pass.findings());
+        Map<String, String> wanted = ConfigMapping.shareGroup(
+                group, source, Sets.union(mirrored(), own), image.featureLevel(), pass.findings());
+        if (!pass.mirror().copiesSchemas()) {
+            ConfigMapping.checkFilterWithoutSchemas(group, wanted, pass.findings());
+        }
         if (keep || pass.mode() == Pass.Mode.VERIFY) {
             comparison.compareConfigs(group, wanted, image);
             return AsyncTask.done();

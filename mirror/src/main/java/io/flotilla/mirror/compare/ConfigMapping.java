@@ -1,6 +1,8 @@
 package io.flotilla.mirror.compare;
 
 import com.google.common.collect.ImmutableMap;
+import io.flotilla.model.filter.RecordFilter;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.MirrorRules;
@@ -76,7 +78,9 @@ public final class ConfigMapping {
                             .or(() -> otherStrategy(key, value, source))
                             .ifPresentOrElse(
                                     problem -> findings.difference(
-                                            required.contains(key) || TIMESTAMP_BOUNDS.contains(key)
+                                            required.contains(key)
+                                                            || TIMESTAMP_BOUNDS.contains(key)
+                                                            || key == TopicConfigKey.RETENTION_SHARE_GROUPS
                                                     ? Difference.CONFIG.of(name)
                                                     : "",
                                             resource,
@@ -132,8 +136,21 @@ public final class ConfigMapping {
                                 && !key.defaultValue().equals(entry.value()));
     }
 
+    /** A field of a record whose schema id is unknown never matches. */
+    public static void checkFilterWithoutSchemas(String group, Map<String, String> configs, Findings findings) {
+        String filter = GroupConfigKey.SHARE_FILTER.valueIn(configs);
+        if (!filter.isEmpty() && RecordFilter.parse(filter).readsFields()) {
+            findings.note(
+                    "group " + group,
+                    "its filter reads fields of the value, and no schemas are copied, so it may skip every record"
+                            + " that has a schema",
+                    "add --source-registry URL, unless the values are plain JSON");
+        }
+    }
+
     /** The overrides of a share group. The source must not direct dead letters to a topic outside the mirror. */
-    public static Map<String, String> shareGroup(String group, Config source, Set<String> mirrored, Findings findings) {
+    public static Map<String, String> shareGroup(
+            String group, Config source, Set<String> mirrored, int featureLevel, Findings findings) {
         Map<String, String> configs = new TreeMap<>();
         for (ConfigEntry entry : source.entries()) {
             String value = entry.value();
@@ -148,6 +165,15 @@ public final class ConfigMapping {
                         "group " + group,
                         "its dead-letter topic " + value + " is not mirrored, so failed records would not reach it",
                         "add that topic to the mirror");
+            } else if (entry.name().equals(GroupConfigKey.SHARE_FILTER.key()) && featureLevel < FeatureRange.FILTERS) {
+                if (!value.isEmpty()) { // the controller would reject the group's other configs along with it
+                    findings.difference(
+                            Difference.CONFIG.of(group),
+                            "group " + group,
+                            "its share.filter needs feature level " + FeatureRange.FILTERS + " and this cluster is at "
+                                    + featureLevel + ", so it would get every record here",
+                            "run 'flotilla features --upgrade' here before the promotion");
+                }
             } else {
                 GroupConfigKey.validate(entry.name(), Optional.of(value))
                         .ifPresentOrElse(

@@ -5,10 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.v1.MirrorFinding;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ConfigEntry.ConfigSource;
@@ -84,9 +87,9 @@ class ConfigMappingTest {
     void deadLetterTopicMustBeMirrored() {
         Config config = config("errors.deadletterqueue.topic.name", "dead", ConfigSource.DYNAMIC_GROUP_CONFIG);
 
-        assertThat(ConfigMapping.shareGroup("jobs", config, Set.of("dead"), findings))
+        assertThat(ConfigMapping.shareGroup("jobs", config, Set.of("dead"), FeatureRange.FILTERS, findings))
                 .containsValue("dead");
-        assertThat(ConfigMapping.shareGroup("jobs", config, Set.of("jobs"), findings))
+        assertThat(ConfigMapping.shareGroup("jobs", config, Set.of("jobs"), FeatureRange.FILTERS, findings))
                 .isEmpty();
         assertThat(findings.list()).hasSize(1);
     }
@@ -101,8 +104,43 @@ class ConfigMappingTest {
     void shareGroupKeepsADefaultThatDiffersHere(String key, String value, String expected) {
         Config config = config(key, value, ConfigSource.DEFAULT_CONFIG);
 
-        assertThat(ConfigMapping.shareGroup("jobs", config, Set.of(), findings).get(key))
+        assertThat(ConfigMapping.shareGroup("jobs", config, Set.of(), FeatureRange.FILTERS, findings)
+                        .get(key))
                 .isEqualTo(expected);
+    }
+
+    @Test
+    void filterIsCopiedFromItsFeatureLevelAndADifferenceBelow() {
+        Config config = config("share.filter", "region = 'eu'", ConfigSource.DYNAMIC_GROUP_CONFIG);
+        assertThat(ConfigMapping.shareGroup("eu", config, Set.of(), FeatureRange.FILTERS, findings))
+                .isEqualTo(Map.of("share.filter", "region = 'eu'"));
+        assertThat(findings.list()).isEmpty();
+
+        assertThat(ConfigMapping.shareGroup("eu", config, Set.of(), FeatureRange.FILTERS - 1, findings))
+                .isEmpty();
+
+        assertThat(findings.differences()).singleElement().satisfies(finding -> {
+            assertThat(finding.getDifference()).isEqualTo("config:eu");
+            assertThat(finding.getProblem()).contains("feature level 17", "every record");
+        });
+    }
+
+    @Test
+    void retainingGroupsThatCannotBeCopiedAreADifference() {
+        String groups = IntStream.range(0, 17).mapToObj(n -> "g" + n).collect(Collectors.joining(","));
+        Config config = config("retention.share.groups", groups, ConfigSource.DYNAMIC_TOPIC_CONFIG);
+
+        ConfigMapping.topic("orders", config, MetadataImage.EMPTY.withFeatureLevel(FeatureRange.FILTERS - 1), findings);
+
+        assertThat(findings.differences()).map(MirrorFinding::getDifference).containsExactly("config:orders");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"$value.total > 1, 1", "total > 1, 0", "'', 0"})
+    void filterOnFieldsIsNamedIfNoSchemasAreCopied(String filter, int notes) {
+        ConfigMapping.checkFilterWithoutSchemas("large", Map.of("share.filter", filter), findings);
+
+        assertThat(findings.list()).hasSize(notes);
     }
 
     private static Config config(String key, String value, ConfigSource source) {
