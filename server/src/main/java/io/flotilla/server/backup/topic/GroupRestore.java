@@ -5,10 +5,13 @@ import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigEntry;
 import io.flotilla.client.ConfigResource;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.Queues;
 import io.flotilla.proto.internal.v1.SavedGroupState;
 import io.flotilla.proto.v1.RestoreGroupRequest;
+import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,6 +36,8 @@ record GroupRestore(Admin admin, SavedTopic topic, ByteString topicId, Set<Strin
             try {
                 if (isOfQueue(topic) && group.equals(topic.image().name())) {
                     restoreConfigs(group);
+                } else {
+                    restoreFilter(group);
                 }
                 restoreState(group, states.getOrDefault(group, List.of()));
             } catch (FlotillaException e) {
@@ -68,6 +73,47 @@ record GroupRestore(Admin admin, SavedTopic topic, ByteString topicId, Set<Strin
                 && admin.describeConfigs(resource).stream()
                         .noneMatch(entry -> entry.source() == ConfigEntry.Source.DYNAMIC_GROUP_CONFIG)) {
             admin.alterConfigs(Map.of(resource, changes)).get(0).orThrow();
+        }
+    }
+
+    /**
+     * Without its filter, as in another cluster, the group would get the records that it has not scanned yet. A group
+     * that reads other topics is not given one, because it would apply to those too.
+     */
+    private void restoreFilter(String group) {
+        String key = GroupConfigKey.SHARE_FILTER.key();
+        String saved = topic.checkpoint().image().shareGroupConfig(group).filter();
+        if (saved.isEmpty()) {
+            return;
+        }
+        var resource = ConfigResource.group(group);
+        String current = admin.describeConfigs(resource).stream()
+                .filter(entry -> entry.key().equals(key))
+                .map(ConfigEntry::value)
+                .findFirst()
+                .orElse("");
+        if (current.isEmpty() && !isInUse(group)) {
+            admin.alterConfigs(Map.of(resource, List.of(ConfigChange.set(key, saved))))
+                    .get(0)
+                    .orThrow();
+            notes.accept("Restored the filter of share group " + group + ": " + ErrorMessages.escape(saved));
+        } else if (!current.equals(saved)) {
+            notes.accept("Share group " + group + (current.isEmpty() ? " has no filter" : " keeps its filter")
+                    + ", but in the checkpoint it had: " + ErrorMessages.escape(saved));
+        }
+    }
+
+    private boolean isInUse(String group) {
+        try {
+            var found = admin.shareGroups().describeShareGroup(group);
+            return found.partitions().keySet().stream()
+                    .anyMatch(
+                            partition -> !partition.topic().equals(topic.image().name()));
+        } catch (FlotillaException e) {
+            if (e.error().code() != ErrorCode.GROUP_ID_NOT_FOUND) {
+                throw e;
+            }
+            return false;
         }
     }
 

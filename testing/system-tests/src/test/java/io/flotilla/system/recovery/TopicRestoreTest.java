@@ -568,6 +568,44 @@ class TopicRestoreTest {
         assertThat(receive(1, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT)).containsExactly("dead#1");
     }
 
+    @Test
+    void shareGroupGetsItsFilterBackUnlessItHasAnother() throws Exception {
+        String filter = "$value LIKE 'eu-%'";
+        try (var parcels = new StubQueue(site.cluster, "parcels")) {
+            for (String group : List.of("unset", "changed")) {
+                alter(ConfigResource.group(group), ConfigChange.set("share.filter", filter));
+                site.cluster
+                        .admin()
+                        .shareGroups()
+                        .alterShareGroupOffsets(group, Map.of(new io.flotilla.client.TopicPartition("parcels", 0), 0L))
+                        .forEach(result -> result.orThrow());
+            }
+            parcels.publish("us-1", "eu-1");
+            site.awaitCheckpoint();
+            site.cluster.admin().deleteTopics(List.of("parcels")).get(0).orThrow();
+            alter(ConfigResource.group("unset"), ConfigChange.delete("share.filter"));
+            alter(ConfigResource.group("changed"), ConfigChange.set("share.filter", "$value IS NULL"));
+
+            assertThat(succeeds(site.restore("parcels")))
+                    .contains("Restored the filter of share group unset: " + filter)
+                    .contains("changed keeps its filter, but in the checkpoint it had: " + filter);
+
+            parcels.publish("us-2", "eu-2");
+            List<ReceivedRecord> received = new ArrayList<>();
+            Await.until("both records are received", TIMEOUT, () -> {
+                received.addAll(parcels.receive("unset", 200));
+                return received.size() >= 2;
+            });
+            assertThat(StubQueue.describe(received)).containsExactly("eu-1#1", "eu-2#1");
+            assertThat(site.cluster
+                            .admin()
+                            .shareGroups()
+                            .describeShareGroup("changed")
+                            .filter())
+                    .isEqualTo("$value IS NULL");
+        }
+    }
+
     private static void run(String job, AcknowledgeType outcome) throws Exception {
         send("jobs", job);
         assertThat(receive(1, outcome)).containsExactly(job + "#1");
