@@ -18,7 +18,9 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.security.QuotaKey;
+import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.EnumSet;
@@ -117,6 +119,12 @@ public final class ConfigsCommand implements Callable<Integer> {
                     + " connection_creation_rate")
     private @Nullable String add;
 
+    @Option(
+            names = "--add-config-file",
+            paramLabel = "FILE",
+            description = "with --alter: a properties file of configs to set, in UTF-8")
+    private @Nullable Path addFile;
+
     @Option(names = "--delete-config", paramLabel = "KEY,...", description = "with --alter: configs to delete")
     private @Nullable String delete;
 
@@ -178,9 +186,10 @@ public final class ConfigsCommand implements Callable<Integer> {
                 entityName);
     }
 
-    private int alter(Admin admin, ConfigResource resource) throws CommandFailure, InterruptedException {
-        Map<ConfigResource, List<ConfigChange>> changes = Map.of(resource, changes());
-        var cost = new CostOfChange(admin, resource, changes());
+    private int alter(Admin admin, ConfigResource resource) throws CommandFailure, IOException, InterruptedException {
+        List<Map.Entry<String, String>> added = readAdded();
+        Map<ConfigResource, List<ConfigChange>> changes = Map.of(resource, changes(added));
+        var cost = new CostOfChange(admin, resource, changes(added));
         if (validateOnly || cost.isPossible()) {
             admin.validateConfigs(changes).forEach(OperationResult::orThrow);
             cost.print(spec.commandLine().getErr(), validateOnly ? CostOfChange.THOROUGH : CostOfChange.BRIEF);
@@ -188,7 +197,7 @@ public final class ConfigsCommand implements Callable<Integer> {
         if (!validateOnly) {
             admin.alterConfigs(changes).forEach(OperationResult::orThrow);
         }
-        added().stream()
+        added.stream()
                 .filter(pair -> pair.getKey().equals("errors.deadletterqueue.topic.name")
                         && !pair.getValue().isEmpty())
                 .forEach(pair -> checkDeadLetterTopic(admin, pair.getValue()));
@@ -218,23 +227,22 @@ public final class ConfigsCommand implements Callable<Integer> {
         }
     }
 
-    private List<ConfigChange> changes() throws CommandFailure {
+    private List<ConfigChange> changes(List<Map.Entry<String, String>> added) {
         List<ConfigChange> changes = new ArrayList<>();
-        added().forEach(pair -> changes.add(ConfigChange.set(pair.getKey(), pair.getValue())));
-        list(delete).forEach(key -> changes.add(ConfigChange.delete(key)));
+        added.forEach(pair -> changes.add(ConfigChange.set(pair.getKey(), pair.getValue())));
+        ConfigArguments.list(delete).forEach(key -> changes.add(ConfigChange.delete(key)));
         return changes;
     }
 
-    private List<Map.Entry<String, String>> added() throws CommandFailure {
-        List<Map.Entry<String, String>> pairs = new ArrayList<>();
-        for (String pair : list(add)) {
-            int equals = pair.indexOf('=');
-            if (equals < 1) {
-                throw new CommandFailure("--add-config " + pair + ": must be KEY=VALUE");
-            }
-            pairs.add(Map.entry(pair.substring(0, equals).trim(), unbracketed(pair.substring(equals + 1))));
+    private List<Map.Entry<String, String>> readAdded() throws CommandFailure, IOException {
+        if (add != null && addFile != null) {
+            throw new ParameterException(
+                    spec.commandLine(), "--add-config and --add-config-file are mutually exclusive");
         }
-        if (pairs.isEmpty() && list(delete).isEmpty()) {
+        List<Map.Entry<String, String>> pairs = addFile == null
+                ? ConfigArguments.pairs(add == null ? "" : add)
+                : ConfigArguments.pairs(addFile, spec.commandLine().getErr());
+        if (pairs.isEmpty() && ConfigArguments.list(delete).isEmpty()) {
             throw new CommandFailure("--alter needs --add-config or --delete-config");
         }
         return pairs;
@@ -282,8 +290,8 @@ public final class ConfigsCommand implements Callable<Integer> {
                     spec.commandLine(), "--validate-only applies only to topics, brokers and groups");
         }
         Map<String, String> values = new LinkedHashMap<>();
-        added().forEach(pair -> values.put(pair.getKey(), pair.getValue()));
-        Map<QuotaKey, Optional<Number>> changes = entity.changes(values, list(delete));
+        readAdded().forEach(pair -> values.put(pair.getKey(), pair.getValue()));
+        Map<QuotaKey, Optional<Number>> changes = entity.changes(values, ConfigArguments.list(delete));
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
             var absent =
                     new TreeSet<>(Maps.filterValues(changes, Optional::isEmpty).keySet());
@@ -330,26 +338,12 @@ public final class ConfigsCommand implements Callable<Integer> {
         return 0;
     }
 
+    private static String shown(ConfigEntry entry) {
+        return orDash(ErrorMessages.escape(entry.value()));
+    }
+
     private static String orDash(String text) {
         return text.isEmpty() ? "-" : text;
-    }
-
-    /** Splits at commas outside brackets. As in Kafka's tool, brackets enclose a value that contains commas. */
-    private static List<String> list(@Nullable String text) {
-        List<String> parts = new ArrayList<>();
-        if (text != null) {
-            for (String part : text.split(",(?![^\\[]*\\])", -1)) {
-                if (!part.isBlank()) {
-                    parts.add(part.trim());
-                }
-            }
-        }
-        return parts;
-    }
-
-    private static String unbracketed(String value) {
-        String text = value.trim();
-        return text.startsWith("[") && text.endsWith("]") ? text.substring(1, text.length() - 1) : text;
     }
 
     private int describe(Admin admin, ConfigResource resource) throws Exception {
@@ -367,7 +361,7 @@ public final class ConfigsCommand implements Callable<Integer> {
         for (ConfigResource resource : resources) {
             String name = resource.equals(ConfigResource.allBrokers()) ? "<default>" : resource.name();
             for (ConfigEntry entry : entries(admin, resource)) {
-                table.row(name, entry.key(), orDash(entry.value()), entry.source(), entry.readOnly());
+                table.row(name, entry.key(), shown(entry), entry.source(), entry.readOnly());
                 Map<String, Object> fields = json(entry);
                 fields.put("entity", name);
                 json.add(fields);
@@ -420,7 +414,7 @@ public final class ConfigsCommand implements Callable<Integer> {
 
     private static Table table(List<ConfigEntry> entries) {
         Table table = new Table("Config", "Value", "Source", "ReadOnly");
-        entries.forEach(entry -> table.row(entry.key(), orDash(entry.value()), entry.source(), entry.readOnly()));
+        entries.forEach(entry -> table.row(entry.key(), shown(entry), entry.source(), entry.readOnly()));
         return table;
     }
 

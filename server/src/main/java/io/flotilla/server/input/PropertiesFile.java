@@ -20,6 +20,7 @@ public final class PropertiesFile {
 
     private final Map<String, String> values = new LinkedHashMap<>();
     private final Map<String, Integer> lines = new LinkedHashMap<>();
+    private final Map<String, String> texts = new LinkedHashMap<>();
     private final List<String> problems = new ArrayList<>();
     private final List<String> warnings = new ArrayList<>();
 
@@ -63,7 +64,10 @@ public final class PropertiesFile {
         } catch (IOException | IllegalArgumentException e) {
             problems.add("line " + line + ": \\u must be followed by four hex digits; write a backslash as \\\\");
         }
-        parsed.stringPropertyNames().forEach(key -> add(key, parsed.getProperty(key), line));
+        parsed.stringPropertyNames().forEach(key -> {
+            add(key, parsed.getProperty(key), line);
+            texts.put(key, entry);
+        });
     }
 
     /** Warnings omit the value, which may be a password. */
@@ -93,6 +97,11 @@ public final class PropertiesFile {
     /** The line on which each key is set, counted from 1. */
     public Map<String, Integer> lines() {
         return Collections.unmodifiableMap(lines);
+    }
+
+    /** The lines that set the key, as they are written; empty if there are none. */
+    public String text(String key) {
+        return texts.getOrDefault(key, "");
     }
 
     /** Malformed lines, each as {@code line N: cause}. */
