@@ -414,6 +414,30 @@ paths:
         default:
           description: Some or all acknowledgements failed. Has error, and results unless rejected as a whole.
           content: {application/json: {schema: {$ref: "#/components/schemas/AcknowledgeResponse"}}}
+  /v1/groups/{group}/configs:
+    parameters:
+      - {name: group, in: path, required: true, schema: {type: string}}
+    get:
+      operationId: describeGroupConfigs
+      summary: List a group's effective configs
+      responses:
+        "200":
+          description: Each config and its source.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Configs"}}}
+        default: {$ref: "#/components/responses/Failure"}
+    post:
+      operationId: alterGroupConfigs
+      summary: Set or delete some of a group's configs, such as share.filter
+      description: The group need not exist.
+      requestBody:
+        description: At most 512 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: "#/components/schemas/ConfigChanges"}}}
+      responses:
+        "200":
+          description: All changes were applied.
+          content: {application/json: {schema: {$ref: "#/components/schemas/Name"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/share-groups:
     get:
       operationId: listShareGroups
@@ -1480,7 +1504,7 @@ components:
             properties:
               key: {type: string}
               value: {type: string}
-              source: {type: string, enum: [DYNAMIC_TOPIC, DYNAMIC_BROKER, DYNAMIC_DEFAULT_BROKER, STATIC_BROKER, DEFAULT]}
+              source: {type: string, enum: [DYNAMIC_TOPIC, DYNAMIC_BROKER, DYNAMIC_DEFAULT_BROKER, STATIC_BROKER, DEFAULT, DYNAMIC_GROUP]}
               read_only: {type: boolean}
               inherited_value: {type: string, description: "Only with the source DYNAMIC_TOPIC: the value once the config is deleted."}
     Explanation:
@@ -1813,6 +1837,7 @@ components:
         members: {type: array, items: {$ref: "#/components/schemas/ShareGroupMember"}, description: Only Kafka's share consumers.}
         partitions: {type: array, items: {$ref: "#/components/schemas/SharePartition"}}
         dead_letter_topic: {type: string, description: Empty for none. Absent without DESCRIBE_CONFIGS on the group.}
+        filter: {type: string, description: "Its share.filter. Empty for none, or without DESCRIBE_CONFIGS on the group."}
         warnings: {type: array, items: {type: string}}
     ShareGroupMember:
       type: object
@@ -1839,6 +1864,7 @@ components:
         dropped: {type: integer, format: int64, description: Failed while there was no dead-letter topic.}
         lost: {type: integer, format: int64, description: Deleted before they were finished.}
         purged: {type: integer, format: int64}
+        skipped: {type: integer, format: int64, description: Not selected by the group's filter.}
         end_offset: {type: integer, format: int64, description: The high watermark. Absent as depth is.}
         full: {type: boolean, description: It has reached partition.max.bytes.}
     RedriveRequest:

@@ -6,9 +6,9 @@ import { compact, count, duration, known, total } from "./format.js";
 import { redrive } from "./redrive.js";
 import { Table } from "./table.js";
 
-/** @typedef {"locked" | "waiting" | "redelivered" | "dead_lettering" | "dead_lettered" | "dropped" | "lost" | "purged"} Counter */
+/** @typedef {"locked" | "waiting" | "redelivered" | "dead_lettering" | "dead_lettered" | "dropped" | "lost" | "purged" | "skipped"} Counter */
 /** @typedef {{topic: string, partition: number, start_offset: number, end_offset?: number, full: boolean, depth?: number, oldest_age_ms?: number} & Record<Counter, number>} SharePartition */
-/** @typedef {{partitions: SharePartition[], warnings: string[], dead_letter_topic?: string}} ShareGroup */
+/** @typedef {{partitions: SharePartition[], warnings: string[], dead_letter_topic?: string, filter?: string}} ShareGroup */
 /** @typedef {{depth?: number, oldest_age_ms?: number, locked: number, waiting: number, dead_letters?: number, warnings: string[]}} Summary */
 
 /** @type {[Counter, string, import("./dom.js").Tone][]} */
@@ -98,12 +98,22 @@ function destination(topic) {
 export function showShareGroup(page, name, actions) {
   let deadLetterTopic = "";
   const progress = new Progress("Dead-lettered");
+  const filter = h("pre");
+  const skipped = div("");
+  let shownFilter = "";
+  const filterCard = card("Filter", div("stack", filter, skipped));
+  filterCard.hidden = true;
   fill(actions, button("Redrive dead letters", () => redrive(name, deadLetterTopic)));
-  page.add(progress.totals, progress.partitions);
+  page.add(filterCard, progress.totals, progress.partitions);
   return async () => {
     /** @type {ShareGroup} */
     const group = await get(["share-groups", name]);
     deadLetterTopic = group.dead_letter_topic ?? "";
+    const skippedCount = sum(group.partitions, "skipped");
+    filterCard.hidden = !group.filter && skippedCount === 0;
+    // Replacing the text would clear a selection.
+    if (shownFilter !== (group.filter ?? "")) filter.textContent = shownFilter = group.filter ?? "";
+    fill(skipped, `Skipped records: ${count(skippedCount)}`);
     progress.show(summarize(group), group.partitions, group.dead_letter_topic);
   };
 }

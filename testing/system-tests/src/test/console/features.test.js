@@ -340,3 +340,17 @@ test("locks are collected from several listings", async () => {
   lock("host-c");
   await row(/host-b\d+1$/).waitFor();
 });
+
+test("a share group shows its filter as text, and counts the records that it skips", async () => {
+  const filter = `$value = 'wanted'\nOR $key = '${MARKUP.replaceAll("'", "''")}'`;
+  await cluster.api("topics", { name: "parcels", partitions: 1 });
+  await cluster.api("groups/picky/configs", { changes: [{ key: "share.filter", value: filter }, { key: "share.auto.offset.reset", value: "earliest" }] });
+  await cluster.api("topics/parcels/records", { records: ["other", "another", "wanted"].map((value) => ({ value })) });
+  await cluster.api("groups/picky/receive", { topics: ["parcels"], wait_ms: 5000 });
+
+  await open("queues/picky");
+
+  await see("Skipped records: 2");
+  assert.equal(await page.locator("pre").textContent(), filter);
+  assert.equal(await page.locator("#injected").count(), 0);
+});

@@ -70,7 +70,8 @@ public final class ShareGroupAdmin {
                                 List.copyOf(member.getTopicsList())))
                         .toList(),
                 partitions,
-                List.copyOf(response.getWarningsList()));
+                List.copyOf(response.getWarningsList()),
+                response.getFilter());
     }
 
     private static ShareGroupDescription.Partition partition(SharePartitionDescription message) {
@@ -85,7 +86,8 @@ public final class ShareGroupAdmin {
                 message.getDeadLettered(),
                 message.getDropped(),
                 message.getLost(),
-                message.getPurged());
+                message.getPurged(),
+                message.getSkipped());
     }
 
     /** Restarts at most 10,000 partitions at the offsets. Creates the group if it does not exist. */

@@ -10,13 +10,25 @@ import java.util.SortedMap;
  * @param partitions those that the group has read or was reset on, and the others of its topics unless they would start
  *     at their end
  * @param warnings what an operator has to fix, such as a missing dead-letter topic
+ * @param filter its {@code share.filter}; empty if it has none, or if the caller may not describe the group's configs
  */
 public record ShareGroupDescription(
         String group,
         ConsumerGroupDescription.Coordinator coordinator,
         List<Member> members,
         SortedMap<TopicPartition, Partition> partitions,
-        List<String> warnings) {
+        List<String> warnings,
+        String filter) {
+
+    /** A description without a filter. */
+    public ShareGroupDescription(
+            String group,
+            ConsumerGroupDescription.Coordinator coordinator,
+            List<Member> members,
+            SortedMap<TopicPartition, Partition> partitions,
+            List<String> warnings) {
+        this(group, coordinator, members, partitions, warnings, "");
+    }
 
     /** A description without warnings. */
     public ShareGroupDescription(
@@ -31,7 +43,7 @@ public record ShareGroupDescription(
     public record Member(String memberId, String clientId, String host, List<String> topics) {}
 
     /**
-     * The counts are of records. The last five start at the last reset.
+     * The counts are of records. The last six start at the last reset.
      *
      * @param startOffset every record below it is finished
      * @param depth the unfinished records, including those not yet delivered; empty if the leader did not respond
@@ -40,6 +52,7 @@ public record ShareGroupDescription(
      * @param deadLettering failed, and not yet written to the dead-letter topic
      * @param dropped failed while the group had no dead-letter topic
      * @param lost deleted from the log before they were finished
+     * @param skipped not selected by the group's filter
      */
     public record Partition(
             long startOffset,
@@ -52,7 +65,36 @@ public record ShareGroupDescription(
             long deadLettered,
             long dropped,
             long lost,
-            long purged) {
+            long purged,
+            long skipped) {
+        /** A partition without skipped records. */
+        public Partition(
+                long startOffset,
+                OptionalLong depth,
+                OptionalLong oldestAgeMs,
+                int locked,
+                int waiting,
+                int deadLettering,
+                long redelivered,
+                long deadLettered,
+                long dropped,
+                long lost,
+                long purged) {
+            this(
+                    startOffset,
+                    depth,
+                    oldestAgeMs,
+                    locked,
+                    waiting,
+                    deadLettering,
+                    redelivered,
+                    deadLettered,
+                    dropped,
+                    lost,
+                    purged,
+                    0);
+        }
+
         /** A partition that was never purged. */
         public Partition(
                 long startOffset,

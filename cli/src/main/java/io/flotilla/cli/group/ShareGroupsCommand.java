@@ -14,7 +14,10 @@ import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -65,7 +68,8 @@ public final class ShareGroupsCommand implements Callable<Integer> {
         @Option(
                 names = "--describe",
                 description = "print each partition's unfinished records (LAG), the age of the oldest, and"
-                        + " how many are locked, waiting or being dead-lettered")
+                        + " how many are locked, waiting or being dead-lettered; for a group with a filter, also how many it"
+                        + " has skipped, and the filter on standard error")
         private boolean describe;
 
         @Option(names = "--delete", description = "delete empty groups and their state, but not their configs")
@@ -217,20 +221,33 @@ public final class ShareGroupsCommand implements Callable<Integer> {
     }
 
     private void describe(Admin admin, Set<String> chosen) throws IOException {
-        String partitionKeys = "group topic partition startOffset lag lagSeconds locked waiting deadLettering"
-                + (verbose || output.isJson() ? " redelivered deadLettered dropped lost purged" : "");
-        var report = new RowsReport(
-                members
-                        ? "group consumerId host clientId topics"
-                        : state != null ? "group coordinator coordinatorId state members" : partitionKeys);
+        List<ShareGroupDescription> found = new ArrayList<>();
         for (String group : chosen) {
             try {
-                describe(admin.shareGroups().describeShareGroup(group), report);
+                found.add(admin.shareGroups().describeShareGroup(group));
             } catch (FlotillaException e) {
                 warn("group '" + group + "': " + fail(e.error()));
             }
         }
+        String partitionKeys = "group topic partition startOffset lag lagSeconds locked waiting deadLettering"
+                + (showsOutcomes() ? " redelivered deadLettered dropped lost purged" : "")
+                + (output.isJson() || found.stream().anyMatch(ShareGroupsCommand::isFiltered) ? " skipped" : "")
+                + (output.isJson() ? " filter" : "");
+        var report = new RowsReport(
+                members
+                        ? "group consumerId host clientId topics"
+                        : state != null ? "group coordinator coordinatorId state members" : partitionKeys);
+        found.forEach(group -> describe(group, report));
         print(report);
+    }
+
+    private boolean showsOutcomes() {
+        return verbose || output.isJson();
+    }
+
+    /** The filter may have been removed, or be hidden from the caller. */
+    private static boolean isFiltered(ShareGroupDescription group) {
+        return !group.filter().isEmpty() || group.partitions().values().stream().anyMatch(each -> each.skipped() > 0);
     }
 
     private void describe(ShareGroupDescription found, RowsReport report) {
@@ -245,23 +262,31 @@ public final class ShareGroupsCommand implements Callable<Integer> {
             report.row(
                     group, found.coordinator().endpoint(), found.coordinator().brokerId(), state(count), count);
         } else {
-            found.partitions()
-                    .forEach((id, each) -> report.row(
-                            group,
-                            id.topic(),
-                            id.partition(),
-                            each.startOffset(),
-                            each.depth().isPresent() ? each.depth().getAsLong() : null,
-                            each.oldestAgeMs().isPresent() ? each.oldestAgeMs().getAsLong() / MS_PER_SECOND : null,
-                            each.locked(),
-                            each.waiting(),
-                            each.deadLettering(),
-                            each.redelivered(),
-                            each.deadLettered(),
-                            each.dropped(),
-                            each.lost(),
-                            each.purged()));
+            if (!found.filter().isEmpty() && !output.isJson()) { // not in the table, which scripts split at spaces
+                warn("group '" + group + "' has the filter: " + ErrorMessages.escape(found.filter()));
+            }
+            found.partitions().forEach((id, each) -> report.row(cells(found, id, each)));
         }
+    }
+
+    private @Nullable Object[] cells(
+            ShareGroupDescription group, TopicPartition id, ShareGroupDescription.Partition state) {
+        List<@Nullable Object> cells = new ArrayList<>(Arrays.asList(
+                group.group(),
+                id.topic(),
+                id.partition(),
+                state.startOffset(),
+                state.depth().isPresent() ? state.depth().getAsLong() : null,
+                state.oldestAgeMs().isPresent() ? state.oldestAgeMs().getAsLong() / MS_PER_SECOND : null,
+                state.locked(),
+                state.waiting(),
+                state.deadLettering()));
+        if (showsOutcomes()) {
+            cells.addAll(
+                    List.of(state.redelivered(), state.deadLettered(), state.dropped(), state.lost(), state.purged()));
+        }
+        cells.addAll(List.of(state.skipped(), group.filter()));
+        return cells.toArray();
     }
 
     private void delete(Admin admin, Set<String> chosen) throws IOException {

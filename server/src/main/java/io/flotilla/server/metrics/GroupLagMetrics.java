@@ -85,6 +85,11 @@ public final class GroupLagMetrics implements MetricGroup {
         readings.counter(
                 "share_group_dropped_total", "Failed records that have no dead letter.", labels, counts.getDropped());
         readings.counter("share_group_purged_total", "Records removed by a purge.", labels, counts.getPurged());
+        readings.counter(
+                "share_group_skipped_total",
+                "Records that the group's filter did not select.",
+                labels,
+                counts.getSkipped());
         if (counts.hasDepth()) {
             readings.gauge("share_group_depth", "Records that a share group has yet to finish.", labels, (double)
                     counts.getDepth());

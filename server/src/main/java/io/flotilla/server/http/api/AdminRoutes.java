@@ -56,12 +56,10 @@ final class AdminRoutes {
         }));
     }
 
-    static void alterConfigs(ApiCall call) {
+    static void alterConfigs(ApiCall call, ConfigResourceType type) {
         ConfigAlteration.Builder body = ConfigAlteration.newBuilder();
         readBody(call, body, List.of("changes"), () -> {
-            body.getResourceBuilder()
-                    .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC)
-                    .setName(call.resource());
+            body.getResourceBuilder().setType(type).setName(call.resource());
             var request = AlterConfigsRequest.newBuilder().addAlterations(body).build();
             call.then(call.backend().admin().alterConfigs(request, call.lookup()), response -> {
                 HttpException.throwIfSet(response.getResults(0).getError());

@@ -87,12 +87,10 @@ final class DescribeRoutes {
         return topic.getPartitionsList().stream().filter(condition).count();
     }
 
-    static void configs(ApiCall call) {
+    static void configs(ApiCall call, ConfigResourceType type) {
         DescribeConfigsRequest.Builder request =
                 DescribeConfigsRequest.newBuilder().setMinRevision(1);
-        request.addResourcesBuilder()
-                .setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC)
-                .setName(call.resource());
+        request.addResourcesBuilder().setType(type).setName(call.resource());
         call.execute(() ->
                 call.then(call.backend().admin().describeConfigs(request.build(), call.lookup()), response -> {
                     DescribeConfigsResult result = response.getResults(0);

@@ -1,5 +1,8 @@
 package io.flotilla.server.http.api;
 
+import static io.flotilla.proto.v1.ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP;
+import static io.flotilla.proto.v1.ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC;
+
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.request.security.ClientQuotas;
@@ -98,8 +101,26 @@ public final class HttpApi {
                 route("GET", "/v1/topics/{topic}", List.of(), DescribeRoutes::topic),
                 route("POST", "/v1/topics", List.of(), AdminRoutes::createTopic),
                 route("DELETE", "/v1/topics/{topic}", List.of(), AdminRoutes::deleteTopic),
-                route("GET", "/v1/topics/{topic}/configs", List.of(), DescribeRoutes::configs),
-                route("POST", "/v1/topics/{topic}/configs", List.of(), AdminRoutes::alterConfigs),
+                route(
+                        "GET",
+                        "/v1/topics/{topic}/configs",
+                        List.of(),
+                        call -> DescribeRoutes.configs(call, CONFIG_RESOURCE_TYPE_TOPIC)),
+                route(
+                        "POST",
+                        "/v1/topics/{topic}/configs",
+                        List.of(),
+                        call -> AdminRoutes.alterConfigs(call, CONFIG_RESOURCE_TYPE_TOPIC)),
+                route(
+                        "GET",
+                        "/v1/groups/{group}/configs",
+                        List.of(),
+                        call -> DescribeRoutes.configs(call, CONFIG_RESOURCE_TYPE_GROUP)),
+                route(
+                        "POST",
+                        "/v1/groups/{group}/configs",
+                        List.of(),
+                        call -> AdminRoutes.alterConfigs(call, CONFIG_RESOURCE_TYPE_GROUP)),
                 route("POST", "/v1/topics/{topic}/partitions", List.of(), AdminRoutes::addPartitions),
                 route("GET", "/v1/topics/{topic}/size", List.of(), SizeRoutes::topic),
                 route("GET", "/v1/topics/{topic}/consumers", List.of(), TopicConsumersRoute::list),

@@ -207,6 +207,8 @@ class AuthorizationRulesTest {
             cluster.DESCRIBE: GET /v1/cluster/topic-sizes, GET /v1/cluster/reassignments, GET /v1/users, GET /v1/acls
             cluster.DESCRIBE: GET /v1/mirrors, GET /v1/cluster/health
             group.DELETE: DELETE /v1/groups/{group}
+            group.ALTER_CONFIGS: POST /v1/groups/{group}/configs
+            group.DESCRIBE_CONFIGS: GET /v1/groups/{group}/configs
             group.DESCRIBE: GET /v1/share-groups/{group}
             group.READ topic.READ: POST /v1/share-groups/{group}/redrive
             cluster.DESCRIBE shows=subject-share: GET /v1/share-groups
@@ -540,6 +542,7 @@ class AuthorizationRulesTest {
                 "{'transactional_id':'subject','sequence':1,'topics':[{'topic':'subject','records':[{'value':'v'}]}]}";
             case "POST /v1/topics/{topic}/partitions" -> "{'count':1}";
             case "POST /v1/topics/{topic}/configs" -> "{'changes':[{'key':'retention.ms'}]}";
+            case "POST /v1/groups/{group}/configs" -> "{'changes':[{'key':'share.filter'}]}";
             case "POST /v1/share-groups/{group}/redrive" -> "{'topic':'subject'}";
             case "POST /v1/queues" -> "{'name':'chores'}";
             case "POST /v1/queues/{queue}/alter" -> "{'partitions':1}";
