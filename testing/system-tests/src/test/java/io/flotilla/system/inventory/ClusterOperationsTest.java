@@ -70,6 +70,7 @@ class ClusterOperationsTest {
                     .forEach(key -> check.defaultMayChange(key.group(1)));
             // As in "Described configs" of that page.
             check.sourceMayChange("durability");
+            check.printed("config group " + FlotillaHistory.IDLE_QUEUE + " share.filter", "null from DEFAULT_CONFIG");
             for (int id : ScriptedCluster.NODES) {
                 String broker = "config broker " + id;
                 check.printed(broker + " broker.id", id + " from STATIC_BROKER_CONFIG");
@@ -87,6 +88,7 @@ class ClusterOperationsTest {
             assertNoDifferences(check);
         }
         SchemaHistory.write(cluster.bootstrap()); // the release had no registry
+        FilterHistory.write(cluster.bootstrap());
     }
 
     @Test

@@ -6,6 +6,7 @@ import io.flotilla.chaos.workload.GrpcBrokers;
 import io.flotilla.client.Admin;
 import io.flotilla.client.Kv;
 import io.flotilla.client.QueueDescription;
+import io.flotilla.client.ShareGroupDescription;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclFilter;
 import io.flotilla.model.security.Resource;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.IntPredicate;
 
 /** Reads the part of an inventory that only Flotilla's own API shows. */
 final class FlotillaFacts {
@@ -53,61 +55,94 @@ final class FlotillaFacts {
                                         entry.lock()));
             }
             for (String queue : admin.queues().listQueues()) {
-                jobs(admin, brokers.channel(0), queue, facts);
+                queue(admin, brokers.channel(0), queue, facts);
             }
             var groups = admin.shareGroups().listShareGroups();
             assertThat(groups.errors()).isEmpty();
             for (String group : groups.memberCounts().keySet()) {
-                admin.shareGroups()
-                        .describeShareGroup(group)
-                        .partitions()
-                        .forEach((partition, state) -> facts.put(
-                                "share " + group + " " + partition,
-                                "start=%d dead=%d dropped=%d lost=%d purged=%d"
-                                        .formatted(
-                                                state.startOffset(),
-                                                state.deadLettered(),
-                                                state.dropped(),
-                                                state.lost(),
-                                                state.purged())));
+                shareGroup(admin, brokers.channel(0), group, facts);
             }
         }
     }
 
-    /** No call lists the ready jobs. A stream receives them all, and its half-close returns them uncounted. */
-    private static void jobs(Admin admin, Channel channel, String name, Map<String, String> facts) throws Exception {
+    private static void shareGroup(Admin admin, Channel channel, String name, Map<String, String> facts)
+            throws Exception {
+        ShareGroupDescription group = admin.shareGroups().describeShareGroup(name);
+        boolean filtered = name.equals(FilterHistory.GROUP); // also if it has lost its filter
+        if (filtered) {
+            facts.put("filter " + name, group.filter());
+            jobs(
+                    channel,
+                    name,
+                    List.of(FilterHistory.TOPIC),
+                    facts,
+                    ready -> admin.shareGroups().describeShareGroup(name).partitions().values().stream()
+                            .allMatch(state -> state.depth().orElse(-1) == ready));
+            // The locks were stored together with the count of the records that were skipped before them.
+            group = admin.shareGroups().describeShareGroup(name);
+        }
+        group.partitions().forEach((partition, state) -> {
+            facts.put(
+                    "share " + name + " " + partition,
+                    "start=%d dead=%d dropped=%d lost=%d purged=%d"
+                            .formatted(
+                                    state.startOffset(),
+                                    state.deadLettered(),
+                                    state.dropped(),
+                                    state.lost(),
+                                    state.purged()));
+            if (filtered || state.skipped() > 0) {
+                facts.put("skipped " + name + " " + partition, "" + state.skipped());
+            }
+        });
+    }
+
+    private static void queue(Admin admin, Channel channel, String name, Map<String, String> facts) throws Exception {
+        jobs(channel, name, List.of(), facts, ready -> {
+            QueueDescription queue = admin.queues().describeQueue(name);
+            facts.put(
+                    "queue " + name,
+                    "ready=%d delayed=%d dead=%d warnings=%s"
+                            .formatted(
+                                    ready, queue.waiting(), queue.deadLetters().orElse(-1), queue.warnings()));
+            return queue.deadLetters().isPresent()
+                    && ready + queue.waiting() == queue.depth().orElse(-1);
+        });
+    }
+
+    /**
+     * No call lists the ready jobs. A stream receives them all, and its half-close returns them uncounted.
+     *
+     * @param isAll whether the group has no more ready jobs than this
+     */
+    private static void jobs(
+            Channel channel, String group, List<String> topics, Map<String, String> facts, IntPredicate isAll)
+            throws Exception {
         var stream = StreamServiceGrpc.newBlockingV2Stub(channel)
                 .withDeadlineAfter(Bootstrap.TIMEOUT)
                 .receiveStream();
         var request = ReceiveStreamRequest.newBuilder();
-        request.getSubscribeBuilder().setGroup(name).setPrefetch(10_000);
+        request.getSubscribeBuilder().setGroup(group).addAllTopics(topics).setPrefetch(10_000);
         stream.write(request.build());
         int ready = 0;
-        QueueDescription queue;
         do {
             try {
                 for (ReceivedRecord job :
                         stream.read(100, TimeUnit.MILLISECONDS).getRecordsList()) {
                     facts.put(
-                            "job " + name + " " + job.getRecord().getValue().toStringUtf8(),
+                            "job " + group + " " + job.getRecord().getValue().toStringUtf8(),
                             "ready for delivery " + job.getDeliveryCount());
                     ready++;
                 }
             } catch (TimeoutException idle) {
                 // The counts tell whether more will come.
             }
-            queue = admin.queues().describeQueue(name);
-        } while (queue.deadLetters().isEmpty()
-                || ready + queue.waiting() != queue.depth().orElse(-1));
+        } while (!isAll.test(ready));
         stream.halfClose();
         while (stream.hasNext()) {
             assertThat(stream.read().getRecordsList())
-                    .as("jobs beyond the depth of " + queue)
+                    .as("jobs beyond the depth of " + group)
                     .isEmpty();
         }
-        facts.put(
-                "queue " + name,
-                "ready=%d delayed=%d dead=%d warnings=%s"
-                        .formatted(ready, queue.waiting(), queue.deadLetters().getAsLong(), queue.warnings()));
     }
 }

@@ -139,6 +139,9 @@ public final class InventoryCheck implements AutoCloseable {
         for (Running client : clients) {
             client.application().finish();
         }
+        if (before.facts().containsKey(FilterHistory.SKIPPED)) {
+            FilterHistory.probe(cluster, before, journal);
+        }
         return journal.unexplained(before, Inventory.take(cluster));
     }
 

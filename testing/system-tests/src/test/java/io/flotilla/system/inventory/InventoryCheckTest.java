@@ -2,6 +2,7 @@ package io.flotilla.system.inventory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
 import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.Subjects;
@@ -58,12 +59,18 @@ class InventoryCheckTest {
 
             try (var check = InventoryCheck.begin(cluster, folder)) {
                 restartWithout(nodes, "log.retention.ms");
+                try (Admin admin = cluster.admin()) {
+                    LivedInCluster.set(admin, ConfigResource.Type.GROUP, FilterHistory.GROUP, "share.filter", "");
+                }
 
                 assertThat(check.differences())
                         .map(InventoryCheckTest::withoutReason)
                         .contains(
                                 "config topic orders retention.ms: is 604800000 from DEFAULT_CONFIG",
-                                "record orders user-0-0=day-0: is absent");
+                                "record orders user-0-0=day-0: is absent",
+                                "filter europe: is ",
+                                "skipped europe shipments-0: is 4")
+                        .anyMatch(difference -> difference.matches("job europe skipped-.*: is ready for delivery 1"));
             }
         }
     }
@@ -88,6 +95,14 @@ class InventoryCheckTest {
                 .containsEntry("mode place", "SUBJECT_MODE_READONLY")
                 .containsEntry(
                         "config topic invoices confluent.value.schema.validation", "true from DYNAMIC_TOPIC_CONFIG");
+        assertThat(inventory.facts())
+                .containsEntry("config group europe share.filter", FilterHistory.FILTER + " from DYNAMIC_GROUP_CONFIG")
+                .containsEntry("config group emails share.filter", "null from DEFAULT_CONFIG")
+                .containsEntry("filter europe", FilterHistory.FILTER)
+                .containsEntry("skipped europe shipments-0", "3");
+        assertThat(Maps.filterKeys(inventory.facts(), fact -> fact.startsWith("job europe ")))
+                .isEqualTo(Map.of(
+                        "job europe failed-once", "ready for delivery 2", "job europe ready", "ready for delivery 1"));
         assertThat(inventory.get("schema invoices-value 1")).contains("id: 7 ", "AVRO", "references");
         assertThat(inventory.get("schema invoices-value 2")).contains("deleted: true");
         assertThat(inventory.get("schema customers-value 1")).contains("JSON", "references");

@@ -107,6 +107,7 @@ public final class LivedInCluster implements AutoCloseable {
             if (kv != null) {
                 FlotillaHistory.write(cluster, kv);
                 SchemaHistory.write(cluster);
+                FilterHistory.write(cluster);
                 Canaries.awaitTiered(admin, partitions(TIERED), DAYS - 1);
             }
         }

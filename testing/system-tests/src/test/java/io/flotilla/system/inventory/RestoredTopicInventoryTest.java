@@ -37,7 +37,8 @@ class RestoredTopicInventoryTest {
             Inventory before = Inventory.take(cluster);
             awaitCheckpoint(bucket);
 
-            List<String> topics = List.of(LivedInCluster.PLAIN, LivedInCluster.COMPACTED, LivedInCluster.TIERED);
+            List<String> topics =
+                    List.of(LivedInCluster.PLAIN, LivedInCluster.COMPACTED, LivedInCluster.TIERED, FilterHistory.TOPIC);
             nodes.admin().deleteTopics(topics).forEach(result -> result.orThrow());
             topics.forEach(topic -> restore(cluster, bucket, topic));
 
@@ -48,7 +49,12 @@ class RestoredTopicInventoryTest {
                 assertThat(check.differences())
                         .map(difference -> difference.replaceFirst(": is .*", ""))
                         .containsExactlyInAnyOrder(
-                                "topic orders", "topic profiles", "topic clicks", "topic emails", "topic emails.dlq");
+                                "topic orders",
+                                "topic profiles",
+                                "topic clicks",
+                                "topic shipments",
+                                "topic emails",
+                                "topic emails.dlq");
             }
         }
     }

@@ -89,8 +89,13 @@ final class StubCalls implements AutoCloseable {
     }
 
     List<ReceivedRecord> receive(String queue, int maxRecords) {
+        return receive(queue, List.of(), maxRecords);
+    }
+
+    List<ReceivedRecord> receive(String group, List<String> topics, int maxRecords) {
         var request = ReceiveRequest.newBuilder()
-                .setGroup(queue)
+                .setGroup(group)
+                .addAllTopics(topics)
                 .setMaxRecords(maxRecords)
                 .setLockMs(LOCK_MS)
                 .build();
