@@ -258,7 +258,8 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             leaders.advance(now);
             failure = leaders.error();
         }
-        if (canDeliver() && failure == null) {
+        boolean ready = canDeliver(); // skipping may use up the quota, which must not hold back its report
+        if (ready && failure == null) {
             deliver(records.poll((int) Math.min(recordsLeft, Limits.RESPONSE_RECORDS_MAX), messageBytesMax));
         }
         if (failure != null || recordsLeft == 0 || (unfinished.isEmpty() && startOffsets.isEmpty())) {
@@ -270,7 +271,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             finish(corrupt);
             return NEVER;
         }
-        long wait = Math.min(reportProgress(now), keepAlive(now));
+        long wait = Math.min(ready ? reportProgress(now) : NEVER, keepAlive(now));
         return Math.min(wait, records.advance(now, !canDeliver()));
     }
 
@@ -281,7 +282,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
 
     /** Returns the nanoseconds until the next report is due. */
     private long reportProgress(long now) {
-        if (progress.getNextOffsetsCount() == 0 || !canDeliver()) {
+        if (progress.getNextOffsetsCount() == 0) {
             return NEVER;
         } else if (skippedBytes < PROGRESS_BYTES && now - sentNanos < PROGRESS_NANOS) {
             return sentNanos + PROGRESS_NANOS - now;

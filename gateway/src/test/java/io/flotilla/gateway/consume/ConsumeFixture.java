@@ -86,11 +86,15 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         String status = "open";
 
         long skippedBytes;
+
+        /** The client is over its quota after this many skipped bytes. */
+        long skippedBytesMax = Long.MAX_VALUE;
+
         Runnable onSend = () -> {};
 
         @Override
         public boolean isReady() {
-            return responses.size() < capacity;
+            return responses.size() < capacity && skippedBytes <= skippedBytesMax;
         }
 
         @Override

@@ -115,6 +115,19 @@ class FilteredReadTest {
     }
 
     @Test
+    void aScanThatItsQuotaSlowsStillReportsItsProgress() {
+        var sink = read(filter("region = 'eu'"));
+        sink.skippedBytesMax = 0;
+        gateway.leader.append(0, FakeLeader.batch(Codec.NONE, 100_000, 0));
+        gateway.pass(1_000);
+
+        sink.skippedBytesMax = sink.skippedBytes;
+        gateway.resume(sink);
+
+        assertThat(skipped(sink)).isBetween(1L, 10_000L);
+    }
+
+    @Test
     void aTooLargeRecordFailsTheReadOnlyIfItIsSelected() {
         append("x".repeat(2_000), "7");
 
