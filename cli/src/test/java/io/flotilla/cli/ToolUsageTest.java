@@ -54,6 +54,10 @@ class ToolUsageTest {
                     console-consumer --topic t --offset 5                        | --offset requires --partition
                     console-consumer --topic t --isolation-level serializable            | is neither read_uncommitted
                     console-consumer --topic t --formatter OffsetsMessageFormatter       | is neither Default
+                    console-consumer --topic t --filter a=1 --group g            | consumer groups have no filter
+                    console-consumer --topic t --filter a=1 --command-property group.id=g | set share.filter
+                    console-consumer --include t --filter a=1                    | --filter requires --topic
+                    console-consumer --topic t --filter a=                       | invalid filter at position 3
                     console-consumer --topic t --partition 0 --group g                   | mutually exclusive
                     console-consumer --topic t --partition 0 --offset first              | neither earliest
                     console-consumer --topic t --partition 0 --offset 1 --from-beginning | mutually exclusive

@@ -9,6 +9,7 @@ import io.flotilla.cli.common.ToolProperties;
 import io.flotilla.cli.common.TopicFilter;
 import io.flotilla.cli.common.UnreadRecords;
 import io.flotilla.client.Admin;
+import io.flotilla.client.AdminConfig;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerConfig;
 import io.flotilla.client.ConsumerRecord;
@@ -17,9 +18,15 @@ import io.flotilla.client.SubscriptionPattern;
 import io.flotilla.client.TimestampType;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.client.TopicReader;
 import io.flotilla.client.WakeupException;
+import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
+import io.flotilla.proto.v1.ConsumedRecord;
+import io.flotilla.proto.v1.IsolationLevel;
+import io.flotilla.proto.v1.Position;
+import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -51,6 +58,7 @@ import picocli.CommandLine.Spec;
 public final class ConsoleConsumerCommand implements Callable<Integer> {
     private static final Clock CLOCK = new SystemClock();
     private static final Duration POLL = Duration.ofMillis(200);
+    private static final long FILTER_NOTE_NANOS = Duration.ofSeconds(2).toNanos();
     private static final String RESET = "auto.offset.reset";
 
     @Spec
@@ -113,6 +121,13 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
             description = "print keys and values that have a registered schema as JSON; print the others as usual")
     private boolean decode;
 
+    @Option(
+            names = "--filter",
+            paramLabel = "CONDITION",
+            description = "with --topic and no group: the broker sends only the records that this selects, such as"
+                    + " \"region = 'eu'\"; their epochs and timestamp types are unknown")
+    private @Nullable String filter;
+
     @Option(names = "--skip-message-on-error", description = "skip a record that cannot be printed, or a corrupt batch")
     private boolean skipOnError;
 
@@ -153,6 +168,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
             new PrintStream(new BufferedOutputStream(System.out), false, StandardCharsets.UTF_8);
 
     private long processed;
+    private volatile boolean interrupted;
 
     @Override
     public Integer call() throws IOException, CommandFailure {
@@ -174,6 +190,14 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
 
     private void print(RecordFormat format, Interrupt interrupt) throws IOException, CommandFailure {
         ConsumerConfig config = ConsumerConfig.of(config());
+        if (filter != null) {
+            require(
+                    config.group().isEmpty(),
+                    "consumer groups have no filter; omit --group and group.id, or set share.filter on a share group");
+            interrupt.onInterrupt(() -> interrupted = true);
+            printFiltered(config, format);
+            return;
+        }
         try (Consumer consumer = new Consumer(config)) {
             interrupt.onInterrupt(consumer::wakeup);
             start(consumer, config.group().isPresent());
@@ -185,7 +209,69 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
         }
     }
 
+    private void printFiltered(ConsumerConfig config, RecordFormat format) throws IOException, CommandFailure {
+        PrintWriter err = spec.commandLine().getErr();
+        var reader = new TopicReader(new AdminConfig(config.client(), config.apiTimeoutMs()), readRequest(config));
+        long startNanos = CLOCK.nanos();
+        long idleSinceNanos = startNanos;
+        boolean noted = false;
+        try (reader) {
+            while (!interrupted && !reader.isAtEnd() && processed < maxMessages) {
+                long skippedBefore = reader.skippedRecords();
+                List<ConsumedRecord> records = reader.poll(POLL);
+                long nowNanos = CLOCK.nanos();
+                for (ConsumedRecord record : records) {
+                    print(RecordFormat.toRecord(record), null, format);
+                }
+                stdout.flush();
+                OutputOptions.failIfOutputLost(spec.commandLine().getOut());
+                processed += records.size();
+                if (!records.isEmpty() || reader.skippedRecords() > skippedBefore) {
+                    idleSinceNanos = nowNanos;
+                } else if (hasTimedOut(nowNanos - idleSinceNanos)) {
+                    return;
+                }
+                if (!noted && processed == 0 && skippedBefore > 0 && nowNanos - startNanos >= FILTER_NOTE_NANOS) {
+                    noted = true;
+                    err.println("warning: the filter has selected none of " + skippedBefore + " records so far");
+                }
+            }
+        } finally {
+            err.println("Processed a total of " + processed + " messages");
+            err.println("The filter skipped " + reader.skippedRecords() + " messages");
+        }
+    }
+
+    private ReadRequest readRequest(ConsumerConfig config) throws IOException {
+        ReadRequest.Builder request = ReadRequest.newBuilder()
+                .setTopic(source.topic)
+                .setFilter(filter)
+                .setMaxRecords(Math.max(0, maxMessages))
+                .setIsolationLevel(
+                        config.readCommitted()
+                                ? IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED
+                                : IsolationLevel.ISOLATION_LEVEL_READ_UNCOMMITTED);
+        if (partition != null) {
+            request.setPartition(partition);
+        }
+        String start = offset != null ? offset : fromBeginning ? "earliest" : configured(RESET);
+        if (start.matches("\\d+")) {
+            return request.setOffset(Long.parseLong(start)).build();
+        }
+        boolean earliest = start.equalsIgnoreCase("earliest");
+        return request.setPosition(earliest ? Position.POSITION_EARLIEST : Position.POSITION_LATEST)
+                .build();
+    }
+
+    private boolean hasTimedOut(long idleNanos) {
+        return timeoutMs >= 0 && idleNanos / 1_000_000 >= timeoutMs;
+    }
+
     private void checkUsage() {
+        if (filter != null) {
+            require(source.topic != null, "--filter requires --topic");
+            RecordFilter.validate(filter).ifPresent(problem -> require(false, "--filter: " + problem));
+        }
         require(partition == null || source.topic != null, "--partition requires --topic");
         require(partition == null || group == null, "--partition and --group are mutually exclusive");
         require(offset == null || partition != null, "--offset requires --partition");
@@ -293,7 +379,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
             long nowNanos = CLOCK.nanos();
             if (!records.isEmpty()) {
                 idleSinceNanos = nowNanos;
-            } else if (timeoutMs >= 0 && (nowNanos - idleSinceNanos) / 1_000_000 >= timeoutMs) {
+            } else if (hasTimedOut(nowNanos - idleSinceNanos)) {
                 return;
             }
             print(consumer, records, format);
@@ -337,7 +423,8 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
         OutputOptions.failIfOutputLost(out);
     }
 
-    private void print(ConsumerRecord record, TimestampType timestampType, RecordFormat format) throws CommandFailure {
+    private void print(ConsumerRecord record, @Nullable TimestampType timestampType, RecordFormat format)
+            throws CommandFailure {
         try {
             if (!formatter.endsWith("NoOpMessageFormatter")) {
                 stdout.writeBytes(

@@ -7,9 +7,11 @@ import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.console.RecordSchemas.Decoded;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.TimestampType;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.text.Suggestion;
+import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.ByteArrayOutputStream;
@@ -133,12 +135,35 @@ final class RecordFormat {
         return new RecordFormat(properties, schemas, warnings);
     }
 
-    /** Formats a record, including the line separator. */
-    byte[] format(ConsumerRecord record, TimestampType timestampType) throws CommandFailure {
+    /** A Read does not tell the leader epoch, which becomes -1. */
+    static ConsumerRecord toRecord(ConsumedRecord record) {
+        return new ConsumerRecord(
+                new TopicPartition(record.getTopic(), record.getPartition()),
+                record.getOffset(),
+                record.getTimestampMs(),
+                -1,
+                record.hasKey() ? record.getKey().toByteArray() : null,
+                record.hasValue() ? record.getValue().toByteArray() : null,
+                record.getHeadersList().stream()
+                        .map(each -> new RecordHeader(
+                                each.getKey(),
+                                each.hasValue()
+                                        ? ByteBuffer.wrap(each.getValue().toByteArray())
+                                        : null))
+                        .toList());
+    }
+
+    /**
+     * Formats a record, including the line separator.
+     *
+     * @param timestampType null if it is unknown
+     */
+    byte[] format(ConsumerRecord record, @Nullable TimestampType timestampType) throws CommandFailure {
         List<byte[]> fields = new ArrayList<>();
         if (prints("print.timestamp")) {
             boolean appendTime = timestampType == TimestampType.LOG_APPEND_TIME;
-            fields.add(utf8((appendTime ? "LogAppendTime:" : "CreateTime:") + record.timestampMs()));
+            String label = timestampType == null ? "Timestamp:" : appendTime ? "LogAppendTime:" : "CreateTime:";
+            fields.add(utf8(label + record.timestampMs()));
         }
         if (prints("print.partition")) {
             fields.add(utf8("Partition:" + record.partition()));
