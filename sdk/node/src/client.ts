@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { makeGenericClientConstructor, type Metadata, type ServiceClientConstructor } from "@grpc/grpc-js";
 import { Connection, type ConnectOptions } from "./connection.js";
 import { BatchConsumer, Consumer, Reader, Transformer } from "./consumer.js";
-import type { BatchOptions, ConsumeOptions, ReadOptions, TransformOptions } from "./consumer.js";
+import type { BatchOptions, ConsumeOptions, ReadOptions, ReadSource, TransformOptions } from "./consumer.js";
 import { FlotillaError, checkOptions, checkRange, fromMessage } from "./errors.js";
 import { Keys } from "./keys.js";
 import { Lease, Lock, type LeaseOptions, type LockOptions } from "./locks.js";
@@ -84,7 +84,7 @@ export class Client {
   }
 
   /** Reads to the end of a topic, without a group. */
-  read(topic: string, options: ReadOptions = {}): Source<ConsumedRecord> {
+  read(topic: string, options: ReadOptions = {}): ReadSource {
     return new Reader(this.#connection, topic, options);
   }
 

@@ -3,7 +3,7 @@ import { MESSAGE_BYTES_MAX, Retry, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, checkRange } from "./errors.js";
 import { ConsumedRecord, entriesOf, sizeOf } from "./records.js";
 import { pinAll } from "./schemas.js";
-import { Resuming, Stream } from "./streams.js";
+import { Resuming, Stream, type Source } from "./streams.js";
 import { Transaction } from "./transactions.js";
 import { streams, type Consumed, type RequestOf, type ResponseOf, type Subscribe } from "./wire.js";
 
@@ -20,7 +20,14 @@ export interface ReadOptions {
   follow?: boolean;
   /** The broker converts keys and values that have a schema to JSON. */
   decode?: boolean;
+  /** The broker sends only the records that this selects, such as `region = 'eu'`. */
+  filter?: string;
   signal?: AbortSignal;
+}
+
+export interface ReadSource extends Source<ConsumedRecord> {
+  /** The number of records that the filter has left out so far. */
+  readonly skipped: number;
 }
 
 export interface ConsumeOptions {
@@ -78,16 +85,18 @@ function position(start: unknown = "earliest"): Subscribe["position"] {
 
 /** The records of a topic, without a group. A failure neither repeats nor skips any. */
 export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> {
+  skipped = 0;
   readonly #request: ReadRequest;
+  #mustConfirmFilter = false;
   #start: ReadRequest;
 
   constructor(connection: Connection, topic: string, options: ReadOptions) {
-    checkOptions(options, ["start", "partition", "follow", "decode", "signal"]);
+    checkOptions(options, ["start", "partition", "follow", "decode", "filter", "signal"]);
     super(connection, options.signal);
-    const { start, follow, decode } = options;
+    const { start, follow, decode, filter } = options;
     this.endless = Boolean(follow);
     const partition = checkRange("partition", options.partition, 0);
-    this.#request = { topic, partition, stopAtEnd: !follow, maxMessageBytes: MESSAGE_BYTES_MAX, decode };
+    this.#request = { topic, partition, stopAtEnd: !follow, maxMessageBytes: MESSAGE_BYTES_MAX, decode, filter };
     if (start instanceof Date) {
       this.#start = { timestampMs: checkRange("start", start.getTime(), 0, Number.MAX_SAFE_INTEGER) };
     } else if (typeof start === "object") {
@@ -98,10 +107,16 @@ export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> 
   }
 
   protected open(metadata: Metadata): Stream<ReadRequest, ReadResponse> {
+    this.#mustConfirmFilter = Boolean(this.#request.filter);
     return new Stream(this.connection, streams.Read, { ...this.#request, ...this.#start }, metadata);
   }
 
-  protected decode({ records, nextOffsets, topicId }: ReadResponse): ConsumedRecord[] {
+  protected decode({ records, nextOffsets, topicId, filtered, skippedRecords }: ReadResponse): ConsumedRecord[] {
+    if (this.#mustConfirmFilter && !filtered) {
+      throw new FlotillaError("UNSUPPORTED_VERSION", "the broker ignored the filter; upgrade it to version 1.1");
+    }
+    this.#mustConfirmFilter = false;
+    this.skipped += skippedRecords;
     if (topicId.length > 0) this.#request.topicId = topicId;
     if (Object.keys(nextOffsets).length > 0) {
       // The original start would skip the first records of a new partition.

@@ -3,7 +3,7 @@ export { connect } from "./client.js";
 export { FlotillaError } from "./errors.js";
 export type { Client, TopicOptions } from "./client.js";
 export type { ConnectOptions } from "./connection.js";
-export type { BatchOptions, ConsumeOptions, ReadOptions, TransformOptions } from "./consumer.js";
+export type { BatchOptions, ConsumeOptions, ReadOptions, ReadSource, TransformOptions } from "./consumer.js";
 export type { Change, Entry, Keys } from "./keys.js";
 export type { Lease, LeaseOptions, Lock, LockOptions } from "./locks.js";
 export type { ConsumedRecord, Data, OnError, Published, RecordOptions } from "./records.js";

@@ -45,9 +45,12 @@ export class ConsumedRecord implements Published {
   readonly value: Buffer | null;
   /** The last value of each header. */
   readonly headers: Record<string, Buffer | null>;
-  /** These three are set only with `decode`. */
+  /** These five are set only with `decode`. */
   declare readonly schemaId?: number;
   declare readonly keySchemaId?: number;
+  /** The full name of the value's Protobuf message. */
+  declare readonly messageName?: string;
+  declare readonly keyMessageName?: string;
   /** Why a key or value that names a schema has kept its bytes. */
   declare readonly decodeError?: string;
 
@@ -61,6 +64,8 @@ export class ConsumedRecord implements Published {
     this.value = valueJson ? Buffer.from(valueJson) : (value ?? null);
     if (record.schemaId) this.schemaId = record.schemaId;
     if (record.keySchemaId) this.keySchemaId = record.keySchemaId;
+    if (record.messageName) this.messageName = record.messageName;
+    if (record.keyMessageName) this.keyMessageName = record.keyMessageName;
     if (record.decodeError) this.decodeError = record.decodeError;
     this.headers = headers.length ? Object.fromEntries(headers.map((each) => [each.key, each.value ?? null])) : {};
   }

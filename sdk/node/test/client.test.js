@@ -5,6 +5,8 @@ import { randomUUID } from "node:crypto";
 import { once } from "node:events";
 import { afterEach, beforeEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { connect } from "flotilla-client";
 
 const servers = process.env.FLOTILLA_SERVERS;
@@ -83,6 +85,26 @@ test("a program without close stores its records, or else fails", async () => {
   await fill(0);
   equal(run(), 0);
   deepEqual(await stored(), ["x"]);
+});
+
+test("a filter selects records and counts the others", async () => {
+  await fill(10);
+  const reader = client.read(name, { filter: "$value IN (3, 7)" });
+  deepEqual([(await take(reader)).map((record) => record.text), reader.skipped], [["3", "7"], 8]);
+  await rejects(take(client.read(name, { filter: "a=" })), { reason: "INVALID_REQUEST", message: /position 3/ });
+});
+
+test("a read fails if the broker ignores its filter", async (t) => {
+  const broker = new Server();
+  t.after(() => broker.forceShutdown());
+  const read = (call) => call.write(Buffer.alloc(0));
+  const describe = (call, respond) => respond(null, Buffer.alloc(0));
+  broker.register("/flotilla.v1.MetadataService/Describe", describe, Buffer.from, Buffer.from, "unary");
+  broker.register("/flotilla.v1.StreamService/Read", read, Buffer.from, Buffer.from, "serverStream");
+  const port = await promisify(broker.bindAsync).call(broker, "127.0.0.1:0", ServerCredentials.createInsecure());
+  const old = await connect(`127.0.0.1:${port}`);
+  t.after(() => old.close());
+  await rejects(take(old.read(name, { filter: "a = 1" })), { reason: "UNSUPPORTED_VERSION", message: /ignored/ });
 });
 
 test("a read is not truncated in silence", async () => {

@@ -42,6 +42,8 @@ test("JSON is stored encoded, and read back", async () => {
   deepEqual(stored.value, encoded(14));
   deepEqual([record.json, record.text, record.schemaId], [{ id: 7 }, '{"id":7}', id]);
   deepEqual([record.keyJson, record.keySchemaId], [{ city: "Köln" }, keyId]);
+  deepEqual([record.messageName, record.keyMessageName], [undefined, "Key"]);
+  deepEqual(await take(client.read(name, { filter: "$value.id = 7" })), [stored]);
   throws(() => stored.json, { reason: "INVALID_RECORD", message: /read with decode/ });
 });
 

@@ -104,12 +104,14 @@ class Client:
         partition: int | None = None,
         follow: bool = False,
         decode: bool = False,
+        filter: str | None = None,
     ) -> Reader:
         """Reads to the end of a topic, or with `follow` forever. `start` may give an offset for each partition.
 
         With `decode`, here and in the other loops, the broker converts keys and values that have a schema to JSON.
+        With a `filter`, such as "region = 'eu'", it sends only the selected records.
         """
-        return Reader(self._connection, topic, start, partition, follow, decode)
+        return Reader(self._connection, topic, start, partition, follow, decode, filter)
 
     def consume(
         self,

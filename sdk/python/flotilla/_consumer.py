@@ -59,11 +59,15 @@ class Reader(Source[Record]):
         partition: int | None,
         follow: bool,
         decode: bool,
+        filter: str | None = None,
     ) -> None:
         super().__init__(connection)
+        self._skipped = 0
+        self._must_confirm_filter = False
         self._request = ReadRequest(
             topic=topic, partition=partition, stop_at_end=not follow, max_message_bytes=MESSAGE_BYTES_MAX, decode=decode
         )
+        self._request.filter = filter or ""
         if isinstance(start, datetime):
             self._request.timestamp_ms = to_ms(start.timestamp())
         elif isinstance(start, Mapping):
@@ -71,13 +75,23 @@ class Reader(Source[Record]):
         else:
             self._request.position = _position(start)
 
+    @property
+    def skipped(self) -> int:
+        """The number of records that the filter has left out so far."""
+        return self._skipped
+
     def _open(self) -> Stream:
+        self._must_confirm_filter = bool(self._request.filter)
         return Stream(self._connection, "Read", self._request)
 
     def _is_endless(self) -> bool:
         return not self._request.stop_at_end
 
     def _decode(self, response: ReadResponse) -> Sequence[Record]:
+        if self._must_confirm_filter and not response.filtered:
+            raise Error("UNSUPPORTED_VERSION", "the broker ignored the filter; upgrade it to version 1.1")
+        self._must_confirm_filter = False
+        self._skipped += response.skipped_records
         self._request.topic_id = self._request.topic_id or response.topic_id
         if response.next_offsets:
             self._request.ClearField("start")  # It would skip the first records of a new partition.

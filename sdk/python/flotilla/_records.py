@@ -103,6 +103,15 @@ class Record:
         return self._message.key_schema_id or None
 
     @property
+    def message_name(self) -> str | None:
+        """With `decode`, the full name of the value's Protobuf message."""
+        return self._message.message_name or None
+
+    @property
+    def key_message_name(self) -> str | None:
+        return self._message.key_message_name or None
+
+    @property
     def decode_error(self) -> str | None:
         """Why a key or value that names a schema has kept its bytes."""
         return self._message.decode_error or None

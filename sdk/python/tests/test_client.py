@@ -15,6 +15,7 @@ from contextlib import contextmanager
 from itertools import islice
 
 import flotilla
+import grpc
 from flotilla.v1.admin_operations_pb2 import CONFIG_RESOURCE_TYPE_GROUP, AlterConfigsRequest, ConfigResource
 from flotilla.v1.admin_pb2 import DeleteTopicsRequest, TopicToDelete
 from flotilla.v1.admin_pb2_grpc import AdminServiceStub
@@ -22,6 +23,7 @@ from flotilla.v1.queues_pb2 import DescribeQueueRequest
 from flotilla.v1.queues_pb2_grpc import QueuesServiceStub
 from flotilla.v1.share_groups_pb2 import DescribeShareGroupRequest
 from flotilla.v1.share_groups_pb2_grpc import ShareGroupsServiceStub
+from flotilla.v1.stream_pb2 import ReadResponse
 
 SERVERS = os.environ["FLOTILLA_SERVERS"]
 
@@ -120,6 +122,29 @@ class ClientTest(unittest.TestCase):
         self.fill(0)
         subprocess.run(program, check=True)
         self.assertEqual(self.stored(), ["late"])
+
+    def test_filter_selects_records_and_counts_the_others(self) -> None:
+        self.fill(10)
+        reader = self.client.read(self.name, filter="$value IN (3, 7)")
+        self.assertEqual(([record.text for record in reader], reader.skipped), (["3", "7"], 8))
+        with self.fails("INVALID_REQUEST: invalid filter at position 3"):
+            list(self.client.read(self.name, filter="a="))
+
+    def test_read_fails_if_the_broker_ignores_its_filter(self) -> None:
+        def read(request: bytes, context: object) -> Iterator[bytes]:
+            yield ReadResponse(next_offsets={0: 0}).SerializeToString()
+
+        broker = grpc.server(ThreadPoolExecutor(1))
+        for service, methods in (
+            ("MetadataService", {"Describe": grpc.unary_unary_rpc_method_handler(lambda request, context: b"")}),
+            ("StreamService", {"Read": grpc.unary_stream_rpc_method_handler(read)}),
+        ):
+            broker.add_generic_rpc_handlers([grpc.method_handlers_generic_handler(f"flotilla.v1.{service}", methods)])
+        port = broker.add_insecure_port("127.0.0.1:0")
+        broker.start()
+        self.addCleanup(broker.stop, 0)
+        with flotilla.connect(f"127.0.0.1:{port}") as client, self.fails("UNSUPPORTED_VERSION: the broker ignored"):
+            list(client.read(self.name, filter="a = 1"))
 
     def test_stop_does_not_truncate_a_read(self) -> None:
         self.fill(3)

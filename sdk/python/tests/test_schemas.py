@@ -49,6 +49,8 @@ class SchemasTest(unittest.TestCase):
         self.assertEqual((record.json, record.text, record.value), ({"id": 7}, '{"id":7}', b'{"id":7}'))
         self.assertEqual(record.key_json, {"city": "Köln"})
         self.assertEqual((record.schema_id, record.key_schema_id), (self.first_id, key_id))
+        self.assertEqual((record.message_name, record.key_message_name), (None, "Key"))
+        self.assertEqual([each.value for each in self.client.read(self.name, filter="$value.id = 7")], [stored.value])
         with self.assertRaisesRegex(flotilla.Error, "INVALID_RECORD.*decode=True"):
             _ = stored.json
 
