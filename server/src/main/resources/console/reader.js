@@ -38,13 +38,14 @@ export class TopicReader {
    * @param {string} topic
    * @param {Query} scope the partition and isolation level
    * @param {Query | undefined} start undefined for the newest records
-   * @param {string} contains if not empty, the broker returns only the records with this text
+   * @param {Query} search the text and the filter, if any, by which the broker selects records
    */
-  constructor(topic, scope, start, contains) {
+  constructor(topic, scope, start, search) {
     this.topic = topic;
     this.scope = scope;
     this.start = start;
-    this.contains = contains;
+    this.search = search;
+    this.searches = Object.keys(search).length > 0;
   }
 
   /** Returns the next records, which may be none. The reader does not move if it fails. @param {AbortSignal} signal */
@@ -68,11 +69,11 @@ export class TopicReader {
   /** @param {AbortSignal} signal @returns {Promise<RecordPage>} */
   async #older(signal) {
     // A search takes larger ranges as it goes on, so that a common text does not return thousands of matches.
-    const size = this.contains ? Math.min(RANGE_RECORDS_MAX, PAGE_RECORDS + 3 * this.scanned) : PAGE_RECORDS;
+    const size = this.searches ? Math.min(RANGE_RECORDS_MAX, PAGE_RECORDS + 3 * this.scanned) : PAGE_RECORDS;
     const query = {
       ...this.scope,
       max_records: String(size),
-      ...(this.contains && { max_bytes: String(RANGE_BYTES_MAX) }),
+      ...(this.searches && { max_bytes: String(RANGE_BYTES_MAX) }),
       ...(this.#cursor && { end_cursor: this.#cursor }),
     };
     /** @type {{cursor: string, end_cursor: string, records: number, at_start: boolean}} */
@@ -90,7 +91,7 @@ export class TopicReader {
 
   /** @param {Query} range @param {number} size @param {AbortSignal} signal @returns {Promise<RecordPage>} */
   #page(range, size, signal) {
-    const query = { ...this.scope, ...range, encoding: "base64", decode: "true", max_records: String(size), ...(this.contains && { contains: this.contains }) };
+    const query = { ...this.scope, ...range, encoding: "base64", decode: "true", max_records: String(size), ...this.search };
     return read(["topics", this.topic, "records"], query, signal);
   }
 }
@@ -100,7 +101,7 @@ export class TopicReader {
  * @param {string} topic
  * @param {Query} scope
  * @param {AbortSignal} signal
- * @param {{onRecords: (records: StoredRecord[]) => void, onConnected: (connected: boolean) => void}} listener
+ * @param {{onRecords: (records: StoredRecord[], skipped: number) => void, onConnected: (connected: boolean) => void}} listener
  */
 export async function tail(topic, scope, signal, listener) {
   let cursor = "";
@@ -114,7 +115,7 @@ export async function tail(topic, scope, signal, listener) {
         const event = parse(data);
         if (event.error) throw new ApiError(event, ["LEADER_NOT_AVAILABLE", "NETWORK_EXCEPTION"].includes(event.error.reason) ? 503 : 400);
         cursor = id;
-        listener.onRecords(event.records);
+        listener.onRecords(event.records, event.skipped ?? 0);
       }
     } catch (error) {
       if (error instanceof ApiError && error.status !== 503) throw error;

@@ -27,6 +27,7 @@ class RecordBrowser {
   offset = h("input", { type: "number", min: "0", value: "0" });
   time = h("input", { type: "datetime-local", step: "1" });
   search = h("input", { type: "search", placeholder: "key, value, header" });
+  filter = h("input", { type: "search", placeholder: "region = 'eu'", spellcheck: false });
   isolation = select({ read_committed: "Committed", read_uncommitted: "Uncommitted" });
   more = button("", () => this.readMore());
   stopButton = button("Stop", () => this.running.abort());
@@ -78,7 +79,7 @@ class RecordBrowser {
     this.from.onchange = showStart;
     showStart();
     const form = h("form", { className: "row" }, field("From", this.from), offset, moment, field("Partition", this.partition));
-    form.append(field("Isolation", this.isolation), field("Search", this.search));
+    form.append(field("Isolation", this.isolation), field("Search", this.search), field("Filter", this.filter));
     form.append(h("button", { className: "primary" }, "Read"), button("Tail", () => this.tail()));
     form.onsubmit = (event) => {
       event.preventDefault();
@@ -98,8 +99,14 @@ class RecordBrowser {
     return this.from.value === "newest" ? undefined : {};
   }
 
+  /** @returns {Record<string, string>} */
+  filterQuery() {
+    return this.filter.value.trim() ? { filter: this.filter.value } : {};
+  }
+
   read() {
-    this.reader = new TopicReader(this.topic, this.scope(), this.start(), this.search.value);
+    const search = { ...this.filterQuery(), ...(this.search.value && { contains: this.search.value }) };
+    this.reader = new TopicReader(this.topic, this.scope(), this.start(), search);
     this.total = 0;
     this.readMore();
   }
@@ -110,15 +117,15 @@ class RecordBrowser {
     if (!reader) return;
     const scannedMax = reader.scanned + SEARCH_RECORDS_MAX;
     const finished = await this.run("Reading…", async (signal) => {
-      if (reader.contains && !this.total) this.total = await reader.size(signal);
+      if (reader.searches && !this.total) this.total = await reader.size(signal);
       for (let step = 0; step < STEPS_MAX && !reader.atEnd && reader.scanned < scannedMax; step++) {
         const found = await reader.next(signal);
         signal.throwIfAborted();
         this.records = this.records.concat(found);
         this.show();
-        if (this.records.length >= (reader.contains ? PAGE_RECORDS : 1)) return;
+        if (this.records.length >= (reader.searches ? PAGE_RECORDS : 1)) return;
         this.status.textContent = `${this.summary(reader)}…`;
-        Object.assign(this.progress, { hidden: !reader.contains, max: Math.max(1, this.total), value: reader.scanned });
+        Object.assign(this.progress, { hidden: !reader.searches, max: Math.max(1, this.total), value: reader.scanned });
       }
     });
     if (!finished) {
@@ -128,13 +135,13 @@ class RecordBrowser {
     }
     const end = reader.start ? "reached the end" : "reached the oldest";
     this.status.textContent = `${this.summary(reader)}${reader.atEnd ? `; ${end}` : ""}.`;
-    this.more.textContent = reader.contains ? "Search further" : reader.start ? "Read more" : "Older";
+    this.more.textContent = reader.searches ? "Search further" : reader.start ? "Read more" : "Older";
     this.more.hidden = reader.atEnd;
   }
 
   /** @param {TopicReader} reader */
   summary(reader) {
-    if (!reader.contains) return `${plural(this.records.length, "record")}${reader.start ? "" : ", newest first"}`;
+    if (!reader.searches) return `${plural(this.records.length, "record")}${reader.start ? "" : ", newest first"}`;
     return `${count(this.records.length)} found; searched ${count(reader.scanned)}${reader.atEnd ? "" : ` of about ${count(this.total)}`} records`;
   }
 
@@ -142,11 +149,15 @@ class RecordBrowser {
     this.reader = undefined;
     const wanted = this.search.value.toLowerCase();
     let scheduled = false;
+    let skipped = 0;
+    const tailing = () => `Tailing the newest ${PAGE_RECORDS} records${skipped ? `; the filter has skipped ${count(skipped)}` : ""}.`;
     const stopped = await this.run("Connecting…", (signal) =>
-      tail(this.topic, this.scope(), signal, {
-        onConnected: (connected) => (this.status.textContent = connected ? `Tailing the newest ${PAGE_RECORDS} records.` : "Reconnecting…"),
-        onRecords: (arrived) => {
+      tail(this.topic, { ...this.scope(), ...this.filterQuery() }, signal, {
+        onConnected: (connected) => (this.status.textContent = connected ? tailing() : "Reconnecting…"),
+        onRecords: (arrived, newlySkipped) => {
           if (signal.aborted) return;
+          skipped += newlySkipped;
+          if (newlySkipped) this.status.textContent = tailing();
           this.records = arrived.filter((record) => matches(record, wanted)).reverse().concat(this.records).slice(0, PAGE_RECORDS);
           if (scheduled) return;
           scheduled = true;

@@ -137,6 +137,23 @@ test("the broker searches keys, values and headers in both directions", async ()
   await seeKeys(["order-7"]);
 });
 
+test("a filter selects the records of a search and a tail, and its error shows the position", async () => {
+  await fill("filtered", 1, [1, 2, 3].map((n) => ({ key: `k${n}`, value: `{"n":${n}}` })));
+  await open("filtered");
+  await field("Filter").fill("$value.n >= +2");
+  await click("Read");
+  await seeKeys(["k3", "k2"]);
+  await see("2 found; searched 3 records; reached the oldest");
+  await click("Tail");
+  await see("Tailing the newest 100 records.");
+  await cluster.api("topics/filtered/records", { records: [{ value: "{}" }, { key: "k4", value: '{"n":4}' }] });
+  await seeKeys(["k4"]);
+  await see("the filter has skipped 1.");
+  await field("Filter").fill("a '<b>x</b>'");
+  await click("Read");
+  await see(/invalid filter at position 3: .*<b>x<\/b>/);
+});
+
 test("a long search shows its progress, stops and continues", async () => {
   await fill("clicks", 3, [{ value: "the needle" }]);
   await cluster.flotilla("producer-perf-test", "--topic=clicks", "--num-records=200000", "--record-size=20", "--throughput=-1");
