@@ -56,7 +56,7 @@ class FilterToolsTest {
                 "a = '],share.ordering=key,b=['",
                 "a IN ('[', 'x,y', ']', '(', '\"')",
                 "a = ',share.filter=b = 1'",
-                "größe = '大 😀'",
+                "\"größe\" = '大 😀'",
                 "path LIKE 'C:\\\\temp\\_%' ESCAPE '\\'",
                 "a = '" + "x".repeat(1_018) + "'");
     }
