@@ -353,4 +353,5 @@ test("a share group shows its filter as text, and counts the records that it ski
   await see("Skipped records: 2");
   assert.equal(await page.locator("pre").textContent(), filter);
   assert.equal(await page.locator("#injected").count(), 0);
+  await shoot("share-group-filter");
 });
