@@ -58,6 +58,7 @@ class ToolUsageTest {
                     console-consumer --topic t --filter a=1 --command-property group.id=g | set share.filter
                     console-consumer --include t --filter a=1                    | --filter requires --topic
                     console-consumer --topic t --filter a=                       | invalid filter at position 3
+                    console-consumer --topic t --filter a='\uFFFD'               | LC_ALL=C.UTF-8
                     console-consumer --topic t --partition 0 --group g                   | mutually exclusive
                     console-consumer --topic t --partition 0 --offset first              | neither earliest
                     console-consumer --topic t --partition 0 --offset 1 --from-beginning | mutually exclusive

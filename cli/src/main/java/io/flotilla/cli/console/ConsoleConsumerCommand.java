@@ -270,6 +270,9 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
     private void checkUsage() {
         if (filter != null) {
             require(source.topic != null, "--filter requires --topic");
+            require(
+                    filter.indexOf(0xFFFD) < 0,
+                    "--filter: a character cannot be decoded; use UTF-8, and set LC_ALL=C.UTF-8");
             RecordFilter.validate(filter).ifPresent(problem -> require(false, "--filter: " + problem));
         }
         require(partition == null || source.topic != null, "--partition requires --topic");
