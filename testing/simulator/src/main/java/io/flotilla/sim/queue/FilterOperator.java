@@ -73,7 +73,7 @@ final class FilterOperator {
                 "segment.ms",
                 "4000",
                 "cleanup.policy",
-                random.nextInt(3) == 0 ? "compact,delete" : "delete",
+                random.nextInt(5) == 0 ? "compact,delete" : "delete",
                 "min.cleanable.dirty.ratio",
                 "0.1"));
     }

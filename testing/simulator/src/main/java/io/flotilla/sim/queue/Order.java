@@ -25,8 +25,8 @@ record Order(int customer, String region, String tier, int amount, Encoding enco
               {"name": "note", "type": "string"}]}""";
 
     private static final int UNKNOWN_SCHEMA_ID = 1 << 20;
-    private static final List<String> REGIONS = List.of("eu-west", "eu-north", "us-east", "us-west", "");
-    private static final List<String> TIERS = List.of("gold", "silver", "bronze");
+    private static final List<String> REGIONS = List.of("eu-west", "eu-north", "eu-south", "us-east", "");
+    private static final List<String> TIERS = List.of("gold", "silver", "bronze", "trial", "none");
 
     /** Avro takes one byte for a number below this. */
     private static final int AMOUNTS = 64;

@@ -8,27 +8,29 @@ import java.util.function.Predicate;
 record OrderFilter(String text, Predicate<Order> selects) {
     static final String KEY = "share.filter";
 
-    /** The first is that of a group without a filter. */
+    /**
+     * The first is that of a group without a filter. The others select at most about a quarter, since the cleaner
+     * rewrites a segment only if all groups have finished half of it.
+     */
     private static final List<OrderFilter> ALL = List.of(
             new OrderFilter("", order -> true),
             new OrderFilter("region = 'eu-west'", order -> order.region().equals("eu-west")),
             new OrderFilter("region NOT LIKE 'eu-%'", order -> order.region().startsWith("us-")),
             new OrderFilter("regoin = 'eu-west'", order -> false),
-            new OrderFilter(
-                    "$key IN ('c-01', 'c-02', 'c-03')", order -> order.customer() >= 1 && order.customer() <= 3),
+            new OrderFilter("$key IN ('c-01', 'c-02')", order -> order.customer() == 1 || order.customer() == 2),
             new OrderFilter(
                     "$value.tier = 'gold'",
                     order -> order.hasFields() && order.tier().equals("gold")),
-            new OrderFilter("NOT $value.amount >= 24", order -> order.hasFields() && order.amount() < 24),
+            new OrderFilter("NOT $value.amount >= 12", order -> order.hasFields() && order.amount() < 12),
             new OrderFilter(
                     "region IS NULL OR $value.tier IS NULL",
                     order -> order.region().isEmpty() || !order.hasFields()),
             new OrderFilter(
-                    "$key <> 'c-00' AND $value.amount BETWEEN 20 AND 50",
+                    "$key <> 'c-00' AND $value.amount BETWEEN 20 AND 33",
                     order -> order.customer() != 0
                             && order.hasFields()
                             && order.amount() >= 20
-                            && order.amount() <= 50));
+                            && order.amount() <= 33));
 
     /** Never the empty one. */
     static OrderFilter drawn(Random random) {

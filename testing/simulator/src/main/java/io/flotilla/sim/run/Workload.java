@@ -153,8 +153,8 @@ public record Workload(
         NodeSettings cleaning = compacted || jobs || schemas || filters ? coordinating.withCleaning() : coordinating;
         if (isDense()
                 && !remote) { // each acknowledgement or change is a batch, and the checks take longer with every file
-            // A compacted log must still roll, or the cleaner has nothing to do.
-            return (compacted ? cleaning.withSmallestSegments() : cleaning).withLargerSegments();
+            // A log that is cleaned must still roll, or the cleaner has nothing to do.
+            return (compacted || filters ? cleaning.withSmallestSegments() : cleaning).withLargerSegments();
         }
         // Markers must become removable while a replica is down.
         return compacted && transactional ? cleaning.withSmallestSegments() : cleaning;
