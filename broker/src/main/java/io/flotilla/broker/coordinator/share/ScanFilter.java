@@ -52,9 +52,10 @@ public final class ScanFilter {
      * What the registry said of the previous scan's missing schemas.
      *
      * @param first holds the first one, so that the next scan advances even if the cache has evicted it
+     * @param logEnd before the look-ups. A later record may have been written after its schema was registered
      */
-    record Loaded(Map<SchemaKey, Decoder> first, Set<SchemaKey> unknown) {
-        static final Loaded NONE = new Loaded(Map.of(), Set.of());
+    record Loaded(Map<SchemaKey, Decoder> first, Set<SchemaKey> unknown, long logEnd) {
+        static final Loaded NONE = new Loaded(Map.of(), Set.of(), 0);
     }
 
     /** A value that names a schema, without that prefix. */
@@ -107,7 +108,7 @@ public final class ScanFilter {
     }
 
     /** Asks for one schema at a time, so that the look-ups of other clients do not wait for all of them. */
-    CompletableFuture<Loaded> loadMissing() {
+    CompletableFuture<Loaded> loadMissing(long logEnd) {
         Set<SchemaKey> unknown = new HashSet<>();
         var all = CompletableFuture.completedFuture(Map.<SchemaKey, Decoder>of());
         for (SchemaKey key : missing) {
@@ -118,14 +119,11 @@ public final class ScanFilter {
                 return found.isPresent() && first.isEmpty() ? Map.of(key, found.get()) : first;
             }));
         }
-        return all.thenApply(first -> new Loaded(first, unknown));
+        return all.thenApply(first -> new Loaded(first, unknown, logEnd));
     }
 
-    /** Null if the schema is unknown or missing. */
+    /** Null if the schema is missing. */
     private @Nullable Decoder find(SchemaKey key) {
-        if (loaded.unknown().contains(key) && !hasStopped()) {
-            return null;
-        }
         Decoder decoder = loaded.first().containsKey(key) ? loaded.first().get(key) : schemas.cached(key);
         if (decoder == null) {
             missing.add(key);
@@ -192,7 +190,12 @@ public final class ScanFilter {
         @Override
         public @Nullable ByteBuffer valueJson() {
             EncodedValue encoded = encodedValue(record);
-            return encoded == null ? record.value() : decode(encoded);
+            if (encoded == null) {
+                return record.value();
+            }
+            boolean unknown =
+                    record.offset() < loaded.logEnd() && loaded.unknown().contains(encoded.schema());
+            return unknown ? null : decode(encoded);
         }
     }
 }

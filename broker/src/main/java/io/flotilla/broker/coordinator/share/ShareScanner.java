@@ -245,7 +245,10 @@ final class ShareScanner {
                             count(state.progress(), scan);
                             onScanned.accept(scan);
                             if (filter != null && filter.hasMissing()) {
-                                await(state, filter.loadMissing(), loaded -> loadedSchemas = loaded);
+                                await(
+                                        state,
+                                        filter.loadMissing(reader.readableEnd()),
+                                        loaded -> loadedSchemas = loaded);
                             }
                         }
                     });

@@ -24,6 +24,7 @@ import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
@@ -142,6 +143,19 @@ class LeaderFilterTest {
     }
 
     @Test
+    void schemaIsNotUnknownForRecordsThatFollowItsRegistration() {
+        produce(encoded(8, EU));
+        registry.response = new CompletableFuture<>();
+        var received = receive(GROUP);
+        registry.response.complete(true);
+        registry.registered.put(SchemaKey.of(8), (payload, bytesMax) -> payload);
+        produce(encoded(8, EU));
+
+        assertThat(offsets(settled(received))).containsExactly(1L);
+        assertCounts(GROUP, 1, 1);
+    }
+
+    @Test
     void scanAdvancesAlthoughNoSchemaStaysCached() {
         registry.registered.put(SchemaKey.of(8), (payload, bytesMax) -> payload);
         produce(encoded(7, US), encoded(8, US), encoded(7, US), encoded(8, EU));
@@ -186,6 +200,19 @@ class LeaderFilterTest {
         produce(plain(US));
         sweepFor(5);
         assertThat(groups.describe(GROUP, now()).value().partitions()).isEmpty();
+    }
+
+    @Test
+    void sweepLeavesAPartitionWhoseStartDependsOnTheFirstConsumer() {
+        var second = new MetadataRecord.PartitionSet(Cluster.ORDERS, 1, Cluster.led(2, EPOCH, 0));
+        image = Cluster.change(image, second).after();
+        groups.topicsChanged(image);
+        groups.reset(GROUP, Map.of(new PartitionId(Cluster.ORDERS, 1), 0L));
+        produce(plain(EU));
+        sweepFor(5);
+        produce(plain(EU));
+
+        assertThat(offsets(receive(GROUP))).containsExactly(0L, 1L);
     }
 
     @Test

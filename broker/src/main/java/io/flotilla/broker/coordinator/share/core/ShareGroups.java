@@ -242,8 +242,13 @@ public final class ShareGroups {
         if (!request.hasInitialOffset() || partitions == null) {
             return request.hasInitialOffset() && !request.getExistingGroup();
         }
-        return !request.getExistingTopic()
-                || !partitions
+        if (!request.getExistingTopic()) {
+            return true;
+        }
+        // Otherwise the first consumer decides: Receive starts at the earliest offset, and Kafka's at the end.
+        boolean startIsKnown = !request.hasEarliestOffset() || startsAtEarliest(group) || wasAddedLater(group, id);
+        return startIsKnown
+                && !partitions
                         .subMap(new PartitionId(id.topic(), 0), new PartitionId(id.topic(), Integer.MAX_VALUE))
                         .isEmpty();
     }
