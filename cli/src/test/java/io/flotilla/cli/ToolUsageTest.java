@@ -54,11 +54,6 @@ class ToolUsageTest {
                     console-consumer --topic t --offset 5                        | --offset requires --partition
                     console-consumer --topic t --isolation-level serializable            | is neither read_uncommitted
                     console-consumer --topic t --formatter OffsetsMessageFormatter       | is neither Default
-                    console-consumer --topic t --filter a=1 --group g            | consumer groups have no filter
-                    console-consumer --topic t --filter a=1 --command-property group.id=g | set share.filter
-                    console-consumer --include t --filter a=1                    | --filter requires --topic
-                    console-consumer --topic t --filter a=                       | invalid filter at position 3
-                    console-consumer --topic t --filter a='\uFFFD'               | LC_ALL=C.UTF-8
                     console-consumer --topic t --partition 0 --group g                   | mutually exclusive
                     console-consumer --topic t --partition 0 --offset first              | neither earliest
                     console-consumer --topic t --partition 0 --offset 1 --from-beginning | mutually exclusive
@@ -74,6 +69,18 @@ class ToolUsageTest {
                 .as(err.toString())
                 .isEqualTo(2);
         assertThat(err.toString()).contains(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+                    console-consumer --topic t --filter a=1 --group g            | consumer groups have no filter
+                    console-consumer --topic t --filter a=1 --command-property group.id=g | set share.filter
+                    console-consumer --include t --filter a=1                    | --filter requires --topic
+                    console-consumer --topic t --filter a=                       | invalid filter at position 3
+                    console-consumer --topic t --filter a='\uFFFD'               | LC_ALL=C.UTF-8
+                    """)
+    void unusableFilterIsRejected(String command, String message) {
+        conflictingOrMissingOptionsAreRejected(command, message);
     }
 
     @ParameterizedTest
