@@ -104,14 +104,25 @@ class LeaderFilterTest {
     }
 
     @Test
-    void changedOrderingCountsNoSkippedRecordTwice() {
+    void changedOrderingRescansNoSkippedRecordAfterTheFilterIsRemoved() {
         retain(GROUP);
         produce(plain(EU), plain(US), plain(EU));
         sweepFor(2);
-        configure(GROUP, Map.of("share.filter", "$value.region = 'eu'", "share.ordering", "key"));
+        configure(GROUP, Map.of("share.ordering", "key"));
+
+        assertThat(offsets(receive(GROUP))).containsExactly(0L, 2L);
+        assertCounts(GROUP, 2, 1);
+    }
+
+    @Test
+    void changeOfTheFilterAndTheOrderingKeepsTheSelectedRecords() {
+        retain(GROUP);
+        produce(plain(EU), plain(EU));
+        sweepFor(2);
+        configure(GROUP, Map.of("share.filter", "$value.region = 'us'", "share.ordering", "key"));
         sweepFor(2);
 
-        assertCounts(GROUP, 2, 1);
+        assertCounts(GROUP, 2, 0);
     }
 
     @Test

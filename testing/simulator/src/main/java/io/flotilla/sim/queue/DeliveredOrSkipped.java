@@ -140,12 +140,7 @@ final class DeliveredOrSkipped implements QueuePredicate {
 
     private void checkSkipped(RecordHistory record, Scanned scanned) {
         check(mayYield(false, scanned), "%s was skipped, but is selected: %s", record, scanned);
-        check(
-                !record.selected
-                        || scanned.values(GroupPlan.ORDERING).size() > 1
-                        || scanned.values(GroupPlan.DELAY).size() > 1,
-                "%s was skipped after it had been selected, although the ordering and the delay are unchanged",
-                record);
+        check(!record.selected, "%s was skipped after it had been selected", record);
         count.accept("records skipped");
         if (scanned.values(OrderFilter.KEY).size() == 1) {
             count.accept("records skipped under a single filter");
@@ -153,9 +148,6 @@ final class DeliveredOrSkipped implements QueuePredicate {
         if (scanned.order.encoding() != Order.Encoding.JSON
                 && scanned.values(OrderFilter.KEY).stream().allMatch(text -> text.contains("$value"))) {
             count.accept("records skipped by their schema");
-        }
-        if (record.selected) {
-            count.accept("records skipped after a rewind");
         }
         if (!record.deliveries.isEmpty()) {
             count.accept("records skipped after a delivery that was not stored");

@@ -107,12 +107,9 @@ public final class PartitionProgress {
         removals.add(Kind.LOST, nextOffset(), count);
     }
 
-    /** Counts the records that the filter left out of a scan. The cleaner may remove them, so no rewind passes them. */
+    /** Counts the records that the filter left out of a scan. */
     public void onSkipped(SkippedRecords skipped) {
-        for (SkippedRecords.InPage page : skipped.pages) {
-            touchBelow(page.lastOffset + 1);
-            removals.add(Kind.SKIPPED, page.lastOffset, page.count);
-        }
+        skipped.pages.forEach(page -> removals.add(Kind.SKIPPED, page.lastOffset, page.count));
     }
 
     /** Counts the parked records of a page that its rescan no longer found. */
