@@ -1,8 +1,10 @@
 package io.flotilla.broker.coordinator.share;
 
+import io.flotilla.broker.loop.ThrottledWarning;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
@@ -10,6 +12,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.time.Clock;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -27,12 +30,16 @@ public final class QueueSweeper {
     /** Per poll. Spreads the loads after a failover. */
     private static final int FIRST_SWEEPS_MAX = 100;
 
+    /** An estimate of a loaded share partition's heap, without its records. */
+    private static final int LEADER_BYTES = 4 << 10;
+
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     private final SharePartitionManager partitions;
     private final SharePorts ports;
     private final Clock clock;
     private final FilteredTopics filtered;
+    private final ThrottledWarning limitWarning;
 
     /** The latest sweep of each share partition of the last poll. */
     private Map<Target, Sweep> sweeps = Map.of();
@@ -51,6 +58,7 @@ public final class QueueSweeper {
         this.ports = partitions.ports();
         this.clock = ports.clock();
         this.filtered = new FilteredTopics(ports);
+        this.limitWarning = new ThrottledWarning(QueueSweeper.class, clock);
     }
 
     /** Call every second with all local replicas that may be retained for share groups. */
@@ -87,23 +95,50 @@ public final class QueueSweeper {
         sweeps = next;
     }
 
+    /** At the limit, the groups that hold up retention come first. */
     private Set<Target> targets(MetadataImage image, Collection<Partition> retained) {
+        Set<Target> queues = new TreeSet<>(Target.ORDER);
         Set<Target> targets = new TreeSet<>(Target.ORDER);
-        for (Partition replica : retained) {
-            TopicImage topic = image.topics().withId(replica.id().topic()).orElse(null);
-            if (topic != null && leads(topic, replica.id().partition())) {
+        long max = ports.quota().limitBytes() / LEADER_BYTES;
+        for (PartitionId id : retained.stream().map(Partition::id).sorted().toList()) {
+            TopicImage topic = image.topics().withId(id.topic()).orElse(null);
+            if (topic != null && leads(topic, id.partition())) {
+                if (Queues.isQueue(topic)) {
+                    queues.add(new Target(id, topic.name()));
+                }
                 Queues.retainingGroups(topic.configs()).stream()
-                        .filter(group -> (group.equals(topic.name()) && Queues.isQueue(topic))
-                                || FilteredTopics.hasFilter(image, group))
-                        .forEach(group -> targets.add(new Target(replica.id(), group)));
+                        .filter(group -> FilteredTopics.hasFilter(image, group))
+                        .forEach(group -> add(targets, new Target(id, group), max));
             }
         }
-        filtered.forEach((group, topicId) -> image.topics()
-                .withId(topicId)
-                .ifPresent(topic -> IntStream.range(0, topic.partitions().size())
-                        .filter(partition -> leads(topic, partition))
-                        .forEach(partition -> targets.add(new Target(new PartitionId(topicId, partition), group)))));
+        Map<TopicId, List<PartitionId>> led = new TreeMap<>();
+        filtered.forEach((group, topic) -> {
+            for (PartitionId id : led.computeIfAbsent(topic, same -> ledPartitions(image, topic))) {
+                if (!add(targets, new Target(id, group), max)) {
+                    return;
+                }
+            }
+        });
+        targets.addAll(queues);
         return targets;
+    }
+
+    private boolean add(Set<Target> targets, Target target, long max) {
+        if (targets.size() < max || targets.contains(target)) {
+            targets.add(target);
+            return true;
+        }
+        limitWarning.warn("Groups with a filter have more than " + max + " share partitions on this broker, so the"
+                + " others are scanned only while consumers run; raise share.partitions.max.bytes");
+        return false;
+    }
+
+    private List<PartitionId> ledPartitions(MetadataImage image, TopicId id) {
+        return image.topics().withId(id).stream()
+                .flatMap(topic -> IntStream.range(0, topic.partitions().size())
+                        .filter(partition -> leads(topic, partition))
+                        .mapToObj(partition -> new PartitionId(id, partition)))
+                .toList();
     }
 
     private boolean leads(TopicImage topic, int partition) {

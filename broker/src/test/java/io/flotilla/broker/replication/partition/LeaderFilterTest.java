@@ -72,7 +72,7 @@ class LeaderFilterTest {
                     this::coordinate,
                     (group, topic, entries) -> new CompletableFuture<>(),
                     registry,
-                    new ShareQuota(64 << 20)),
+                    new ShareQuota(1 << 20)),
             List.of(loop));
     private final QueueSweeper sweeper = new QueueSweeper(partitions);
 
@@ -238,6 +238,23 @@ class LeaderFilterTest {
 
         assertThat(readsMax).isOne();
         names.forEach(name -> assertCounts(name, 1, 1));
+    }
+
+    @Test
+    void sweepsStopAtTheirLimitAndPreferRetainedGroups() {
+        List<String> names = IntStream.range(0, 300).mapToObj(i -> "a" + i).toList();
+        for (String name : names) {
+            configure(name, Map.of("share.filter", "$value.region = 'eu'"));
+            groups.reset(name, Map.of(ORDERS_0, 0L));
+        }
+        retain(GROUP);
+        produce(plain(US));
+        sweepFor(10);
+
+        assertCounts(GROUP, 0, 1);
+        assertThat(groups.describeAll(now()))
+                .filteredOn(group -> group.partitions().get(0).progress().getSkipped() == 1)
+                .hasSize(256);
     }
 
     @Test
