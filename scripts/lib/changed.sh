@@ -148,6 +148,8 @@ test_changed() {
   else
     say "the default tests have passed with this content"
   fi
+  # The default build has none, and LauncherTest needs it.
+  if grep -q ' class ' <<<"$queue"; then step "class archive" logged scripts/archive-classes.sh; fi
   if [ "$within" = 0 ] && [ -n "$queue" ]; then step "tools" install_everything; fi
   if ! has_containers; then
     unable=$(needs_containers <<<"$queue")
