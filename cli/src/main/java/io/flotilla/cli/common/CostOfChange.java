@@ -9,6 +9,7 @@ import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TrashAdmin;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.TrashedTopic;
@@ -86,6 +87,9 @@ public final class CostOfChange {
                     .anyMatch(change -> ConfigLayers.has(change.key()) && !ConfigLayers.isOfTrash(change.key()))) {
                 countInLogs(brokers);
             }
+            if (resource.type() == ConfigResource.Type.TOPIC) {
+                countUnlistedGroups(brokers);
+            }
             if (changes.stream().anyMatch(change -> ConfigLayers.isOfTrash(change.key()))) {
                 countInTrash(brokers);
             }
@@ -110,6 +114,36 @@ public final class CostOfChange {
         if (!uncounted.isEmpty()) {
             gaps.add("the change may delete records that cannot be counted, in "
                     + ErrorMessages.excerpt(String.join(", ", uncounted)));
+        }
+    }
+
+    /**
+     * While other groups stay listed, a size limit lets the cleaner remove what they have finished, however new it is.
+     */
+    private void countUnlistedGroups(Map<Integer, ConfigLayers> brokers) {
+        int broker = admin.describeCluster().brokers().get(0).id();
+        ConfigLayers before = ConfigLayers.of(admin, resource).onBroker(broker, brokers);
+        List<String> kept = after(before, broker).rules().retainingGroups();
+        List<String> unlisted = before.rules().retainingGroups().stream()
+                .filter(group -> !kept.contains(group))
+                .toList();
+        String limit = TopicConfigKey.PARTITION_MAX_BYTES.key();
+        if (kept.isEmpty()
+                || unlisted.isEmpty()
+                || admin.describeConfigs(resource).stream()
+                        .anyMatch(config -> config.key().equals(limit) && "-1".equals(config.value()))) {
+            return;
+        }
+        for (String group : unlisted) {
+            long depth = admin.shareGroups().describeShareGroup(group).partitions().entrySet().stream()
+                    .filter(partition -> partition.getKey().topic().equals(resource.name()))
+                    .mapToLong(partition -> partition.getValue().depth().orElse(0))
+                    .sum();
+            if (depth > 0) {
+                losses.add(resource.name() + ": group " + group + " has " + depth
+                        + " unfinished records, which a partition" + " above half of " + limit
+                        + " deletes, without the trash");
+            }
         }
     }
 

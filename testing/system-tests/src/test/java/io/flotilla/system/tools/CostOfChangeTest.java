@@ -134,6 +134,20 @@ class CostOfChangeTest {
     }
 
     @Test
+    void groupThatIsNoLongerListedMayLoseItsBacklogToTheCleaner() {
+        run("topics --create --topic routed --partitions 1 --config retention.share.groups=eu,us"
+                + " --config partition.max.bytes=16777216");
+        write("routed", 0, 5);
+
+        assertThat(alterTopic("routed", "--add-config retention.share.groups=[us,eu,asia]")
+                        .err())
+                .doesNotContain("warning");
+        assertThat(alterTopic("routed", "--add-config retention.share.groups=[eu,asia]")
+                        .err())
+                .contains("routed: group us has 5 unfinished records", "partition.max.bytes");
+    }
+
+    @Test
     void queueThatLosesItsRetainingGroupLosesUnfinishedJobs() {
         run("queues --create --queue jobs --partitions 1 --config retention.ms=86400000");
         write("jobs", 10, 5);
