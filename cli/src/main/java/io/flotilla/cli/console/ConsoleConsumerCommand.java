@@ -211,6 +211,7 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
 
     private void printFiltered(ConsumerConfig config, RecordFormat format) throws IOException, CommandFailure {
         PrintWriter err = spec.commandLine().getErr();
+        partitions(); // fails for a missing topic, for which the reader would wait
         var reader = new TopicReader(new AdminConfig(config.client(), config.apiTimeoutMs()), readRequest(config));
         long startNanos = CLOCK.nanos();
         long idleSinceNanos = startNanos;

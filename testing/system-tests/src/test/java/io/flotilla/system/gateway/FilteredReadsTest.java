@@ -169,6 +169,15 @@ class FilteredReadsTest {
     }
 
     @Test
+    void consoleConsumerFailsForAMissingTopic() {
+        InProcessCommand command = InProcessCommand.run(
+                "console-consumer", CLUSTER.address(1), "--topic=missing", "--filter=a = 1", "--timeout-ms=1000");
+
+        assertThat(command.code()).isOne();
+        assertThat(command.output()).contains("UNKNOWN_TOPIC_OR_PARTITION");
+    }
+
+    @Test
     void aMalformedFilterIsNotRetried() {
         try (var reader = new TopicReader(config(), request("numbers", "a=").build())) {
             assertThatThrownBy(() -> reader.poll(TIMEOUT)).hasMessageContaining("invalid filter at position 3");
