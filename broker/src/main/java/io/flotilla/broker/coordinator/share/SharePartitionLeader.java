@@ -369,6 +369,11 @@ final class SharePartitionLeader {
                     loaded.logEnd());
             state.progress().truncateTo(loaded.logEnd());
         }
+        if (failurePolicy == FailurePolicy.HOLD
+                && !context.group.equals(context.topic)
+                && context.ports.image().get().featureLevel() >= FeatureRange.FILTERS) {
+            state.progress().inherit(loaded.logEnd());
+        }
         state.locks().extendLoadedLocks(context.now());
         var writer = new ShareStateWriter(context, state, this::unload);
         running = new Running(state, writer, new DeadLetterWriter(context, state, writer, shared.deadLetterMemory()));

@@ -78,7 +78,10 @@ public final class NoEarlyFormat implements Predicate {
                     "ShareProgress.client_writes",
                     "ShareProgress.scan_settings",
                     "ShareProgress.untouched_offset" -> 16;
-            case "SchemaRecord.schema", "SchemaRecord.subject", "ShareProgress.skipped" -> 17;
+            case "SchemaRecord.schema",
+                    "SchemaRecord.subject",
+                    "ShareProgress.skipped",
+                    "ShareProgress.inherited_end" -> 17;
             default -> 0;
         };
     }

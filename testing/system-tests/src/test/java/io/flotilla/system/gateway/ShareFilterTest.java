@@ -6,6 +6,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewPartitions;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetSpec;
@@ -15,6 +17,7 @@ import io.flotilla.proto.v1.DescribeShareGroupRequest;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.RedriveRequest;
 import io.flotilla.proto.v1.RegisterSchemaRequest;
@@ -255,6 +258,53 @@ class ShareFilterTest {
         paid.acknowledge(ACKNOWLEDGE_TYPE_ACCEPT, held);
         assertThat(work(paid, 1)).containsExactly("b");
         awaitCounts(paid, 0, 20);
+    }
+
+    @Test
+    void newGroupHasNotLostWhatWasCompactedBeforeItWasListed() {
+        create(1, Map.of("cleanup.policy", "compact", "segment.ms", "100", "min.cleanable.dirty.ratio", "0"));
+        var key = ByteString.copyFromUtf8("same");
+        publish(record("paid", "first").setKey(ByteString.copyFromUtf8("first")));
+        var read = ReadRequest.newBuilder().setTopic(topic).setStopAtEnd(true).build();
+        Await.until("compaction leaves a gap", TIMEOUT, () -> {
+            publish(record("viewed", "v").setKey(key));
+            List<Long> offsets = new ArrayList<>();
+            paid.stubs
+                    .streams()
+                    .read(read)
+                    .forEachRemaining(
+                            response -> response.getRecordsList().forEach(record -> offsets.add(record.getOffset())));
+            return offsets.get(1) > 1;
+        });
+        paid.configure(PAID);
+        CLUSTER.admin()
+                .alterConfigs(Map.of(
+                        ConfigResource.topic(topic), List.of(ConfigChange.set("retention.share.groups", paid.name))));
+        Await.until(
+                "a sweep creates the group",
+                TIMEOUT,
+                () -> CLUSTER.admin()
+                        .shareGroups()
+                        .listShareGroups()
+                        .memberCounts()
+                        .containsKey(paid.name));
+
+        assertThat(work(paid, 1)).containsExactly("first");
+        assertThat(shareGroups()
+                        .describeShareGroup(DescribeShareGroupRequest.newBuilder()
+                                .setGroup(paid.name)
+                                .build())
+                        .getPartitions(0)
+                        .getLost())
+                .isZero();
+    }
+
+    @Test
+    void listedGroupWithoutAFilterHasADepthBeforeItsFirstConsumer() {
+        create(1, Map.of("retention.share.groups", other.name));
+        publish(record("paid", "a"), record("viewed", "b"));
+
+        awaitCounts(other, 2, 0);
     }
 
     @Test

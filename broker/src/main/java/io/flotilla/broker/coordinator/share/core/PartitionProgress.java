@@ -104,7 +104,14 @@ public final class PartitionProgress {
         if (count > 0) {
             touchBelow(scanEnd);
         }
-        removals.add(Kind.LOST, nextOffset(), count);
+        removals.add(Kind.LOST, nextOffset(), nextOffset() < stored.getInheritedEnd() ? 0 : count);
+    }
+
+    /** Unless a scan has run, notes that the gaps below this offset are older than the group. */
+    public void inherit(long logEnd) {
+        if (!stored.hasScannedEpoch() && stored.getInheritedEnd() == 0) {
+            stored.setInheritedEnd(logEnd);
+        }
     }
 
     /** Counts the records that the filter left out of a scan. */

@@ -126,7 +126,7 @@ public record ShareAdminApi(
     private CompletableFuture<DescribeShareGroupResponse> describe(
             String group, boolean withUnread, CallContext caller) {
         check(group, DESCRIBE, caller);
-        return stored(group).thenCompose(stored -> {
+        return (withUnread ? storedOrListed(group) : stored(group)).thenCompose(stored -> {
             int coordinator = router.coordinatorOf(group).orElse(PartitionState.NO_LEADER);
             var response = DescribeShareGroupResponse.newBuilder()
                     .setCoordinatorId(coordinator)
@@ -349,6 +349,21 @@ public record ShareAdminApi(
 
     private CompletableFuture<StoredShareGroup> stored(String group) {
         return toExisting(describeRequest(group)).thenApply(ShareResponse::getDescribed);
+    }
+
+    /**
+     * A group that a topic is retained for has a backlog before it exists. A queue's own groups exist with the queue.
+     */
+    private CompletableFuture<StoredShareGroup> storedOrListed(String group) {
+        return stored(group).exceptionallyCompose(failure -> {
+            boolean listed = StatusErrors.ofFailure(failure).code() == ErrorCode.GROUP_ID_NOT_FOUND
+                    && image().topics().byName().values().stream()
+                            .anyMatch(topic -> !topic.name().equals(group)
+                                    && Queues.retainingGroups(topic.configs()).contains(group));
+            return listed
+                    ? CompletableFuture.completedFuture(StoredShareGroup.getDefaultInstance())
+                    : CompletableFuture.failedFuture(failure);
+        });
     }
 
     /** Does not create __consumer_offsets. */
