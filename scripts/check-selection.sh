@@ -88,6 +88,7 @@ SCRIPT
     stand_in "scripts/$name.sh" </dev/null
   done
   stand_in scripts/build-release.sh <<<'echo 0123456789'
+  stand_in scripts/archive-classes.sh <<<true
   stand_in scripts/mutants.sh <<<'printf "%s 1.0 rule CAUGHT by a test\n" "$@"'
   stand_in mvnw <<'SCRIPT'
 for argument; do
