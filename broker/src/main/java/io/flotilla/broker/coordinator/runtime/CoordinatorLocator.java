@@ -41,6 +41,11 @@ public final class CoordinatorLocator {
         this.endpoints = endpoints;
     }
 
+    /** The latest that this broker has applied. */
+    public MetadataImage image() {
+        return image.get();
+    }
+
     public InternalTopic internalTopic() {
         return topic;
     }

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,7 +42,7 @@ public final class SchemaCoordinatorService implements Coordinator {
         this.visibleSubjects = visibleSubjects;
         this.runtime = new CoordinatorRuntime<>(
                 ports,
-                () -> new StateMachine(bytesMax),
+                () -> new StateMachine(bytesMax, ports.locator()::image),
                 change -> !change.before().mirrors().isEmpty()
                         || !change.after().mirrors().isEmpty());
     }
@@ -108,11 +109,13 @@ public final class SchemaCoordinatorService implements Coordinator {
 
         private MetadataImage image = MetadataImage.EMPTY;
 
-        StateMachine(LongSupplier bytesMax) {
+        /** @param latest follows all changes, whereas {@link #onMetadata} is called only while there are mirrors */
+        StateMachine(LongSupplier bytesMax, Supplier<MetadataImage> latest) {
             this.core = new SchemaCore(
                     bytesMax,
                     subject -> MirrorRules.copiesSubject(image, subject.getMirror(), subject.getName()),
-                    topic -> image.topics()
+                    topic -> latest.get()
+                            .topics()
                             .named(topic)
                             .filter(found -> !found.isReadOnly())
                             .isPresent());
