@@ -141,7 +141,7 @@ public final class CostOfChange {
                     .sum();
             if (depth > 0) {
                 losses.add(resource.name() + ": group " + group + " has " + depth
-                        + " unfinished records, which a partition" + " above half of " + limit
+                        + " unfinished records, which a partition above half of " + limit
                         + " deletes, without the trash");
             }
         }

@@ -68,8 +68,8 @@ public final class ShareGroupsCommand implements Callable<Integer> {
         @Option(
                 names = "--describe",
                 description = "print each partition's unfinished records (LAG), the age of the oldest, and"
-                        + " how many are locked, waiting or being dead-lettered; for a group with a filter, also how many it"
-                        + " has skipped, and the filter on standard error")
+                        + " how many are locked, waiting or being dead-lettered; for a group with a filter, also"
+                        + " how many it has skipped, and the filter on standard error")
         private boolean describe;
 
         @Option(names = "--delete", description = "delete empty groups and their state, but not their configs")
