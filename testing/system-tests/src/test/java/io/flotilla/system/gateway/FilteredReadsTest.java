@@ -160,7 +160,7 @@ class FilteredReadsTest {
                 .build()
                 .start();
         try {
-            InProcessCommand command = consume("127.0.0.1:" + old.getPort());
+            InProcessCommand command = consume("127.0.0.1:" + old.getPort(), "--partition=0");
             assertThat(command.code()).isOne();
             assertThat(command.output()).contains("the broker ignored the filter");
         } finally {

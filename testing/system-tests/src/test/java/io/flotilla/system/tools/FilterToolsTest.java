@@ -136,6 +136,11 @@ class FilterToolsTest {
             assertThat(StubQueue.describe(topic.receive("picky", 20_000))).containsExactly("wanted#1");
             assertThat(topic.receive("parcels", 20_000)).isNotEmpty();
         }
+        Await.until(
+                "the leader stores its scan",
+                StubQueue.TIMEOUT,
+                () -> NODE.admin().shareGroups().describeShareGroup("picky").partitions().values().stream()
+                        .anyMatch(partition -> partition.skipped() == 2));
         var out = new StringWriter();
         var err = new StringWriter();
         Main.commandLine()
