@@ -7,7 +7,7 @@
 #                     | --features N] [--mutant NAME]
 #        simulate.sh --seeds 1 --from S --trace [--mutant NAME]
 #
-#   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N are tried
+#   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N + 10 are tried
 #   --from S     first seed (default 1); at the end of its million, a run continues at the start of that million
 #   --minutes M  start no new seed after M minutes
 #   --threads T  seeds to run in parallel (default: one per core)

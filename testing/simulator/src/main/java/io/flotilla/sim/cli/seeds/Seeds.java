@@ -12,8 +12,11 @@ import java.util.function.LongPredicate;
  * wrap around within the family of the first. Thread-safe.
  */
 final class Seeds {
-    /** At most {@code TIMES_MAX * wanted} consecutive seeds are handed out. */
+    /** At most {@code TIMES_MAX * wanted + SPARE} consecutive seeds are handed out. */
     private static final int TIMES_MAX = 2;
+
+    /** By chance alone, more than half of a few seeds are often vacuous. */
+    private static final int SPARE = 10;
 
     private final List<Long> known;
     private final Iterator<Long> knownLeft;
@@ -48,7 +51,7 @@ final class Seeds {
         if (knownLeft.hasNext()) {
             return OptionalLong.of(knownLeft.next());
         }
-        while (drawn < wanted || (nonVacuous < wanted && drawn < TIMES_MAX * wanted)) {
+        while (drawn < wanted || (nonVacuous < wanted && drawn < TIMES_MAX * wanted + SPARE)) {
             long seed = family.seed(next++);
             if (!selected.test(seed)) {
                 continue;
