@@ -168,7 +168,7 @@ class ShareFilterTest {
         CLUSTER.createTopic(new NewTopic(topic, 1, 3).withConfigs(Map.of("retention.share.groups", paid.name)));
         publish(record("paid", "old"), record("refunded", "missed"));
         awaitCounts(paid, 1, 1);
-        paid.configure("share.filter=type = 'refunded'");
+        changeFilter("type = 'refunded'");
 
         var before = CLUSTER.partition(topic, 0);
         int leader = CLUSTER.leader(topic, 0);
@@ -190,12 +190,12 @@ class ShareFilterTest {
         publish(record("paid", "a"), record("viewed", "b"));
         awaitCounts(paid, 0, 2);
 
-        paid.configure(PAID);
+        changeFilter("type = 'paid'");
         resetToZero();
         assertThat(work(paid, 1)).containsExactly("a");
         awaitCounts(paid, 0, 1);
 
-        paid.configure("share.filter="); // localstack/localstack#10009
+        changeFilter(""); // localstack/localstack#10009
         publish(record("viewed", "c"));
         assertThat(work(paid, 1)).containsExactly("c");
     }
@@ -317,7 +317,7 @@ class ShareFilterTest {
         publish(record("viewed", "a"), record("paid", "b"));
         paid.acknowledge(ACKNOWLEDGE_TYPE_REJECT, receive(paid));
         awaitCounts(paid, 0, 1);
-        paid.configure("share.filter=type = 'none'");
+        changeFilter("type = 'none'");
 
         var redrive = RedriveRequest.newBuilder().setGroup(paid.name).setTopic(dead);
         assertThat(shareGroups().redrive(redrive.build()).getReopened()).isOne();
@@ -365,6 +365,15 @@ class ShareFilterTest {
 
     private void create(int partitions, Map<String, String> configs) {
         CLUSTER.createTopic(new NewTopic(topic, partitions, 1).withConfigs(configs));
+    }
+
+    /** Waits until every broker has applied it, since any may lead the topic. */
+    private void changeFilter(String filter) {
+        for (int broker = 1; broker <= 3; broker++) {
+            try (var client = new QueueClient(CLUSTER.address(broker), paid.name)) {
+                client.configure("share.filter=" + filter);
+            }
+        }
     }
 
     private void resetToZero() {

@@ -6,6 +6,7 @@ import static io.flotilla.system.recovery.TopicRestoreFixture.TIMEOUT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import com.google.common.collect.ConcurrentHashMultiset;
 import com.google.common.collect.Multiset;
@@ -719,6 +720,11 @@ class TopicRestoreTest {
         assertThatThrownBy(() -> append.accept(filler(0, 1).substring(0, 50))).hasMessageContaining("is cut");
         assertThatThrownBy(() -> append.accept(filler(0, 1).concat(filler(2, 3))))
                 .hasMessageContaining("must start at offset 1");
+        Await.until(
+                "the leader has created its log",
+                Duration.ofSeconds(30),
+                () -> !String.valueOf(catchThrowable(() -> append.accept(filler(5, 6))))
+                        .contains("still being created"));
         assertThatThrownBy(() -> append.accept(filler(5, 6))).hasMessageContaining("ends at offset 0, not 5");
         assertThatThrownBy(() -> append.accept(ByteString.copyFrom(marker)))
                 .hasMessageContaining("belongs to a transaction");
