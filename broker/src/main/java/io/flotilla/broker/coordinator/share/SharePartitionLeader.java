@@ -386,6 +386,10 @@ final class SharePartitionLeader {
 
     private void run(Running loaded, ShareLogReader reader, EventTime now) {
         SharePartition state = loaded.state();
+        // Only a queue's groups scan again. Others can have a filter, or get one, which could skip a selected record.
+        if (failurePolicy == FailurePolicy.DROP || !context.group.equals(context.topic)) {
+            state.progress().touchScanned();
+        }
         state.configure(config);
         state.failures().setPolicy(failurePolicy);
         state.locks().tick(uncommitted.isEmpty() ? now : uncommitted.element());

@@ -89,6 +89,11 @@ public final class PartitionProgress {
         untouchedOffset = Math.max(untouchedOffset, end);
     }
 
+    /** Keeps all that was scanned so far from being scanned again with other settings. */
+    public void touchScanned() {
+        touchBelow(nextOffset());
+    }
+
     void onClientChange() {
         changedByClient = true;
     }

@@ -104,15 +104,8 @@ public final class SharePartition {
         return failures;
     }
 
-    /**
-     * Records that were scanned ahead with other settings are scanned again, unless a consumer has had one. A filter
-     * rules that out: the cleaner may have removed the records that it skipped, and a new one could skip those that it
-     * selected.
-     */
+    /** Records that were scanned ahead with other settings are scanned again, unless a consumer has had one. */
     public void configure(ShareGroupConfig next) {
-        if (!config.filter().isEmpty() || !next.filter().isEmpty()) {
-            progress.touchBelow(progress.nextOffset());
-        }
         config = next;
         progress.rewindIfChanged(scanSettings());
     }
