@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.function.LongPredicate;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class SeedsTest {
@@ -35,7 +36,11 @@ class SeedsTest {
     @Test
     void savedSeedsOfAnotherFamilyDoNotCount() {
         Seeds seeds = new Seeds(List.of(77L), 4_000_001, 1);
-        assertThat(run(seeds, seed -> seed == 77)).startsWith(77L, 4_000_001L, 4_000_002L);
+        assertThat(run(seeds, seed -> seed == 77))
+                .containsExactlyElementsOf(
+                        LongStream.concat(LongStream.of(77), LongStream.rangeClosed(4_000_001, 4_000_012))
+                                .boxed()
+                                .toList());
         assertThat(seeds.enough()).isFalse();
     }
 
