@@ -231,16 +231,18 @@ class SchemaVersion(_message.Message):
     def __init__(self, subject: _Optional[str] = ..., version: _Optional[int] = ..., id: _Optional[int] = ..., guid: _Optional[str] = ..., schema: _Optional[_Union[Schema, _Mapping]] = ..., deleted: bool = ...) -> None: ...
 
 class Subject(_message.Message):
-    __slots__ = ["mirror", "name", "settings", "versions"]
+    __slots__ = ["encodes_keys", "mirror", "name", "settings", "versions"]
+    ENCODES_KEYS_FIELD_NUMBER: _ClassVar[int]
     MIRROR_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     SETTINGS_FIELD_NUMBER: _ClassVar[int]
     VERSIONS_FIELD_NUMBER: _ClassVar[int]
+    encodes_keys: bool
     mirror: str
     name: str
     settings: SubjectSettings
     versions: _containers.RepeatedCompositeFieldContainer[SchemaVersion]
-    def __init__(self, name: _Optional[str] = ..., versions: _Optional[_Iterable[_Union[SchemaVersion, _Mapping]]] = ..., settings: _Optional[_Union[SubjectSettings, _Mapping]] = ..., mirror: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., versions: _Optional[_Iterable[_Union[SchemaVersion, _Mapping]]] = ..., settings: _Optional[_Union[SubjectSettings, _Mapping]] = ..., mirror: _Optional[str] = ..., encodes_keys: bool = ...) -> None: ...
 
 class SubjectSettings(_message.Message):
     __slots__ = ["compatibility", "mode"]

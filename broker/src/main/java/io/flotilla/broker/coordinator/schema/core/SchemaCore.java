@@ -20,6 +20,8 @@ import io.flotilla.proto.v1.ConfigureSubjectRequest;
 import io.flotilla.proto.v1.ConfigureSubjectResponse;
 import io.flotilla.proto.v1.DeleteSchemasResponse;
 import io.flotilla.proto.v1.DescribeSubjectResponse;
+import io.flotilla.proto.v1.GetSchemaVersionRequest;
+import io.flotilla.proto.v1.GetSchemaVersionResponse;
 import io.flotilla.proto.v1.ListSubjectsResponse;
 import io.flotilla.proto.v1.RegisterSchemaResponse;
 import io.flotilla.proto.v1.SchemaImport;
@@ -110,7 +112,7 @@ public final class SchemaCore {
         String mirror = request.getMirror();
         return (switch (request.getKindCase()) {
                     case GET -> response.setGet(reads.get(request.getGet()));
-                    case VERSION -> response.setVersion(reads.version(request.getVersion()));
+                    case VERSION -> response.setVersion(version(reads, request.getVersion()));
                     case LIST -> response.setList(list(reads, request));
                     case READ -> response.setRead(read(request.getRead()));
                     case ADD -> response.setAdd(add(request.getAdd(), mirror));
@@ -135,6 +137,21 @@ public final class SchemaCore {
         int schemas = (int)
                 state.schemas.values().stream().filter(StoredSchema::hasSchema).count();
         return new Usage(subjects, schemas, state.bytes(), bytesMax.getAsLong());
+    }
+
+    /**
+     * Every encoder of JSON keys asks for the oldest live version, so that request marks the subject as in such use.
+     */
+    private GetSchemaVersionResponse version(SchemaReads reads, GetSchemaVersionRequest request) {
+        GetSchemaVersionResponse response = reads.version(request);
+        Subject subject = state.subject(request.getSubject());
+        if (request.getVersion() == Subjects.OLDEST
+                && !request.getIncludeDeleted()
+                && subject.getName().endsWith(Subjects.KEY_SUFFIX)
+                && !subject.getEncodesKeys()) {
+            write(record(subject.toBuilder().setEncodesKeys(true)));
+        }
+        return response;
     }
 
     private FoundSubject read(ReadSubject request) {
@@ -283,6 +300,7 @@ public final class SchemaCore {
         checkKeepsKeys(subject, next.build(), mirror, "keep that version");
         if (!ids.isEmpty()) {
             boolean empty = Subjects.live(next.build()).isEmpty();
+            next.setEncodesKeys(subject.getEncodesKeys() && !empty);
             write(record(empty && request.getWithSettings() ? next.clearSettings() : next));
             new TreeSet<>(ids.values())
                     .stream()
@@ -298,7 +316,7 @@ public final class SchemaCore {
     /** JSON keys are encoded with the oldest version of TOPIC-key. A mirror must follow its source. */
     private void checkKeepsKeys(Subject subject, Subject next, String mirror, String remedy) {
         String name = subject.getName();
-        if (!mirror.isEmpty() || !name.endsWith(Subjects.KEY_SUFFIX)) {
+        if (!mirror.isEmpty() || !subject.getEncodesKeys()) {
             return;
         }
         String topic = name.substring(0, name.length() - Subjects.KEY_SUFFIX.length());

@@ -152,6 +152,7 @@ class SchemaCoreTest {
     @Test
     void theOldestKeySchemaOfATopicIsNotDisplacedByAnImport() {
         add(imported("orders-key", "two", 2, 2));
+        readOldest("orders-key");
 
         assertThatThrownBy(() -> add(imported("orders-key", "one", 1, 1)))
                 .hasMessageContainingAll("topic 'orders'", "version 2", "as soft-deleted");
@@ -170,18 +171,32 @@ class SchemaCoreTest {
         SchemaVersion oldest = add(version("orders-key", "one"));
         SchemaVersion second = add(version("orders-key", "two"));
         add(version("orders-key", "three"));
+        readOldest("orders-key");
 
         assertThatThrownBy(() -> remove("orders-key", oldest)).hasMessageContaining("delete the whole subject");
 
         remove("orders-key", second);
         remove("orders-key", false);
         assertThat(Subjects.live(subject("orders-key"))).isEmpty();
+        assertThat(subject("orders-key").getEncodesKeys()).isFalse();
+    }
+
+    @Test
+    void theOldestKeySchemaMayChangeUntilItEncodesKeys() {
+        add(imported("orders-key", "two", 2, 2));
+        SchemaVersion older = add(imported("orders-key", "one", 1, 1));
+
+        remove("orders-key", older);
+
+        assertThat(readOldest("orders-key").getId()).isEqualTo(2);
+        assertThat(subject("orders-key").getEncodesKeys()).isTrue();
     }
 
     @Test
     void theOldestVersionOfAnyOtherSubjectMayChange() {
         for (String name : List.of("orders-value", "absent-key", "orders")) {
             add(imported(name, "two", 2, 2));
+            readOldest(name);
             remove(name, add(imported(name, "one", 1, 1)));
 
             assertThat(Subjects.live(subject(name)))
@@ -377,6 +392,13 @@ class SchemaCoreTest {
     private void remove(String subject, SchemaVersion version) {
         run(SchemaStoreRequest.newBuilder()
                 .setDelete(RemoveVersions.newBuilder().setSubject(subject).addVersions(version)));
+    }
+
+    private SchemaVersion readOldest(String subject) {
+        var request = GetSchemaVersionRequest.newBuilder().setSubject(subject).setVersion(Subjects.OLDEST);
+        return run(SchemaStoreRequest.newBuilder().setVersion(request))
+                .getVersion()
+                .getVersion();
     }
 
     private void configure(ConfigureSubjectRequest.Builder request) {
