@@ -211,7 +211,10 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
 
     private void printFiltered(ConsumerConfig config, RecordFormat format) throws IOException, CommandFailure {
         PrintWriter err = spec.commandLine().getErr();
-        partitions(); // fails for a missing topic, for which the reader would wait
+        require(
+                offset != null || fromBeginning || !configured(RESET).equalsIgnoreCase("none"),
+                "auto.offset.reset=none needs a start; give --from-beginning, or --partition and --offset");
+        checkExists(String.valueOf(source.topic));
         var reader = new TopicReader(new AdminConfig(config.client(), config.apiTimeoutMs()), readRequest(config));
         long startNanos = CLOCK.nanos();
         long idleSinceNanos = startNanos;
@@ -227,7 +230,10 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
                 stdout.flush();
                 OutputOptions.failIfOutputLost(spec.commandLine().getOut());
                 processed += records.size();
-                if (!records.isEmpty() || reader.skippedRecords() > skippedBefore) {
+                // The timeout is for a read that has started. If it cannot start, the reader fails.
+                if (!records.isEmpty()
+                        || reader.skippedRecords() > skippedBefore
+                        || reader.nextOffsets().isEmpty()) {
                     idleSinceNanos = nowNanos;
                 } else if (hasTimedOut(nowNanos - idleSinceNanos)) {
                     return;
@@ -240,6 +246,19 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
         } finally {
             err.println("Processed a total of " + processed + " messages");
             err.println("The filter skipped " + reader.skippedRecords() + " messages");
+        }
+    }
+
+    /** The reader would wait for a missing topic or partition. */
+    private void checkExists(String topic) throws IOException, CommandFailure {
+        try (Admin admin = new Admin(cluster.config(Map.of()))) {
+            for (TopicDescription found : admin.describeTopics(List.of(topic)).values()) {
+                int last = found.partitions().size() - 1;
+                if (partition != null && (partition < 0 || partition > last)) {
+                    throw new CommandFailure(
+                            "topic '" + topic + "' has no partition " + partition + "; use 0 to " + last);
+                }
+            }
         }
     }
 

@@ -39,6 +39,8 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Filtered reads through the Java client, the console consumer and HTTP. */
 @Timeout(120)
@@ -160,21 +162,42 @@ class FilteredReadsTest {
                 .build()
                 .start();
         try {
-            InProcessCommand command = consume("127.0.0.1:" + old.getPort(), "--partition=0");
-            assertThat(command.code()).isOne();
-            assertThat(command.output()).contains("the broker ignored the filter");
+            Map<String, String> config = Map.of("bootstrap.servers", "127.0.0.1:" + old.getPort());
+            try (var reader =
+                    new TopicReader(config, request("numbers", "a = 1").build())) {
+                assertThatThrownBy(() -> readToEnd(reader)).hasMessageContaining("the broker ignored the filter");
+            }
         } finally {
             old.shutdownNow();
         }
     }
 
-    @Test
-    void consoleConsumerFailsForAMissingTopic() {
+    @ParameterizedTest
+    @CsvSource({
+        "missing, --from-beginning, UNKNOWN_TOPIC_OR_PARTITION",
+        "missing, --partition=0, UNKNOWN_TOPIC_OR_PARTITION",
+        "numbers, --partition=1, has no partition 1",
+        "numbers, --consumer-property=auto.offset.reset=none, needs a start"
+    })
+    void consoleConsumerFailsIfItCannotStart(String topic, String option, String error) {
         InProcessCommand command = InProcessCommand.run(
-                "console-consumer", CLUSTER.address(1), "--topic=missing", "--filter=a = 1", "--timeout-ms=1000");
+                "console-consumer",
+                CLUSTER.address(1),
+                "--topic=" + topic,
+                option,
+                "--filter=a = 1",
+                "--timeout-ms=1000");
 
-        assertThat(command.code()).isOne();
-        assertThat(command.output()).contains("UNKNOWN_TOPIC_OR_PARTITION");
+        assertThat(command.code()).isNotZero();
+        assertThat(command.output()).contains(error);
+    }
+
+    @Test
+    void consoleConsumerTimesOutAtTheEndOfATopic() {
+        InProcessCommand command = consume(CLUSTER.address(1), "--timeout-ms=100");
+
+        assertThat(command.code()).isZero();
+        assertThat(command.output()).contains("a total of 0 messages");
     }
 
     @Test
