@@ -8,7 +8,8 @@
 . scripts/lib/suite.sh
 
 # Items of one kind run in batches, and the clock is read between batches. Maven or a JVM takes start_seconds to start one.
-batch_seconds=120 start_seconds=25
+# Without a time limit, batches are longer, so that fewer start and Maven can run two classes at once.
+batch_seconds=120 unlimited_batch_seconds=900 start_seconds=25
 
 # Prints "RANK KIND NAME" for the items to consider. Those that uncommitted changes touch come first.
 candidates() {
@@ -130,6 +131,7 @@ test_changed() {
   [ -z "$jdk" ] || die "$changed skips what has passed on any JDK; to test on $jdk, run test.sh --jdk without $changed"
   if [ "$changed" = --stale ]; then within=${within:-0}; else within=${within:-10}; fi
   [[ $within =~ ^(0|[1-9][0-9]{0,3})$ ]] || die "--within $within: must be a whole number of minutes, or 0 for no limit"
+  [ "$within" != 0 ] || batch_seconds=$unlimited_batch_seconds
   mkdir -p target && touch "$local_record"
   tested=$(snapshot) commit=$(git rev-parse HEAD)
   fill_queue
