@@ -35,6 +35,17 @@ final class Creation {
         }
     }
 
+    /** Waits until this many brokers can lead a partition, for up to two minutes. */
+    static void awaitBrokers(LoadAdmin admin, int brokers) {
+        retry(() -> {
+            int active = admin.activeBrokers();
+            if (active < brokers) {
+                throw new IllegalStateException("only " + active + " of " + brokers + " brokers are active");
+            }
+            return active;
+        });
+    }
+
     /** Retries a query for up to two minutes, because a starting cluster may fail it or respond too slowly. */
     static <T> T retry(Supplier<T> query) {
         Clock clock = new SystemClock();

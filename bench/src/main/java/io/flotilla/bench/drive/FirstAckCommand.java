@@ -21,6 +21,10 @@ final class FirstAckCommand implements Callable<Integer> {
     public Integer call() {
         LoadClient client = options.system.client();
         try (LoadAdmin admin = options.admin()) {
+            if (options.partitions > 1 && replicationFactor > 1) {
+                // Otherwise the first broker may lead them all, until leaders move in the middle of a round.
+                Creation.awaitBrokers(admin, replicationFactor);
+            }
             Creation.create(
                     admin, new LoadAdmin.Topic(options.topic, options.partitions, replicationFactor, options.synced));
         }

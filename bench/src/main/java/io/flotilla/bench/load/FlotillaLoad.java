@@ -196,6 +196,13 @@ public final class FlotillaLoad implements LoadClient {
             }
 
             @Override
+            public int activeBrokers() {
+                return (int) admin.describeCluster().brokers().stream()
+                        .filter(broker -> !broker.fenced())
+                        .count();
+            }
+
+            @Override
             public int controller() {
                 return admin.describeCluster().controllerId();
             }

@@ -255,6 +255,11 @@ public final class KafkaLoad implements LoadClient {
         }
 
         @Override
+        public int activeBrokers() {
+            return await(admin.describeCluster().nodes()).size();
+        }
+
+        @Override
         public int controller() {
             return await(admin.describeMetadataQuorum().quorumInfo()).leaderId();
         }

@@ -41,6 +41,9 @@ public interface LoadAdmin extends AutoCloseable {
     /** The end offsets of the partitions whose leaders responded, in any order. */
     List<Long> endOffsets(String topic, int partitions);
 
+    /** The number of brokers that are not fenced. */
+    int activeBrokers();
+
     /** The active controller. */
     int controller();
 
