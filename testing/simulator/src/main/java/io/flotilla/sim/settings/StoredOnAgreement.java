@@ -61,6 +61,7 @@ public final class StoredOnAgreement implements Predicate {
         Optional<Integer> restarted = files.keySet().stream()
                 .filter(id -> !Objects.equals(files.get(id), earlier.get(id)))
                 .findFirst();
+        boolean otherDisk = restarted.isPresent() && hasOtherDisk(before, after, restarted.get());
         for (FileKey key : FileKey.values()) {
             Optional<String> old = stored(before, key);
             Optional<String> now = stored(after, key);
@@ -70,7 +71,7 @@ public final class StoredOnAgreement implements Predicate {
             } else if (before.featureLevel() < FeatureRange.CLUSTER_SETTINGS) {
                 allowed = List.of(key.in(nodes.get(0).file())); // the files are equal until the upgrade
             } else if (restarted.isPresent()) {
-                allowed = onRegistration(key, old, restarted.get(), earlier, files);
+                allowed = onRegistration(key, old, restarted.get(), earlier, files, otherDisk);
                 if (!now.equals(old)) {
                     count.accept(CHANGES);
                     count.accept(now.isPresent() ? "settings: values stored" : "settings: values removed");
@@ -88,6 +89,15 @@ public final class StoredOnAgreement implements Predicate {
                     values(key, files));
             verifyEditMarks(key, after, values(key, files));
         }
+    }
+
+    /** A disk that was offline at the previous registration cannot show the controller that it was kept. */
+    private static boolean hasOtherDisk(MetadataImage before, MetadataImage after, int id) {
+        var disks = after.brokers().broker(id).orElseThrow().logDirs();
+        return before.brokers()
+                .broker(id)
+                .filter(earlier -> !earlier.logDirs().containsAll(disks))
+                .isPresent();
     }
 
     /** A stale mark could make the removal of a node apply a value that is no edit. */
@@ -123,7 +133,12 @@ public final class StoredOnAgreement implements Predicate {
     }
 
     private List<Optional<String>> onRegistration(
-            FileKey key, Optional<String> stored, int id, Map<Integer, Startup> earlier, Map<Integer, Startup> files) {
+            FileKey key,
+            Optional<String> stored,
+            int id,
+            Map<Integer, Startup> earlier,
+            Map<Integer, Startup> files,
+            boolean otherDisk) {
         Map<Integer, Optional<String>> owners = values(key, files);
         if (key.owners() == Owners.CONTROLLERS) {
             owners.keySet().retainAll(voters);
@@ -145,7 +160,7 @@ public final class StoredOnAgreement implements Predicate {
         } else if (previous == null || current == null || !had.equals(stored) || current.lostAllDisksSince(previous)) {
             return List.of(stored);
         }
-        return current.keptAllDisksSince(previous) ? List.of(value) : List.of(value, stored);
+        return current.keptAllDisksSince(previous) && !otherDisk ? List.of(value) : List.of(value, stored);
     }
 
     private Map<Integer, Startup> registered(MetadataImage image) {
