@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Checks that each mutant (a known bug) is caught: by an assertion of the test that it names, or else by an invariant of the
-# simulator. The test or seed must pass without the mutant. An exception, a logged error or a timeout is no catch.
+# Checks that each mutant (a known bug) is caught: by an assertion or an Invariant in the test that it names, or else by an invariant
+# of the simulator. The test or seed must pass without the mutant. Another exception, a logged error or a timeout is no catch.
 #
 # Usage: mutants.sh [NAME...] [--simulate] [--seeds N] [--from S] [--threads T] [--minutes M [--least L]]
 #

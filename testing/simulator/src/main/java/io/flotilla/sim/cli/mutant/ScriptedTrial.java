@@ -1,5 +1,6 @@
 package io.flotilla.sim.cli.mutant;
 
+import io.flotilla.model.error.Invariant.InvariantBroken;
 import java.lang.reflect.Method;
 import java.util.HashMap;
 import java.util.List;
@@ -62,10 +63,15 @@ final class ScriptedTrial implements MutantTrial {
         return new Result(Verdict.ESCAPED, mutant.test() + " " + reason);
     }
 
-    /** Some fixtures wrap any exception in an AssertionError, to add their state to it. */
+    /**
+     * The product's own invariants are assertions too. Some fixtures wrap any exception in an AssertionError, to add
+     * their state to it.
+     */
     private static boolean isFailedAssertion(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
-                .allMatch(AssertionError.class::isInstance);
+                .allMatch(cause -> cause instanceof AssertionError
+                        // By name, because each trial has its own class loader.
+                        || cause.getClass().getName().equals(InvariantBroken.class.getName()));
     }
 
     /** Runs the test on its own copy of the classes, and on its own thread, because a mutant may loop for ever. */

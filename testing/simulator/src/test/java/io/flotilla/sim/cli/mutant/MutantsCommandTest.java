@@ -28,6 +28,7 @@ class MutantsCommandTest {
                 int length() { return LogFileNames.name(7, "").length(); }
 
                 @Test void asserts() { Assertions.assertEquals(20, length()); }
+                @Test void breaksAnInvariant() { io.flotilla.model.error.Invariant.check(length() == 20, "short"); }
                 @Test void overlooks() { Assertions.assertTrue(length() > 0); }
                 @Test void crashes() { LogFileNames.name(7, "").charAt(19); }
                 @Test void wraps() { Assertions.assertDoesNotThrow(this::crashes); }
@@ -51,6 +52,7 @@ class MutantsCommandTest {
     @ParameterizedTest
     @CsvSource({
         "asserts, 0, CAUGHT",
+        "breaksAnInvariant, 0, CAUGHT",
         "overlooks, 1, NamesTest#overlooks passes",
         "crashes, 1, not by an assertion: java.lang.StringIndexOutOfBoundsException",
         "wraps, 1, not by an assertion",
