@@ -59,6 +59,34 @@ record ApiCall(
                 execute(failure == null ? () -> next.accept(result) : () -> exchange.fail(failure)));
     }
 
+    /** Like {@link #then}, and charges the result until the step has run. */
+    <T> void thenCharged(CompletionStage<T> stage, Consumer<T> next) {
+        then(stage.thenApply(this::charge), result -> {
+            try {
+                next.accept(result);
+            } finally {
+                release(result);
+            }
+        });
+    }
+
+    /**
+     * Charges a result and its future JSON while it waits for a worker. Otherwise the budget would admit other
+     * responses in its place, and then have to evict a connection.
+     */
+    <T> T charge(T result) {
+        memory.charge(heapBytes(result));
+        return result;
+    }
+
+    void release(Object result) {
+        memory.release(heapBytes(result));
+    }
+
+    private static long heapBytes(Object result) {
+        return result instanceof Message message ? 2L * message.getSerializedSize() : 0;
+    }
+
     void respond(Json.Content fields) {
         exchange.respond(200, Json.CONTENT_TYPE, Map.of(), Json.object(fields));
     }

@@ -27,16 +27,17 @@ final class KvRoutes {
     static void get(ApiCall call) {
         boolean base64 = call.base64();
         String key = key(call);
-        call.then(call.backend().kv().get(GetRequest.newBuilder().setKey(key).build(), call.caller()), response -> {
-            if (!response.hasEntry()) {
-                throw FlotillaError.notApplied(ErrorCode.RESOURCE_NOT_FOUND, "key '" + key + "' does not exist")
-                        .exception();
-            }
-            call.respond(json -> {
-                write(json, response.getEntry(), base64);
-                json.writeNumberField("revision", response.getRevision());
-            });
-        });
+        call.thenCharged(
+                call.backend().kv().get(GetRequest.newBuilder().setKey(key).build(), call.caller()), response -> {
+                    if (!response.hasEntry()) {
+                        throw FlotillaError.notApplied(ErrorCode.RESOURCE_NOT_FOUND, "key '" + key + "' does not exist")
+                                .exception();
+                    }
+                    call.respond(json -> {
+                        write(json, response.getEntry(), base64);
+                        json.writeNumberField("revision", response.getRevision());
+                    });
+                });
     }
 
     static void list(ApiCall call) {
@@ -51,7 +52,7 @@ final class KvRoutes {
                 .setRevision(call.number("revision", 0, Long.MAX_VALUE).orElse(0))
                 .setLocksOnly(locksOnly.equals("true"))
                 .setLimit((int) call.number("limit", 1, 1_000).orElse(0));
-        call.then(
+        call.thenCharged(
                 call.backend().kv().list(request.build(), call.caller()),
                 page -> call.respond(json -> {
                     json.writeArrayFieldStart("entries");

@@ -113,7 +113,7 @@ record RegistryCall(ApiCall api) {
                 .readBody(
                         api.backend().budget(),
                         length -> PARSER_BYTES_PER_BYTE * Math.min(length, BODY_BYTES_MAX),
-                        body -> api.then(
+                        body -> api.thenCharged(
                                 CompletableFuture.completedFuture(body)
                                         .thenComposeAsync(
                                                 read -> request.apply(parse(read.take(), example)), api.workers())

@@ -59,7 +59,7 @@ final class RegistryListing {
         if (unsent.size() >= CHUNK_BYTES) {
             sendChunk();
         } else if (remaining > 0 && morePages) {
-            call.api().then(call.schemas().list(nextPage.build(), call.caller()), this::onPage);
+            call.api().thenCharged(call.schemas().list(nextPage.build(), call.caller()), this::onPage);
         } else if (streaming) {
             exchange.send(takeUnsent("]\n"));
             exchange.endStream();

@@ -143,9 +143,11 @@ final class RegistryRoutes {
 
     private static CompletableFuture<ByteString> load(RegistryCall call, String subject, int version) {
         return getVersion(call, subject, version)
+                .thenApply(call.api()::charge)
                 .handleAsync(
                         (response, failure) -> {
                             if (failure == null) {
+                                call.api().release(response);
                                 return Json.object(json -> write(json, response.getVersion()));
                             } else if (isNotFound(failure)) {
                                 return ByteString.EMPTY;
@@ -162,7 +164,7 @@ final class RegistryRoutes {
 
     static void listVersions(RegistryCall call) {
         var request = DescribeSubjectRequest.newBuilder().setSubject(call.subject());
-        call.api().then(call.schemas().describe(request.build(), call.caller()), response -> {
+        call.api().thenCharged(call.schemas().describe(request.build(), call.caller()), response -> {
             List<Integer> versions = versions(call, response.getSubject());
             if (versions.isEmpty()
                     && (!call.flag("deletedOnly") || response.getSubject().getVersionsCount() == 0)) {
@@ -195,7 +197,7 @@ final class RegistryRoutes {
     }
 
     private static void withVersion(RegistryCall call, Consumer<GetSchemaVersionResponse> next) {
-        call.api().then(getVersion(call, call.subject(), call.version()), next);
+        call.api().thenCharged(getVersion(call, call.subject(), call.version()), next);
     }
 
     private static CompletableFuture<GetSchemaVersionResponse> getVersion(
@@ -263,7 +265,7 @@ final class RegistryRoutes {
                     RegistryException.SCHEMA_NOT_FOUND,
                     "Schema " + quote(call.text("id")) + " not found: an id is a 32-bit integer");
         }
-        call.api().then(call.schemas().get(request.build(), call.caller()), next);
+        call.api().thenCharged(call.schemas().get(request.build(), call.caller()), next);
     }
 
     private static void write(JsonGenerator json, SchemaVersion version) throws IOException {
