@@ -7,7 +7,9 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.retry.RetryState;
 import io.flotilla.model.wire.StatusErrors;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +30,13 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
      * @param awaited names the other side in the message of a timeout
      */
     public <T> CompletableFuture<T> call(String awaited, Supplier<CompletableFuture<T>> request) {
-        var call = new Call<>(awaited, request);
+        return call(awaited, request, response -> Optional.empty());
+    }
+
+    /** @param refusal may fail an attempt for its response, in the step that would otherwise complete the result */
+    public <T> CompletableFuture<T> call(
+            String awaited, Supplier<CompletableFuture<T>> request, Function<T, Optional<FlotillaError>> refusal) {
+        var call = new Call<>(awaited, request, refusal);
         call.steps.execute(call::start);
         return call.result;
     }
@@ -38,13 +46,15 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
         private final ControlLoop steps = new CallLoop(loop, "a forwarded request", this::fail);
         private final String awaited;
         private final Supplier<CompletableFuture<T>> request;
+        private final Function<T, Optional<FlotillaError>> refusal;
         private final RetryState retry =
                 new RetryState(new Backoff(BACKOFF, () -> context.newRandom().nextDouble()), deadlineNanos);
         private ControlLoop.Timer timeout = ControlLoop.Timer.NONE;
 
-        Call(String awaited, Supplier<CompletableFuture<T>> request) {
+        Call(String awaited, Supplier<CompletableFuture<T>> request, Function<T, Optional<FlotillaError>> refusal) {
             this.awaited = awaited;
             this.request = request;
+            this.refusal = refusal;
         }
 
         void start() {
@@ -65,12 +75,13 @@ public record Retrier(GatewayContext context, ControlLoop loop, long deadlineNan
         }
 
         private void onResponse(T response, @Nullable Throwable failure) {
-            if (failure == null) {
+            FlotillaError error =
+                    failure == null ? refusal.apply(response).orElse(null) : StatusErrors.ofFailure(failure);
+            if (error == null) {
                 timeout.cancel();
                 result.complete(retry.onResponse(response));
                 return;
             }
-            FlotillaError error = StatusErrors.ofFailure(failure);
             // Markers take a few milliseconds, much less than the delay that coordinators suggest to clients.
             boolean awaitsMarkers = error.code() == ErrorCode.CONCURRENT_TRANSACTIONS
                     || error.code() == ErrorCode.UNSTABLE_OFFSET_COMMIT;

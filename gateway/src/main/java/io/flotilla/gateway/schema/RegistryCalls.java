@@ -8,9 +8,12 @@ import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.Retrier;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.internal.v1.SchemaStoreResponse;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -24,6 +27,9 @@ final class RegistryCalls {
 
     /** A heap estimate per call, besides its request. */
     private static final int CALL_BYTES = 2 << 10;
+
+    /** A response up to this size never waits for memory. */
+    private static final int SMALL_RESPONSE_BYTES = 8 << 10;
 
     final GatewayContext context;
     final Authorizer authorizer;
@@ -64,17 +70,24 @@ final class RegistryCalls {
     }
 
     /** Like {@link #retry}, and holds the request's memory meanwhile. */
-    <T> CompletableFuture<T> run(
+    <T extends Message> CompletableFuture<T> run(
             Message request, CallContext caller, Function<CallContext, CompletableFuture<T>> attempt) {
         return context.charged(
                 requests,
                 CALL_BYTES + 2L * request.getSerializedSize(),
                 "schema requests may use 1/8",
-                () -> retry(caller, attempt));
+                () -> retry(caller, attempt, this::refusal));
     }
 
     /** Repeats the attempt through a failover. It receives the caller with the deadline of all attempts. */
     <T> CompletableFuture<T> retry(CallContext caller, Function<CallContext, CompletableFuture<T>> attempt) {
+        return retry(caller, attempt, result -> Optional.empty());
+    }
+
+    private <T> CompletableFuture<T> retry(
+            CallContext caller,
+            Function<CallContext, CompletableFuture<T>> attempt,
+            Function<T, Optional<FlotillaError>> refusal) {
         long nowNanos = context.clock().nanos();
         long deadlineNanos = nowNanos
                 + (caller.deadlineNanos() == Long.MAX_VALUE
@@ -85,7 +98,20 @@ final class RegistryCalls {
                         context.loop(calls.getAndIncrement()),
                         deadlineNanos,
                         code -> context.controllerLost().getAsBoolean())
-                .call("the schema registry", () -> attempt.apply(caller.until(deadlineNanos)));
+                .call("the schema registry", () -> attempt.apply(caller.until(deadlineNanos)), refusal);
+    }
+
+    /**
+     * Fails an attempt while clients that do not read have filled the memory budget. An earlier step could not decide
+     * that, because the budget sees a response only once it is sent.
+     */
+    private Optional<FlotillaError> refusal(Message response) {
+        int bytes = response.getSerializedSize();
+        return bytes <= SMALL_RESPONSE_BYTES || context.budget().makeRoom(bytes)
+                ? Optional.empty()
+                : Optional.of(FlotillaError.unknown(
+                        ErrorCode.OVERLOADED,
+                        "the broker has no memory for a response of " + bytes + " bytes; retry later"));
     }
 
     /** Waits for the memory, starts the step on a loop, and holds the memory until the step completes. */
@@ -107,6 +133,17 @@ final class RegistryCalls {
         if (caller.expired(context.clock().nanos())) {
             throw Subjects.reject(ErrorCode.REQUEST_TIMED_OUT, "timed out waiting for the schema registry");
         }
+    }
+
+    /**
+     * For a read of the schema that an earlier step of the attempt has found. If it was deleted since, the attempt must
+     * start again, because the request may now mean another version.
+     */
+    static <T> CompletableFuture<T> retryIfDeleted(CompletableFuture<T> read) {
+        return read.exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                StatusErrors.ofFailure(failure).code() == ErrorCode.SCHEMA_NOT_FOUND
+                        ? Subjects.reject(ErrorCode.OVERLOADED, "a schema was deleted during the request; retry it")
+                        : failure));
     }
 
     /** Runs the step for one item after the other. Does not recurse, so there may be thousands. */

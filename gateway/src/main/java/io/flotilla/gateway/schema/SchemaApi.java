@@ -3,7 +3,6 @@ package io.flotilla.gateway.schema;
 import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
 
 import com.google.protobuf.ByteString;
-import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.request.api.schema.SchemaStoreClient;
@@ -13,7 +12,6 @@ import io.flotilla.gateway.schema.SchemaChecker.Candidate;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.ErrorText;
-import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.internal.v1.AddVersion;
@@ -61,9 +59,6 @@ import java.util.concurrent.Executor;
 public final class SchemaApi {
     /** A heap estimate for a response with one schema, or with a page of subjects. */
     private static final int RESPONSE_BYTES = 3 * SchemaLimits.TEXT_BYTES_MAX;
-
-    /** A response up to this size never waits for memory. */
-    private static final int SMALL_RESPONSE_BYTES = 8 << 10;
 
     private final RegistryCalls calls;
     private final SchemaResolver resolver;
@@ -113,10 +108,10 @@ public final class SchemaApi {
                 call -> checker.with(request.getSchema(), request.hasImported(), call, candidate -> {
                     AddVersion.Builder add = template.clone().setSchema(candidate.stored());
                     return (request.hasImported() ? add(add) : addIfCompatible(add, candidate, call))
-                            .thenApply(response -> fitting(response.toBuilder()
+                            .thenApply(response -> response.toBuilder()
                                     .setVersion(response.getVersion().toBuilder()
                                             .setSchema(candidate.stored().getSchema()))
-                                    .build()));
+                                    .build());
                 }));
     }
 
@@ -204,12 +199,8 @@ public final class SchemaApi {
     }
 
     private CompletableFuture<SchemaVersion> withSchema(SchemaVersion version, boolean serialized, CallContext caller) {
-        return fetch(
-                        GetSchemaRequest.newBuilder()
-                                .setId(version.getId())
-                                .setSerialized(serialized)
-                                .build(),
-                        caller)
+        var request = GetSchemaRequest.newBuilder().setId(version.getId()).setSerialized(serialized);
+        return RegistryCalls.retryIfDeleted(fetch(request.build(), caller))
                 .thenApply(found ->
                         version.toBuilder().setSchema(found.getSchema()).build());
     }
@@ -237,7 +228,7 @@ public final class SchemaApi {
                                                     calls.workers)
                                     : CompletableFuture.completedFuture(response);
                         })
-                        .thenApply(response -> fitting(response.build())));
+                        .thenApply(GetSchemaResponse.Builder::build));
     }
 
     public CompletableFuture<ListSubjectsResponse> list(ListSubjectsRequest request, CallContext caller) {
@@ -249,7 +240,7 @@ public final class SchemaApi {
                         RESPONSE_BYTES,
                         call,
                         () -> calls.send(SchemaStoreRequest.newBuilder().setList(request), call)
-                                .thenApply(response -> fitting(response.getList()))));
+                                .thenApply(SchemaStoreResponse::getList)));
     }
 
     public CompletableFuture<DescribeSubjectResponse> describe(DescribeSubjectRequest request, CallContext caller) {
@@ -259,8 +250,7 @@ public final class SchemaApi {
         return calls.run(
                 request,
                 caller,
-                call -> read(request.getSubject(), ByteString.EMPTY)
-                        .thenApply(found -> fitting(found.getDescription())));
+                call -> read(request.getSubject(), ByteString.EMPTY).thenApply(FoundSubject::getDescription));
     }
 
     public CompletableFuture<CheckCompatibilityResponse> check(CheckCompatibilityRequest request, CallContext caller) {
@@ -361,18 +351,6 @@ public final class SchemaApi {
     private void require(CallContext caller, AclOperation operation, String subject) {
         Subjects.checkName(subject);
         calls.authorizer.require(caller, operation, Resource.subject(subject));
-    }
-
-    /** Fails the attempt while clients that do not read have filled the memory budget. */
-    private <T extends Message> T fitting(T response) {
-        int bytes = response.getSerializedSize();
-        if (bytes > SMALL_RESPONSE_BYTES && !calls.context.budget().makeRoom(bytes)) {
-            throw FlotillaError.unknown(
-                            ErrorCode.OVERLOADED,
-                            "the broker has no memory for a response of " + bytes + " bytes; retry later")
-                    .exception();
-        }
-        return response;
     }
 
     private static SchemaImport checked(SchemaImport imported) {

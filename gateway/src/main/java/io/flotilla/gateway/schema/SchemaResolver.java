@@ -164,9 +164,9 @@ public final class SchemaResolver implements SchemaSource {
         return cached(key, caller) != null;
     }
 
-    /** One attempt, for an id that the caller is known to be allowed to read. */
+    /** One attempt, for an id that the attempt has found, and that the caller may therefore read. */
     CompletableFuture<ResolvedSchema> load(int id, CallContext caller) {
-        return load(SchemaKey.of(id), asBroker(caller));
+        return RegistryCalls.retryIfDeleted(load(SchemaKey.of(id), asBroker(caller)));
     }
 
     private CompletableFuture<ResolvedSchema> load(SchemaKey key, CallContext caller) {

@@ -13,13 +13,15 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.internal.v1.SchemaStoreResponse;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The confirmation of cached schemas. */
+/** The confirmation of cached schemas, and reads of schemas that are being deleted. */
 class SchemaResolverTest {
     private final ManualLoop loop = new ManualLoop();
     private final GatewayContext context = new GatewayContext(
@@ -39,6 +41,7 @@ class SchemaResolverTest {
             () -> new UUID(0, 0));
     private final SchemaResolver resolver =
             new SchemaResolver(new RegistryCalls(context, this::respond, Authorizer.DISABLED, loop::execute));
+    private final Queue<Integer> latestIds = new ArrayDeque<>();
     private ErrorCode error;
     private int requests;
 
@@ -88,6 +91,17 @@ class SchemaResolverTest {
         assertThat(resolve(2, 0)).isCompletedExceptionally();
     }
 
+    @Test
+    void aVersionThatIsDeletedBeforeItsSchemaIsReadIsLookedUpAgain() {
+        latestIds.addAll(List.of(3, 1));
+        error = ErrorCode.SCHEMA_NOT_FOUND;
+
+        var latest = resolver.version("orders-value", -1, CallContext.internal("test"));
+        loop.pass(1_000);
+
+        assertThat(latest).isCompletedWithValueMatching(schema -> schema.id() == 1);
+    }
+
     private CompletableFuture<ResolvedSchema> resolve(int id, long waitMs) {
         var result = resolver.resolve(SchemaKey.of(id), CallContext.internal("test"));
         loop.pass(waitMs);
@@ -97,6 +111,10 @@ class SchemaResolverTest {
     private CompletableFuture<SchemaStoreResponse> respond(SchemaStoreRequest.Builder request) {
         requests++;
         var response = SchemaStoreResponse.newBuilder();
+        if (request.hasVersion()) {
+            response.getVersionBuilder().getVersionBuilder().setId(latestIds.remove());
+            return CompletableFuture.completedFuture(response.build());
+        }
         response.getGetBuilder()
                 .getSchemaBuilder()
                 .setId(request.getGet().getId())
