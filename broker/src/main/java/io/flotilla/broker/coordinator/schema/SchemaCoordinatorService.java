@@ -74,19 +74,21 @@ public final class SchemaCoordinatorService implements Coordinator {
         }
 
         void submit(CoordinatorShard<StateMachine> shard) {
-            Optional<FlotillaError> full = SchemaCore.isChange(request)
-                    ? shard.checkSpace(request.hasAdd() ? SpaceUse.KV_PUT : SpaceUse.KV_CHANGE)
-                    : Optional.empty();
-            full.ifPresentOrElse(this::onFailure, () -> shard.submit(state -> run(state.core), this));
+            Optional<FlotillaError> full = shard.checkSpace(request.hasAdd() ? SpaceUse.KV_PUT : SpaceUse.KV_CHANGE);
+            if (full.isPresent() && SchemaCore.isChange(request)) {
+                onFailure(full.get());
+            } else {
+                shard.submit(state -> run(state.core, full.isEmpty()), this);
+            }
         }
 
-        private CoordinatorResult<SchemaStoreResponse> run(SchemaCore core) {
+        private CoordinatorResult<SchemaStoreResponse> run(SchemaCore core, boolean hasSpace) {
             try {
                 Predicate<String> visible = request.getPrincipal().isEmpty()
                         ? subject -> true
                         : visibleSubjects.apply(
                                 new CallContext(request.getPrincipal(), "", request.getHost(), "", Long.MAX_VALUE, ""));
-                SchemaStoreResponse result = core.handle(request, visible);
+                SchemaStoreResponse result = core.handle(request, visible, hasSpace);
                 return CoordinatorResult.of(core.takeRecords(), result);
             } catch (FlotillaException e) {
                 return CoordinatorResult.rejected(e.error());

@@ -105,14 +105,15 @@ public final class SchemaCore {
      * Throws a FlotillaException if it rejects the request, and has then changed nothing.
      *
      * @param mayDescribe whether the caller may read a subject
+     * @param hasSpace if not, a read writes nothing, because a failed append would unload the registry
      */
-    public SchemaStoreResponse handle(SchemaStoreRequest request, Predicate<String> mayDescribe) {
+    public SchemaStoreResponse handle(SchemaStoreRequest request, Predicate<String> mayDescribe, boolean hasSpace) {
         var reads = new SchemaReads(state, mayDescribe);
         var response = SchemaStoreResponse.newBuilder();
         String mirror = request.getMirror();
         return (switch (request.getKindCase()) {
                     case GET -> response.setGet(reads.get(request.getGet()));
-                    case VERSION -> response.setVersion(version(reads, request.getVersion()));
+                    case VERSION -> response.setVersion(version(reads, request.getVersion(), hasSpace));
                     case LIST -> response.setList(list(reads, request));
                     case READ -> response.setRead(read(request.getRead()));
                     case ADD -> response.setAdd(add(request.getAdd(), mirror));
@@ -142,10 +143,11 @@ public final class SchemaCore {
     /**
      * Every encoder of JSON keys asks for the oldest live version, so that request marks the subject as in such use.
      */
-    private GetSchemaVersionResponse version(SchemaReads reads, GetSchemaVersionRequest request) {
+    private GetSchemaVersionResponse version(SchemaReads reads, GetSchemaVersionRequest request, boolean hasSpace) {
         GetSchemaVersionResponse response = reads.version(request);
         Subject subject = state.subject(request.getSubject());
-        if (request.getVersion() == Subjects.OLDEST
+        if (hasSpace
+                && request.getVersion() == Subjects.OLDEST
                 && !request.getIncludeDeleted()
                 && subject.getName().endsWith(Subjects.KEY_SUFFIX)
                 && !subject.getEncodesKeys()) {

@@ -59,7 +59,7 @@ public record SchemaStoreClient(
                 .thenCompose(current -> hasTopic()
                         ? router.toCoordinator("", request)
                         : CompletableFuture.completedFuture(new SchemaCore(() -> 0, mirror -> false, topic -> false)
-                                .handle(request, subject -> true)));
+                                .handle(request, subject -> true, /* hasSpace= */ false)));
     }
 
     private boolean hasTopic() {

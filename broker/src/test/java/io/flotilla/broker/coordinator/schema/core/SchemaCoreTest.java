@@ -42,6 +42,7 @@ class SchemaCoreTest {
     private final List<CoordinatorRecord> log = new ArrayList<>();
     private long bytesMax = 1 << 20;
     private boolean copying;
+    private boolean hasSpace = true;
     private SchemaCore core = newCore();
 
     @Test
@@ -193,6 +194,15 @@ class SchemaCoreTest {
     }
 
     @Test
+    void aReadWritesNothingWhileTheDiskIsFull() {
+        add(version("orders-key", "one"));
+        hasSpace = false;
+
+        assertThat(readOldest("orders-key").getVersion()).isOne();
+        assertThat(subject("orders-key").getEncodesKeys()).isFalse();
+    }
+
+    @Test
     void theOldestVersionOfAnyOtherSubjectMayChange() {
         for (String name : List.of("orders-value", "absent-key", "orders")) {
             add(imported(name, "two", 2, 2));
@@ -333,7 +343,7 @@ class SchemaCoreTest {
     }
 
     private SchemaStoreResponse run(SchemaStoreRequest.Builder request) {
-        SchemaStoreResponse response = core.handle(request.build(), subject -> true);
+        SchemaStoreResponse response = core.handle(request.build(), subject -> true, hasSpace);
         log.addAll(core.takeRecords());
         return response;
     }
@@ -410,7 +420,8 @@ class SchemaCoreTest {
                         SchemaStoreRequest.newBuilder()
                                 .setGet(GetSchemaRequest.newBuilder().setId(id))
                                 .build(),
-                        mayDescribe)
+                        mayDescribe,
+                        hasSpace)
                 .getGet();
     }
 }
