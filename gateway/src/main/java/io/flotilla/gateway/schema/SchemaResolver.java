@@ -190,6 +190,7 @@ public final class SchemaResolver implements SchemaSource {
                             id -> fetched.containsKey(id)
                                     ? CompletableFuture.completedFuture(id)
                                     : fetch(SchemaKey.of(id), asBroker(caller), fetched)
+                                            .exceptionallyCompose(failure -> referenceFailed(key, id, failure))
                                             .thenAccept(used -> fetched.put(id, used)))
                     .thenApplyAsync(
                             done -> {
@@ -200,6 +201,18 @@ public final class SchemaResolver implements SchemaSource {
                                         response.getGet().getPermittedBy());
                             },
                             calls.workers);
+        });
+    }
+
+    /** A reference is missing if its user has been deleted too, or if a restore has skipped its corrupt record. */
+    private CompletableFuture<ResolvedSchema> referenceFailed(SchemaKey user, int id, Throwable failure) {
+        if (StatusErrors.ofFailure(failure).code() != ErrorCode.SCHEMA_NOT_FOUND) {
+            return CompletableFuture.failedFuture(failure);
+        }
+        return calls.send(get(user)).thenApply(stillThere -> {
+            throw Subjects.reject(
+                    ErrorCode.INVALID_SCHEMA,
+                    "schema " + user + " references schema " + id + ", which is missing; import it with that id");
         });
     }
 

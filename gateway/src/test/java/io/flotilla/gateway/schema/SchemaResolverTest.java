@@ -23,6 +23,9 @@ import org.junit.jupiter.api.Test;
 
 /** The confirmation of cached schemas, and reads of schemas that are being deleted. */
 class SchemaResolverTest {
+    private static final int LOST = 3;
+    private static final int REFERENCES_LOST = 4;
+
     private final ManualLoop loop = new ManualLoop();
     private final GatewayContext context = new GatewayContext(
             null,
@@ -93,13 +96,22 @@ class SchemaResolverTest {
 
     @Test
     void aVersionThatIsDeletedBeforeItsSchemaIsReadIsLookedUpAgain() {
-        latestIds.addAll(List.of(3, 1));
-        error = ErrorCode.SCHEMA_NOT_FOUND;
+        latestIds.addAll(List.of(LOST, 1));
 
         var latest = resolver.version("orders-value", -1, CallContext.internal("test"));
         loop.pass(1_000);
 
         assertThat(latest).isCompletedWithValueMatching(schema -> schema.id() == 1);
+    }
+
+    @Test
+    void aLostReferenceIsNamedAtOnce() {
+        latestIds.add(REFERENCES_LOST);
+
+        var latest = resolver.version("orders-value", -1, CallContext.internal("test"));
+        loop.pass(0);
+
+        assertThatThrownBy(() -> latest.getNow(null)).hasMessageContaining("references schema " + LOST);
     }
 
     private CompletableFuture<ResolvedSchema> resolve(int id, long waitMs) {
@@ -120,9 +132,13 @@ class SchemaResolverTest {
                 .setId(request.getGet().getId())
                 .getSchemaBuilder()
                 .setText("\"int\"");
-        return error == null
+        if (request.getGet().getId() == REFERENCES_LOST) {
+            response.getGetBuilder().getSchemaBuilder().addReferenceIds(LOST);
+        }
+        ErrorCode code = request.getGet().getId() == LOST ? ErrorCode.SCHEMA_NOT_FOUND : error;
+        return code == null
                 ? CompletableFuture.completedFuture(response.build())
                 : CompletableFuture.failedFuture(
-                        FlotillaError.notApplied(error, error.name()).exception());
+                        FlotillaError.notApplied(code, code.name()).exception());
     }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.server.http.api;
 
 import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.model.call.CallContext;
@@ -84,6 +85,9 @@ record ApiCall(
     }
 
     private static long heapBytes(Object result) {
+        if (result instanceof ByteString json) {
+            return json.size();
+        }
         return result instanceof Message message ? 2L * message.getSerializedSize() : 0;
     }
 

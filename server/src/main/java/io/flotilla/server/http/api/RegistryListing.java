@@ -51,7 +51,7 @@ final class RegistryListing {
         while (remaining > 0 && !entries.isEmpty() && unsent.size() < CHUNK_BYTES) {
             CompletableFuture<ByteString> element = entries.remove().get();
             if (!element.isDone()) {
-                call.api().then(element, this::onElement);
+                call.api().thenCharged(element, this::onElement);
                 return;
             }
             append(element.join());
