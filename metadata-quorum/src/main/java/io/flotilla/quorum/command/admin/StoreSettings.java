@@ -138,12 +138,18 @@ public final class StoreSettings {
         return 2 * voters.stream().filter(file -> file.value(key).equals(value)).count() > voters.size();
     }
 
-    /** In a new cluster, a first broker whose file lacks a security key must not leave the others without it. */
+    /**
+     * In a new cluster, a first broker whose file lacks a security key must not leave the others without it. If a voter
+     * is a broker with an authorizer, only the voters decide, or added nodes could outvote it before the others start.
+     */
     private static boolean mostBrokersSecure(List<StaticConfig> files, BrokerConfigKey key, Optional<String> value) {
         List<StaticConfig> brokers = files.stream().filter(StaticConfig::broker).toList();
         long same =
                 brokers.stream().filter(file -> file.value(key).equals(value)).count();
-        return key.isSecurityKey() && value.isPresent() && 2 * same > brokers.size();
+        boolean securedVoter = brokers.stream()
+                .anyMatch(file -> file.controller()
+                        && file.value(BrokerConfigKey.AUTHORIZER_CLASS_NAME).isPresent());
+        return key.isSecurityKey() && value.isPresent() && !securedVoter && 2 * same > brokers.size();
     }
 
     /** Stores the values of files that have no {@link ConfigDifference}, in the upgrade to feature level 17. */

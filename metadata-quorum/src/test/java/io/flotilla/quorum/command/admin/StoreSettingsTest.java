@@ -283,6 +283,21 @@ class StoreSettingsTest {
     }
 
     @Test
+    void addedBrokersThatRegisterEarlyDoNotChangeThePermissionsOfASecuredVoter() {
+        BrokerConfigKey allow = BrokerConfigKey.ALLOW_EVERYONE_IF_NO_ACL_FOUND;
+        BrokerConfigKey admins = BrokerConfigKey.SUPER_USERS;
+        String authorizer = BrokerConfigKey.AUTHORIZER_CLASS_NAME.key();
+        var intended = Map.of(authorizer, BrokerConfigKey.AUTHORIZER, admins.key(), "User:alice");
+        var mistaken = Map.of(authorizer, BrokerConfigKey.AUTHORIZER, admins.key(), "User:bob", allow.key(), "true");
+
+        register(report(1, true, true, intended, true));
+        register(report(4, true, false, mistaken, false));
+        register(report(5, true, false, mistaken, false));
+
+        assertThat(List.of(value(admins), value(allow))).containsExactly("User:alice", "false");
+    }
+
+    @Test
     void separateControllersAndBrokersEachSetTheirOwnKeys() {
         registerController(10, Map.of(MIN_ISR.key(), "3", BATCH.key(), "2000000"));
         register(report(1, true, false, Map.of(RETENTION.key(), "-1", MIN_ISR.key(), "1"), false));
