@@ -53,12 +53,11 @@ final class ClientEngine {
 
     /** Creates a metadata follower that tracks no topics yet. */
     MetadataFollower metadata(RandomGenerator random) {
-        return metadata(config.bootstrap(), random);
-    }
-
-    MetadataFollower metadata(List<Endpoint> bootstrap, RandomGenerator random) {
         return new MetadataFollower(
-                new GrpcWatchTransport(network.channels(), loop), bootstrap, config.reconnectBackoff(), random);
+                new GrpcWatchTransport(network.channels(), loop),
+                config.bootstrap(),
+                config.reconnectBackoff(),
+                random);
     }
 
     /** The unfenced brokers in the metadata, then the bootstrap servers. Loop thread only. */

@@ -6,7 +6,6 @@ import io.flotilla.client.internal.rpc.TxnBatcher;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.error.Outcome;
-import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.DescribeStoreRequest;
@@ -78,7 +77,7 @@ public final class Kv implements AutoCloseable {
         AdminConfig parsed = AdminConfig.of(config);
         this.apiTimeout = Duration.ofMillis(parsed.apiTimeoutMs());
 
-        var monitor = new KvCallMonitor(parsed.client(), clock, this::knownBrokers);
+        var monitor = new KvCallMonitor(parsed.client(), clock);
         this.engine = monitor.engine;
         this.calls = new KvCalls(
                 engine.channels(),
@@ -89,10 +88,6 @@ public final class Kv implements AutoCloseable {
                 ClientWiring.random().nextInt());
         this.batcher = new TxnBatcher(calls, clock);
         engine.start();
-    }
-
-    private List<Endpoint> knownBrokers() {
-        return calls.brokers();
     }
 
     public Optional<KvEntry> get(String key) {

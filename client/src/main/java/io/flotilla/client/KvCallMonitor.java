@@ -10,12 +10,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches the brokers from the first slow call of a {@link Kv} on, so that the calls to one that gets fenced fail and
- * are retried. Thread-safe. Its client starts and closes the engine.
+ * Watches the brokers from the first call of a {@link Kv} on, so that the client learns of new brokers, and the calls
+ * to one that gets fenced fail and are retried. Thread-safe. Its client starts and closes the engine.
  */
 final class KvCallMonitor implements KvCalls.Monitor, ClientLoop.Body {
     private static final long SLOW_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
@@ -23,7 +22,6 @@ final class KvCallMonitor implements KvCalls.Monitor, ClientLoop.Body {
     final ClientEngine engine;
 
     private final Clock clock;
-    private final Supplier<List<Endpoint>> brokers;
     private final Map<Object, Call> calls = new ConcurrentHashMap<>();
 
     private volatile @Nullable MetadataFollower metadata;
@@ -31,16 +29,18 @@ final class KvCallMonitor implements KvCalls.Monitor, ClientLoop.Body {
     /** Whether the loop will look at the calls within {@link #SLOW_NANOS}, so that a call need not wake it. */
     private volatile boolean armed;
 
+    private volatile boolean called;
+
     private record Call(Endpoint broker, long startNanos) {}
 
-    KvCallMonitor(ClientConfig config, Clock clock, Supplier<List<Endpoint>> brokers) {
+    KvCallMonitor(ClientConfig config, Clock clock) {
         this.clock = clock;
-        this.brokers = brokers;
         this.engine = new ClientEngine("flotilla-kv", config, this);
     }
 
     @Override
     public void onStarted(Object caller, Endpoint broker) {
+        called = true;
         calls.put(caller, new Call(broker, clock.nanos()));
         if (!armed) {
             engine.loop().wake();
@@ -67,8 +67,8 @@ final class KvCallMonitor implements KvCalls.Monitor, ClientLoop.Body {
                 .map(Call::broker)
                 .toList();
         MetadataFollower follower = metadata;
-        if (follower == null && !slow.isEmpty()) {
-            follower = engine.metadata(brokers.get(), ClientWiring.random());
+        if (follower == null && called) {
+            follower = engine.metadata(ClientWiring.random());
             follower.followBrokers();
             metadata = follower;
         }

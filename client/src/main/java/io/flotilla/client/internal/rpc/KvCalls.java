@@ -40,6 +40,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.BlockingClientCall;
 import io.grpc.stub.ClientCalls;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -78,7 +79,11 @@ public final class KvCalls {
     private final Supplier<Backoff> backoffs;
     private final Clock clock;
     private final AtomicInteger current;
+
+    /** The bootstrap servers, then the brokers that the store or the metadata named last. */
     private volatile List<Endpoint> brokers;
+
+    private volatile ClusterView lastView = ClusterView.EMPTY;
     private volatile long preferLeaderNanos;
 
     /** A unary method of KvService, for callers that do not know gRPC. */
@@ -90,7 +95,7 @@ public final class KvCalls {
 
         void onEnded(Object caller);
 
-        /** Empty until a call has been slow. */
+        /** Empty until the metadata has arrived. */
         ClusterView view();
     }
 
@@ -158,13 +163,12 @@ public final class KvCalls {
         }
     }
 
-    /** The bootstrap servers, and the brokers that the store has named. */
-    public List<Endpoint> brokers() {
-        return brokers;
-    }
-
     private int choose() {
         ClusterView view = monitor.view();
+        if (view != lastView) {
+            lastView = view;
+            learn(view.endpoints());
+        }
         return current.updateAndGet(index -> firstFrom(index, broker -> !view.isFenced(broker)));
     }
 
@@ -180,14 +184,20 @@ public final class KvCalls {
 
     /** Learns the brokers and the leader. */
     public void onDescribed(DescribeStoreResponse store) {
-        Endpoint responder = broker(current.get());
-        brokers = Stream.concat(
-                        bootstrap.stream(),
-                        store.getBrokerEndpointsList().stream().map(Endpoint::parse))
-                .distinct()
-                .toList();
-        current.set(Math.max(0, brokers.indexOf(responder)));
+        learn(store.getBrokerEndpointsList().stream().map(Endpoint::parse).toList());
         onLeader(store.getLeaderEndpoint());
+    }
+
+    /** Replaces the known brokers. Calls stay with the current broker if it is still among them. */
+    private synchronized void learn(List<Endpoint> named) {
+        List<Endpoint> all =
+                Stream.concat(bootstrap.stream(), named.stream()).distinct().toList();
+        if (named.isEmpty() || Set.copyOf(all).equals(Set.copyOf(brokers))) {
+            return;
+        }
+        Endpoint inUse = broker(current.get());
+        brokers = all;
+        current.set(Math.max(0, all.indexOf(inUse)));
     }
 
     /** Sends later calls to the store's leader, which saves forwarding them. */
