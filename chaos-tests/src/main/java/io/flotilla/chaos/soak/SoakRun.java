@@ -140,6 +140,8 @@ public final class SoakRun {
         try (Bystander bystander = new Bystander(servers, bystanderLedger, checker, clock);
                 Churn churn = new Churn(clients, settings.seed(), checker, clock)) {
             out.printf("ready       %s%n", servers);
+            // An internal topic may have been created before its preferred leader registered.
+            deployment.await("the preferred leaders lead", () -> deployment.admin(SoakRun::electPreferred));
             age(deployment, churn);
             checker.onFirstState(sessions.firstState());
             checker.beginFault();
