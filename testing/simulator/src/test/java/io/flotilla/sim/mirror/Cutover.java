@@ -134,7 +134,7 @@ final class Cutover {
                 .map(broker -> broker.brokerId())
                 .filter(id -> healed.isEmpty() ? cluster.node(id).running() : healed.contains(id))
                 .toList();
-        if (copy.image().isEmpty() || brokers.isEmpty()) {
+        if (!source.isListed() || copy.image().isEmpty() || brokers.isEmpty()) {
             client.within(1_000, this::promote);
             return;
         }

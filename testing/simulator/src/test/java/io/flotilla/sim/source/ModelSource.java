@@ -100,6 +100,10 @@ public final class ModelSource {
         listed = true;
     }
 
+    public boolean isListed() {
+        return listed;
+    }
+
     /** Ends the random faults of the admin API. */
     public void heal() {
         healed = true;
