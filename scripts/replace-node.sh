@@ -9,7 +9,8 @@
 #   --node ID[@HOST]    a lost node, and its new host if it moves; repeat the option for each
 #   --roles ROLES       process.roles of the nodes whose server.properties is lost (default: the roles that they have in the cluster)
 #   --accept-data-loss  if half of the voters or more are lost, recover the quorum from the most recent survivor; see "What a
-#                       recovery loses" in docs/operate/recovery.md
+#                       recovery loses" in docs/operate/recovery.md. Also let a surviving replica lead a partition whose in-sync
+#                       replicas were all lost
 #   --timeout SECONDS   how long to wait for each step; the last is that every replica is in sync (default 600)
 #   --hosts HOST,...    all hosts that the cluster has from now on; see start-cluster.sh for this and the remaining options
 #
@@ -166,6 +167,41 @@ recover_quorum() {
   for id in "${!raft_of[@]}"; do [[ " ${listed[*]} " == *" $id "* ]] || unset "raft_of[$id]"; done
 }
 
+# Writes the ids of the serving brokers to $work/serving. Fails unless those of all listed hosts are among them.
+all_brokers_serve() {
+  local id
+  tool cluster describe --bootstrap-server "$endpoints" >"$work/brokers" || return
+  sed -E '1d; s/ {2,}/\t/g' "$work/brokers" | awk -F '\t' '$4 == "serving" { print $1 }' >"$work/serving"
+  for id in "${survivors[@]}" "${!named[@]}"; do
+    [[ ${plan_roles[$id]} != broker* ]] || grep -qx "$id" "$work/serving" || { say "broker $id is not serving yet" >&2 && return 1; }
+  done
+}
+
+# Runs an unclean election for each offline partition that has both a replaced and a surviving replica, and no broker to wait for.
+# A recovery restarts the survivor, which leaves the ISR if it registers before the controller has fenced the lost brokers.
+elect_survivors() {
+  local batch
+  retry "$timeout" tool topics --describe --unavailable-partitions --bootstrap-server "$endpoints"
+  awk -v named=",$requested," -v serving=",$(paste -sd, "$work/serving")," '
+    $3 == "none" {
+      count = split($5, replicas, ","); replaced = 0
+      for (i = 1; i <= count; i++) {
+        if (!index(serving, "," replicas[i] ",")) next
+        if (index(named, "," replicas[i] ",")) replaced++
+      }
+      if (replaced > 0 && replaced < count) printf "{\"topic\": \"%s\", \"partition\": %d}\n", $1, $2
+    }' "$work/output" >"$work/offline"
+  [ -s "$work/offline" ] || return 0
+  split -l 10000 "$work/offline" "$work/election." # the limit of one request
+  for batch in "$work"/election.*; do
+    say "{\"partitions\": [$(paste -sd, "$batch")]}" >"$work/partitions.json"
+    retry "$timeout" tool leader-election --bootstrap-server "$endpoints" --election-type unclean \
+      --path-to-json-file "$work/partitions.json"
+    say "an unclean election chose a surviving replica for these partitions; records that it lacks are lost:"
+    cat "$work/output"
+  done
+}
+
 require_java
 require_build
 open_hosts
@@ -266,16 +302,15 @@ for id in $(for_each_line "${survivors[@]}" "${!named[@]}" | sort -nu); do
   endpoints=${endpoints:-${plan_client[$id]}}
 done
 for id in $(named_ids); do
-  if [ "${plan_roles[$id]}" = broker ]; then
-    retry "$timeout" tool cluster ready --bootstrap-server "$endpoints" --brokers "$brokers" --timeout-ms 15000
-    continue
-  fi
+  [ "${plan_roles[$id]}" != broker ] || continue
   retry "$timeout" tool metadata-quorum add-controller --bootstrap-server "$endpoints" --controller-id "$id" \
     --endpoint "${plan_internal[$id]}"
   on_host "${plan_host[$id]}" end_rejoin "$id"
   say "node $id is a voter"
   say "its server.properties has a RAFT listener in place of controller.quorum.voters"
 done
+retry "$timeout" all_brokers_serve
+if $accept_loss; then elect_survivors; fi
 tool cluster ready --bootstrap-server "$endpoints" --brokers "$brokers" --full-isr --timeout-ms "${timeout}000" ||
   die "the nodes have rejoined, but not every replica is in sync (see above); watch with: $bin_dir/cluster-status.sh$(again)"
 say "replaced node $(named_ids | paste -sd' ' -); every replica is in sync"

@@ -77,6 +77,34 @@ class ReplacedHostsTest {
     }
 
     @Test
+    @Order(2)
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void survivorOutsideTheIsrLeadsButAPartitionWithoutSurvivorStaysOffline() throws IOException {
+        String cluster = "--dir survivor --hosts host1,host2,host3";
+        String server = "--bootstrap-server=host1:9092";
+        try {
+            succeeds(script("start-cluster.sh", cluster + " --timeout 280"));
+            succeeds(HOSTS.flotilla("", "topics", server, "--create", "--topic=t", "--replica-assignment=2:3:1"));
+            succeeds(HOSTS.flotilla("", "topics", server, "--create", "--topic=gone", "--replica-assignment=2:3"));
+            succeeds(HOSTS.flotilla("kept\n", "console-producer", server, "--topic=t"));
+            // A recovery has this effect too, if the survivor registers before the lost brokers are fenced.
+            succeeds(script("stop-cluster.sh", cluster + " --node 1"));
+            lose(2, "survivor");
+            lose(3, "survivor");
+
+            Result replaced = script("replace-node.sh", cluster + " --node 2@host2 --node 3@host3 --accept-data-loss");
+
+            assertThat(replaced.output()).contains("which have no leader: gone-0;", "unclean election");
+            assertThat(replaced.exitCode()).isEqualTo(1);
+            assertThat(succeeds(HOSTS.flotilla(
+                            "", "console-consumer", server, "--topic=t", "--from-beginning", "--max-messages=1")))
+                    .contains("kept");
+        } finally {
+            script("stop-cluster.sh", cluster + " --kill");
+        }
+    }
+
+    @Test
     @Order(1)
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void allHostsAreLostAndTheClusterIsRestoredFromItsBucket() throws IOException {
