@@ -131,7 +131,6 @@ class SimulationTest {
                         "queues: deliveries through a filter",
                         "queues: records skipped under a single filter",
                         "queues: records skipped by their schema",
-                        "queues: rewinds",
                         "queues: pages with parked records",
                         "queues: logs checked after cleaning",
                         "queues: depths compared without a worker");
