@@ -109,11 +109,17 @@ export class Cluster {
     return this.spawn(java, "-cp", join(ROOT, "cli/target/flotilla/lib/*"), program, config, topic, String(openMs));
   }
 
-  /** Calls the HTTP API of node 1. @param {string} path @param {object} [body] @returns {Promise<any>} */
+  /**
+   * Calls the HTTP API of node 1, and waits for a coordinator that is loading.
+   * @param {string} path @param {object} [body] @returns {Promise<any>}
+   */
   async api(path, body, method = body ? "POST" : "GET") {
-    const response = await fetch(`http://${this.http(1)}/v1/${path}`, { method, body: JSON.stringify(body) });
-    if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
-    return response.json();
+    for (const deadline = Date.now() + TIMEOUT_MS; ; await pause(200)) {
+      const response = await fetch(`http://${this.http(1)}/v1/${path}`, { method, body: JSON.stringify(body) });
+      if (response.ok) return response.json();
+      const text = await response.text();
+      if (!text.includes("COORDINATOR_LOAD_IN_PROGRESS") || Date.now() > deadline) throw new Error(`${path}: ${text}`);
+    }
   }
 
   async close() {

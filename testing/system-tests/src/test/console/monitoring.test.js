@@ -67,12 +67,14 @@ before(async () => {
 
 after(() => cluster.close());
 
-test("the queue panels show held, retried, dead-lettered, dropped and lost records", async () => {
+test("the queue panels show held, retried, dead-lettered, dropped, skipped and lost records", async () => {
   await cluster.api("topics", { name: "jobs", partitions: 1 });
   const configs = { "errors.deadletterqueue.group.enable": "true", "partition.max.bytes": "1073741824" };
   await cluster.api("topics", { name: "jobs-dead", partitions: 1, configs });
   const deadLetters = "--add-config=errors.deadletterqueue.topic.name=jobs-dead";
   await cluster.flotilla("configs", "--alter", "--entity-type=groups", "--entity-name=careful", deadLetters);
+  const filter = "--add-config=share.filter=region IS NOT NULL";
+  await cluster.flotilla("configs", "--alter", "--entity-type=groups", "--entity-name=selective", filter);
   const failJob = async (group, type) => {
     const { records } = await cluster.api(`groups/${group}/receive`, { topics: ["jobs"], wait_ms: 5_000 });
     const acknowledgements = records.map(({ receipt }) => ({ receipt, type }));
@@ -92,6 +94,7 @@ test("the queue panels show held, retried, dead-lettered, dropped and lost recor
   await eventually(async () => {
     await cluster.api("groups/workers/receive", { topics: ["orders"] });
     await failJobs();
+    await cluster.api("groups/selective/receive", { topics: ["jobs"] });
     await assertRowShowsActivity("Work queues");
   });
 });
