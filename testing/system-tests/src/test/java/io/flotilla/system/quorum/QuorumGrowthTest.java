@@ -94,16 +94,10 @@ class QuorumGrowthTest {
     }
 
     private static void transferTo(int id) {
-        long epoch = CLUSTER.admin().describeQuorum().leaderEpoch();
         Command moved = Command.run(
                 "metadata-quorum", "transfer", "--bootstrap-server", CLUSTER.client(FIRST_BROKER), "--to", "" + id);
         assertThat(moved.code()).as(moved.output()).isZero();
         assertThat(moved.output()).contains("node " + id + " is the leader", "[3, 4, 5]");
-        QuorumDescription quorum = CLUSTER.admin().describeQuorum();
-        assertThat(quorum.leaderEpoch()).isGreaterThan(epoch);
-        // On a busy machine, another election can follow that of the transfer.
-        if (quorum.leaderEpoch() == epoch + 1) {
-            assertThat(quorum.leaderId()).isEqualTo(id);
-        }
+        assertThat(leader()).isEqualTo(id);
     }
 }
