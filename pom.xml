@@ -5,7 +5,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>io.flotilla</groupId>
   <artifactId>flotilla-parent</artifactId>
-  <version>1.1.0</version>
+  <version>2.0.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Flotilla</name>
   <description>A self-coordinating, ZooKeeper-free distributed log.</description>

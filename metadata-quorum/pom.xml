@@ -6,7 +6,7 @@
   <parent>
     <groupId>io.flotilla</groupId>
     <artifactId>flotilla-parent</artifactId>
-    <version>1.1.0</version>
+    <version>2.0.0-SNAPSHOT</version>
   </parent>
   <artifactId>flotilla-metadata-quorum</artifactId>
   <description>The controller: pure commands and decisions, replicated by Apache Ratis; metadata feed and controller RPC.</description>
