@@ -120,7 +120,7 @@
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
-    <!-- The fuzzer. Only scripts/fuzz.sh runs it, so no module depends on it. -->
+    <!-- The fuzzer. Only scripts/dev/fuzz.sh runs it, so no module depends on it. -->
     <jazzer.version>0.30.0</jazzer.version>
     <!-- The codecs of Kafka's wire protocol, and the system that the benchmarks compare with. -->
     <kafka.version>4.4.0</kafka.version>
@@ -130,7 +130,7 @@
     <h2.version>2.4.240</h2.version>
     <!-- Static checks; these versions run on JDK 17 and 25 alike. -->
     <error.prone.version>2.42.0</error.prone.version>
-    <!-- The warnings that point to bugs or dead code; scripts/check-warnings.sh makes them errors in new code. The rest
+    <!-- The warnings that point to bugs or dead code; scripts/dev/check-warnings.sh makes them errors in new code. The rest
          would double the compile time. The comments keep line breaks out of the argument. -->
     <error.prone.warnings>-XepDisableAllWarnings -Xep:ArgumentSelectionDefectChecker:WARN -Xep:AssertionFailureIgnored:WARN <!--
       -->-Xep:BadComparable:WARN -Xep:ByteBufferBackingArray:WARN -Xep:CatchAndPrintStackTrace:WARN -Xep:DefaultCharset:WARN <!--

@@ -52,7 +52,7 @@ case "${1:-}" in
     "$FLOTILLA_SCRIPTS/build-image.sh"
     arguments=" $* "
     case ${arguments// --acks all / } in
-      *' rolling-upgrade '* | *' all '*) "$FLOTILLA_SCRIPTS/build-release.sh" --image >/dev/null ;;
+      *' rolling-upgrade '* | *' all '*) "$FLOTILLA_SCRIPTS/dev/build-release.sh" --image >/dev/null ;;
     esac
     exec "$FLOTILLA_SCRIPTS/flotilla" chaos run --dir "$FLOTILLA_ROOT/run/chaos" "$@"
     ;;

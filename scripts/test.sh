@@ -112,15 +112,15 @@ if $fast; then selection+=(-DskipProcessTests); fi
 if $keep_going; then selection+=(-Dmaven.test.failure.ignore=true); fi
 
 cd "$FLOTILLA_ROOT"
-# shellcheck source=scripts/lib/maven.sh
-. scripts/lib/maven.sh
+# shellcheck source=scripts/dev/lib/maven.sh
+. scripts/dev/lib/maven.sh
 ensure_tools
 reset_results
 say "JDK $(java_major): $(java_command); the whole output is in $log"
 held=true
 if $checks || $compatibility || $mutants; then
-  # shellcheck source=scripts/lib/suite.sh
-  . scripts/lib/suite.sh
+  # shellcheck source=scripts/dev/lib/suite.sh
+  . scripts/dev/lib/suite.sh
   run_suite
 else
   maven "${selection[@]}" verify || held=false

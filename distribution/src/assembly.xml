@@ -37,11 +37,6 @@
         <include>lib.sh</include>
         <include>lib/*.sh</include>
       </includes>
-      <excludes>
-        <exclude>lib/maven.sh</exclude>
-        <exclude>lib/simulator.sh</exclude>
-        <exclude>lib/suite.sh</exclude>
-      </excludes>
     </fileSet>
     <fileSet>
       <directory>../scripts/kafka</directory>

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Compares the Python and Node libraries with Kafka's clients, on a Flotilla node of its own.
-# Needs scripts/build.sh and scripts/check-examples.sh.
+# Needs scripts/build.sh and scripts/dev/check-examples.sh.
 #
 # Usage: run.sh [RECORDS [BYTES [ROUNDS]]]   (default: 300000 records of 100 bytes, 3 rounds; the first warms the node up)
 set -euo pipefail

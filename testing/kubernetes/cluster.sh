@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Manages the one-node Kubernetes of scripts/check-kubernetes.sh. It needs root on Debian, and micromamba.
+# Manages the one-node Kubernetes of scripts/dev/check-kubernetes.sh. It needs root on Debian, and micromamba.
 #
 # Usage: cluster.sh up | down | running | exec COMMAND...
 #
@@ -73,7 +73,7 @@ down() {
 
 enter() {
   local pid
-  pid=$(init_pid) || die "the cluster is not running; start it with: scripts/check-kubernetes.sh --keep"
+  pid=$(init_pid) || die "the cluster is not running; start it with: scripts/dev/check-kubernetes.sh --keep"
   exec nsenter --target "$pid" --user --net --mount --pid --uts --ipc env -i --chdir=/mnt "${ENVIRONMENT[@]}" "$@"
 }
 

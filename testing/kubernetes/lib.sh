@@ -3,7 +3,7 @@
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../../scripts/lib.sh"
 
-[ "$HOME" = /mnt/target/kubernetes/state ] || die "this runs only on the test cluster's node; use scripts/check-kubernetes.sh"
+[ "$HOME" = /mnt/target/kubernetes/state ] || die "this runs only on the test cluster's node; use scripts/dev/check-kubernetes.sh"
 cd "$HOME" || exit
 
 # shellcheck disable=SC2034  # read by the scripts that source this file

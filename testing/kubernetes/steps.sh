@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The steps of scripts/check-kubernetes.sh, which runs this on the node. Usage: steps.sh true|false STEP...
+# The steps of scripts/dev/check-kubernetes.sh, which runs this on the node. Usage: steps.sh true|false STEP...
 # The first argument is whether to install with TLS.
 set -euo pipefail
 # shellcheck source=testing/kubernetes/lib.sh

@@ -31,7 +31,7 @@
   <build>
     <plugins>
       <plugin>
-        <!-- scripts/mutants.sh compiles and runs tests with these libraries. -->
+        <!-- scripts/dev/mutants.sh compiles and runs tests with these libraries. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>

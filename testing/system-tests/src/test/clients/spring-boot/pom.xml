@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- An application that overrides no version. scripts/check-packages.sh fills in the placeholders and runs its tests. -->
+<!-- An application that overrides no version. scripts/dev/check-packages.sh fills in the placeholders and runs its tests. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <parent>

@@ -7,7 +7,7 @@ import java.io.IOException;
 
 /** Upgrades each node in turn from the last release to the image under test, then raises the feature level. */
 public record RollingUpgrade() implements Fault {
-    /** Built by {@code scripts/build-release.sh --image}. */
+    /** Built by {@code scripts/dev/build-release.sh --image}. */
     public static final String RELEASE_IMAGE = "flotilla:release";
 
     @Override

@@ -62,7 +62,7 @@ public final class ScenarioRun {
             throw new IllegalStateException(reason);
         });
         Engine.require(settings.image(), "scripts/build-image.sh");
-        Engine.require(initialImage(), "scripts/build-release.sh --image");
+        Engine.require(initialImage(), "scripts/dev/build-release.sh --image");
         RunFolder folder = RunFolder.create(settings.folder(), out);
         out.printf(
                 "scenario    %s: %s; seed %d, %.1f minutes, acks=%s%n",

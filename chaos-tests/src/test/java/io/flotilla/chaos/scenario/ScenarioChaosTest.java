@@ -59,14 +59,14 @@ class ScenarioChaosTest {
         }
         long startNanos = System.nanoTime();
         run(scenario);
-        // scripts/lib/suite.sh reads this line.
+        // scripts/dev/lib/suite.sh reads this line.
         System.out.println(
                 "took " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s: scenario " + scenario);
     }
 
     private static void run(Scenario scenario) throws IOException, InterruptedException {
         if (scenario == Scenario.ROLLING_UPGRADE) {
-            ImageUnderTest.run(Map.of(), "", List.of("scripts/build-release.sh", "--image"));
+            ImageUnderTest.run(Map.of(), "", List.of("scripts/dev/build-release.sh", "--image"));
         }
         long seed = new SplittableRandom().nextLong(1_000_000);
         Path folder = Path.of("target", "chaos", scenario + "-" + seed).toAbsolutePath();

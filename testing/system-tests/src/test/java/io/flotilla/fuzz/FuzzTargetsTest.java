@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Runs every fuzz target on its seeds and on thousands of mutations. scripts/fuzz.sh runs them under Jazzer. */
+/** Runs every fuzz target on its seeds and on thousands of mutations. scripts/dev/fuzz.sh runs them under Jazzer. */
 class FuzzTargetsTest {
     /** The number of mutated inputs per target. */
     private static final int INPUTS = Integer.getInteger("flotilla.fuzz.inputs", 3_000);

@@ -29,7 +29,7 @@ public interface MirrorLoad {
         return ServiceLoader.load(MirrorFactory.class, MirrorFactory.class.getClassLoader())
                 .findFirst()
                 .orElseThrow(() -> new IllegalStateException(
-                        "the mirror's source is not on the class path; run this seed with scripts/simulate.sh"))
+                        "the mirror's source is not on the class path; run this seed with scripts/dev/simulate.sh"))
                 .create(context, cluster, env, operator);
     }
 

@@ -7,7 +7,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A few seeds with remote storage; {@code scripts/simulate.sh --remote} runs many. */
+/** A few seeds with remote storage; {@code scripts/dev/simulate.sh --remote} runs many. */
 @Tag("system")
 class RemoteSeedsTest {
     @Test

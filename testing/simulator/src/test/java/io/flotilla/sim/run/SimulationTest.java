@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A few seeds of the simulator; {@code scripts/simulate.sh} runs many. */
+/** A few seeds of the simulator; {@code scripts/dev/simulate.sh} runs many. */
 @Tag("slow")
 class SimulationTest {
     private static final Map<Long, Outcome> OUTCOMES = new ConcurrentHashMap<>();

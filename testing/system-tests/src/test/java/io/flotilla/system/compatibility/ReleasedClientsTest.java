@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The Java client of every release reads what this build stores, and the documented programs of 0.4.0 and later run
- * unchanged. The programs need scripts/check-examples.sh.
+ * unchanged. The programs need scripts/dev/check-examples.sh.
  */
 @Tag("process")
 class ReleasedClientsTest extends MixedEncodingsTest {

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Runs the queue workers with the commands of examples/README.md. Needs scripts/check-examples.sh. */
+/** Runs the queue workers with the commands of examples/README.md. Needs scripts/dev/check-examples.sh. */
 @Tag("process")
 class QueueExamplesTest {
     @RegisterExtension
@@ -39,7 +39,8 @@ class QueueExamplesTest {
             throws IOException {
         assertThat(Files.readAllLines(Repository.ROOT.resolve(file))).hasSizeLessThanOrEqualTo(20);
         try (var probe = new ClientProcess(toolProbe, folder.resolve("probe"))) {
-            assumeTrue(probe.awaitExit() == 0 || System.getenv("CI") != null, "run scripts/check-examples.sh first");
+            assumeTrue(
+                    probe.awaitExit() == 0 || System.getenv("CI") != null, "run scripts/dev/check-examples.sh first");
         }
         String name = file.getName(1).toString();
         String command = Files.readAllLines(Repository.ROOT.resolve("examples/README.md")).stream()

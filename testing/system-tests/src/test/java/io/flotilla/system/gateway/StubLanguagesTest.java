@@ -45,7 +45,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Runs the commands of examples/README.md, and Python and Node clients under faults. Needs scripts/check-examples.sh.
+ * Runs the commands of examples/README.md, and Python and Node clients under faults. Needs
+ * scripts/dev/check-examples.sh.
  */
 @Tag("process")
 class StubLanguagesTest {
@@ -351,7 +352,7 @@ class StubLanguagesTest {
     /** Skips the test if the tool is missing, or fails it in CI. */
     private void require(String tool) throws IOException {
         ClientProcess probe = start(TOOL_PROBES.get(tool));
-        String message = tool + " is not set up; run scripts/check-examples.sh";
+        String message = tool + " is not set up; run scripts/dev/check-examples.sh";
         assumeTrue(probe.awaitExit() == 0 || System.getenv("CI") != null, message);
         assertThat(probe.awaitExit()).as("%s: %s", message, probe).isZero();
     }

@@ -32,11 +32,9 @@ import picocli.CommandLine;
 
 /** Lists the interfaces of a built checkout, whose classes must be on the class path. */
 record Interfaces(Path root) {
-    /** The sources of the programs to which scripts pass their arguments. */
-    private static final Map<String, List<String>> PROGRAMS = Map.of(
-            "bench.sh", List.of("bench/src/main/java"),
-            "chaos.sh", List.of("chaos-tests/src/main/java", "cli/src/main/java/io/flotilla/cli/carry"),
-            "simulate.sh", List.of("testing/simulator/src/main/java"));
+    /** Contributors' scripts that are not in scripts/dev, because the manual shows them. */
+    private static final Set<String> UNRELEASED_SCRIPTS =
+            Set.of("bench.sh", "chaos.sh", "kafka-suites.sh", "lib.sh", "test.sh");
 
     Map<String, List<String>> byKind() throws IOException {
         JsonNode chart = new ObjectMapper().readTree(text("distribution/helm/flotilla/values.schema.json"));
@@ -116,18 +114,15 @@ record Interfaces(Path root) {
         List<String> lines = new ArrayList<>();
         names("scripts/kafka", "*.sh").forEach(name -> lines.add("kafka/" + name));
         for (String name : names("scripts", "{*.sh,flotilla}")) {
+            if (UNRELEASED_SCRIPTS.contains(name)) {
+                continue;
+            }
             lines.add(name);
             String code = text("scripts/" + name);
             if (code.contains("cluster_option ")) {
                 code += text("scripts/lib/hosts.sh");
             }
-            for (String sources : PROGRAMS.getOrDefault(name, List.of())) {
-                String program = text(sources);
-                find("@Command\\(\\s*name = \"([a-z-]+)\"", program)
-                        .forEach(command -> lines.add(name + " " + command.group(1)));
-                code += program;
-            }
-            find("(?m)^ *-[-a-z0-9 |]+\\)| = --[-a-z]+ ]|names = (\\{[^}]*|\"[^\"]*)", code)
+            find("(?m)^ *-[-a-z0-9 |]+\\)| = --[-a-z]+ ]", code)
                     .flatMap(flags -> find("--[-a-z0-9.]+", flags.group()))
                     .filter(flag -> !flag.group().equals("--help"))
                     .forEach(flag -> lines.add(name + " " + flag.group()));

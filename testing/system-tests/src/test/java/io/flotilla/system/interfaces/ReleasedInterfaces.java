@@ -11,7 +11,9 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
 
-/** The program of scripts/check-compatibility.sh. A list has one fact per line, and later builds must keep them all. */
+/**
+ * The program of scripts/dev/check-compatibility.sh. A list has one fact per line, and later builds must keep them all.
+ */
 public final class ReleasedInterfaces {
     static final String LISTS = "testing/system-tests/src/test/resources/released/interfaces";
 

@@ -78,7 +78,6 @@ class ReleasedInterfacesTest {
             scripts  | kafka/kafka-topics.sh
             scripts  | start-cluster.sh --secure
             scripts  | stop-cluster.sh --hosts
-            scripts  | simulate.sh --seeds
             configs  | server log.dirs
             configs  | topic retention.ms
             configs  | producer linger.ms

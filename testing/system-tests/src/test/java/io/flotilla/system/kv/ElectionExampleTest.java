@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the election of examples/README.md. Needs scripts/check-examples.sh. */
+/** Runs the election of examples/README.md. Needs scripts/dev/check-examples.sh. */
 @Tag("process")
 class ElectionExampleTest {
     @RegisterExtension
@@ -29,7 +29,8 @@ class ElectionExampleTest {
     @Test
     void aPausedLeaderIsReplacedAndItsWriteIsRefused(@TempDir Path folder) throws Exception {
         try (var probe = new ClientProcess("/usr/bin/python3 -m flotilla.v1.kv_pb2_grpc", folder.resolve("probe"))) {
-            assumeTrue(probe.awaitExit() == 0 || System.getenv("CI") != null, "run scripts/check-examples.sh first");
+            assumeTrue(
+                    probe.awaitExit() == 0 || System.getenv("CI") != null, "run scripts/dev/check-examples.sh first");
         }
         CLUSTER.createTopic("orders", 1);
         String command = Files.readAllLines(Repository.ROOT.resolve("examples/README.md")).stream()

@@ -59,7 +59,7 @@ class ComingFromRabbitMqTest {
         boolean ready = Shell.run(Map.of(), DEBIAN_PYTHON.command + " -c 'import grpc, google.protobuf'")
                         .code()
                 == 0;
-        assumeTrue(ready || System.getenv("CI") != null, "run scripts/check-examples.sh first");
+        assumeTrue(ready || System.getenv("CI") != null, "run scripts/dev/check-examples.sh first");
         page = Files.readString(Repository.ROOT.resolve("docs/start/coming-from-rabbitmq-or-sqs.md"))
                 .replace("127.0.0.1:9092", CLUSTER.address(1));
         for (MatchResult program : find(PROGRAM)) {

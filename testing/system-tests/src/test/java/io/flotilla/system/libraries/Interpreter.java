@@ -28,7 +28,7 @@ public enum Interpreter {
     public static void requireAll() {
         boolean ready =
                 Files.exists(Path.of(CONDA_PYTHON.command)) && Files.exists(Repository.ROOT.resolve("sdk/node/dist"));
-        assumeTrue(ready || System.getenv("CI") != null, "run scripts/check-examples.sh first");
+        assumeTrue(ready || System.getenv("CI") != null, "run scripts/dev/check-examples.sh first");
     }
 
     /** The first code block in this language after the heading. */

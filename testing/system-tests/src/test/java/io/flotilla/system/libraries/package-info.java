@@ -1,4 +1,4 @@
-/** The Python and Node libraries, run as separate programs. Needs scripts/check-examples.sh. */
+/** The Python and Node libraries, run as separate programs. Needs scripts/dev/check-examples.sh. */
 @NullMarked
 package io.flotilla.system.libraries;
 

@@ -105,7 +105,7 @@ class RunningClientsTest {
         assumeTrue(
                 (Shell.run(Map.of(), "command -v kcat").code() == 0 && Files.exists(Repository.ROOT.resolve(PYTHON)))
                         || System.getenv("CI") != null,
-                "kcat or confluent-kafka is not installed; run scripts/check-examples.sh");
+                "kcat or confluent-kafka is not installed; run scripts/dev/check-examples.sh");
         folder = temporary;
         start();
         startClients();

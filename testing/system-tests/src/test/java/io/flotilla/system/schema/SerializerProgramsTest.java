@@ -49,7 +49,7 @@ class SerializerProgramsTest {
     static void installed() {
         boolean ready = Files.exists(Repository.ROOT.resolve(PYTHON_TOOLS))
                 && Files.exists(Repository.ROOT.resolve(NODE_MODULES));
-        assumeTrue(ready || System.getenv("CI") != null, "run scripts/check-examples.sh first");
+        assumeTrue(ready || System.getenv("CI") != null, "run scripts/dev/check-examples.sh first");
     }
 
     @AfterEach

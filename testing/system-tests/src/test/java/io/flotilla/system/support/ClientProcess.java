@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 
-/** A command run from the repository root with the tools of scripts/check-examples.sh. Closing it kills it. */
+/** A command run from the repository root with the tools of scripts/dev/check-examples.sh. Closing it kills it. */
 public final class ClientProcess implements AutoCloseable {
     public static final Duration TIMEOUT = Duration.ofSeconds(90);
 

@@ -12,14 +12,15 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A released version, which scripts/build-release.sh compiles from git history and caches. */
+/** A released version, which scripts/dev/build-release.sh compiles from git history and caches. */
 public record Release(Path directory) {
     public static final String FIRST = "c89dc94";
     public static final String SECOND = "fc2caed";
     public static final String THIRD = "4f9dc50";
     public static final String FOURTH = "4f48bef";
     public static final String FIFTH = "6c0e920";
-    public static final List<String> ALL = List.of(FIRST, SECOND, THIRD, FOURTH, FIFTH);
+    public static final String SIXTH = "f97fbff";
+    public static final List<String> ALL = List.of(FIRST, SECOND, THIRD, FOURTH, FIFTH, SIXTH);
 
     /**
      * Never released: unloading a copy of Netty's native library unbinds the native methods of this JVM's own Netty.
@@ -27,7 +28,7 @@ public record Release(Path directory) {
     private static final Map<Release, ClassLoader> LOADERS = new HashMap<>();
 
     public static Release of(String commit) throws Exception {
-        Shell.Run built = Shell.run(Map.of(), "'" + Shell.SCRIPTS.resolve("build-release.sh") + "' " + commit);
+        Shell.Run built = Shell.run(Map.of(), "'" + Shell.SCRIPTS.resolve("dev/build-release.sh") + "' " + commit);
         assertThat(built.code()).as(built.output()).isZero();
         return new Release(
                 Path.of(built.output().lines().reduce((first, last) -> last).orElseThrow()));

@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code scripts/check-warnings.sh} makes the compiler's warnings errors, except in released lines. */
+/** {@code scripts/dev/check-warnings.sh} makes the compiler's warnings errors, except in released lines. */
 class CheckWarningsTest {
     @TempDir
     Path folder;
@@ -47,6 +47,6 @@ class CheckWarningsTest {
         String warning =
                 "[WARNING] %s:[%d,4] [UnusedVariable] never read\n".formatted(Repository.ROOT.resolve(file), line);
         Path log = Files.writeString(folder.resolve("maven.log"), prefix + warning);
-        return Shell.run(Map.of(), "'" + Shell.SCRIPTS.resolve("check-warnings.sh") + "' '" + log + "'");
+        return Shell.run(Map.of(), "'" + Shell.SCRIPTS.resolve("dev/check-warnings.sh") + "' '" + log + "'");
     }
 }

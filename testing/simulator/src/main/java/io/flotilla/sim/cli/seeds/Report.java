@@ -97,7 +97,7 @@ final class Report {
                     failure.predicate(),
                     failure.seen()));
             Arrays.stream(failure.cause().getStackTrace()).limit(6).forEach(frame -> lines.add("    at " + frame));
-            lines.add("  again: scripts/simulate.sh --seeds 1 --from " + outcome.seed() + " --trace");
+            lines.add("  again: scripts/dev/simulate.sh --seeds 1 --from " + outcome.seed() + " --trace");
         });
         return lines;
     }

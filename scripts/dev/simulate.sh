@@ -32,9 +32,9 @@
 # Environment: FLOTILLA_SIM_PATCH, a directory of classes that override the build's; JAVA_HOME.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-# shellcheck source=scripts/lib/simulator.sh
-. "$FLOTILLA_SCRIPTS/lib/simulator.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
+# shellcheck source=scripts/dev/lib/simulator.sh
+. "$FLOTILLA_SCRIPTS/dev/lib/simulator.sh"
 
 mutant='' arguments=()
 while [ $# -gt 0 ]; do
@@ -51,7 +51,7 @@ corpus=$FLOTILLA_ROOT/target/simulation/corpus.txt
 if [ -n "$mutant" ]; then
   FLOTILLA_SIM_PATCH=$FLOTILLA_ROOT/target/mutants/$mutant corpus=$FLOTILLA_ROOT/target/mutants/$mutant/corpus.txt
   rm -rf "$FLOTILLA_SIM_PATCH"
-  "$FLOTILLA_SCRIPTS/mutants.sh" --classes "$FLOTILLA_SIM_PATCH" "$mutant"
+  "$FLOTILLA_SCRIPTS/dev/mutants.sh" --classes "$FLOTILLA_SIM_PATCH" "$mutant"
 fi
 classpath=$simulator_classpath
 [ -z "${FLOTILLA_SIM_PATCH:-}" ] || classpath="$FLOTILLA_SIM_PATCH:$classpath"

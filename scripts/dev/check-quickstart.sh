@@ -5,7 +5,7 @@
 # Usage: check-quickstart.sh
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 no_options "$@"
 

@@ -11,10 +11,11 @@
 # The result has the libraries that the release's poms name. It is cached in target/releases, and its directory is printed.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 releases=(c89dc943ae0d0f229878b40fe3aedb92caad2f3a fc2caed7ef73b779c80787a5d3e24b30a91502e3
-  4f9dc501f5f01ea2fa1e579d55ef235ec699c9a6 4f48bef238354204347cf9b87d8c0c4b7d2e49ef 6c0e92035318bffd7f3f495eb1f1b7fed1fc9373)
+  4f9dc501f5f01ea2fa1e579d55ef235ec699c9a6 4f48bef238354204347cf9b87d8c0c4b7d2e49ef 6c0e92035318bffd7f3f495eb1f1b7fed1fc9373
+  f97fbff7cb10b42f92ddd659b3b7d6f529e3f21e)
 release=${releases[-1]}
 
 image=false
@@ -35,7 +36,7 @@ compile() {
   cd "$FLOTILLA_ROOT"
   git cat-file -e "$release^{commit}" 2>/dev/null ||
     die "release ${release:0:7} is not in the git history here; use a full clone, or run: git fetch --unshallow"
-  mapfile -t modules < <(git ls-tree --name-only "$release" model client metadata-quorum broker gateway kafka-protocol mirror server cli)
+  mapfile -t modules < <(git ls-tree --name-only "$release" model schema client metadata-quorum broker gateway kafka-protocol mirror server cli)
   ensure_tools
   say "compiling release ${release:0:7}"
   rm -rf "$old"

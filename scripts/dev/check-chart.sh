@@ -6,7 +6,7 @@
 # Usage: check-chart.sh
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 no_options "$@"
 if ! use_helm; then

@@ -9,7 +9,7 @@
 # Screenshots are in target/console.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 lint_only=false
 if [ "${1:-}" = --lint ]; then lint_only=true; shift; fi

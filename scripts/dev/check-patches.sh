@@ -7,12 +7,10 @@
 # A patch release has the same major and minor version. Maven asks the repositories of your settings, which takes about a minute.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 no_options "$@"
 cd "$FLOTILLA_ROOT"
-# shellcheck source=scripts/lib/features.sh
-. scripts/lib/features.sh
 excuses=.ci/excused-patches work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
@@ -56,13 +54,14 @@ newest_patches() {
   done <"$work/jars"
 }
 
-# shellcheck disable=SC2016  # the single quotes hold awk
 compare() {
-  read_tables '
+  awk '
+    /^#/ || NF == 0 { next }
     function fail(message) { print message; failed = 1 }
     FILENAME == excuses {
       if (NF < 3 || $1 !~ /:/ || $2 !~ /^[0-9]/) fail(excuses ":" FNR ": expected GROUP:ARTIFACT VERSION REASON, but found: " $0)
-      pattern[FNR] = regex($1); version[FNR] = $2
+      gsub(/[.]/, "[.]", $1); gsub(/[*]/, ".*", $1)
+      pattern[FNR] = "^" $1 "$"; version[FNR] = $2
       next
     }
     FILENAME ~ /newest$/ { newest[$1] = $2; next }

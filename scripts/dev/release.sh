@@ -14,7 +14,7 @@
 # an interruption; until then, the work and Maven's logs stay in run/release. A release needs all tools of sdk/package.sh.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 new='' version_only=false
 for argument in "$@"; do
@@ -54,7 +54,7 @@ check_checkout() {
 check_ready() {
   local stale ready=true
   stale=$(scripts/shards.sh stale)
-  scripts/check-patches.sh || ready=false
+  scripts/dev/check-patches.sh || ready=false
   if [ -n "$stale" ]; then
     ready=false
     say "these $(grep -c . <<<"$stale") items have not passed since the last change to their features:"
@@ -152,7 +152,7 @@ if $version_only; then
   commit "build: set the version to $new"
 else
   scripts/build.sh
-  scripts/check-compatibility.sh --record
+  scripts/dev/check-compatibility.sh --record
   # Before the packages, which name their commit.
   commit "build: release $new"
   build_packages
@@ -173,9 +173,9 @@ fi
 cat <<END
 $new is commit ${release:0:10}, and its packages are in dist/. Nothing was pushed or published. Left to do:
 
-  1. Review the commit, and check the packages as root: scripts/check-packages.sh --dist dist
+  1. Review the commit, and check the packages as root: scripts/dev/check-packages.sh --dist dist
   2. Tag the commit, and push both: git tag v$new ${release:0:10}
   3. Publish dist/ with its SHA256SUMS, and the image of: docker build --tag flotilla:$new .
-  4. Start the next version: scripts/release.sh NEXT-SNAPSHOT
+  4. Start the next version: scripts/dev/release.sh NEXT-SNAPSHOT
   5. Add the release to the upgrade tests: see "After a release" in CONTRIBUTING.md
 END

@@ -13,7 +13,7 @@
 # run, Maven Central.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 seconds=60 targets=()
 while [ $# -gt 0 ]; do

@@ -194,7 +194,7 @@ needs_releases() {
 }
 
 # Before the tests: a test compiles the releases that it lacks, but all of them together could exceed its timeout.
-build_releases() { scripts/build-release.sh --list | logged xargs -n 1 scripts/build-release.sh; }
+build_releases() { scripts/dev/build-release.sh --list | logged xargs -n 1 scripts/dev/build-release.sh; }
 
 start_engine() {
   (ensure_engine) || { say "the container scenarios need a container engine; skip them with --no-containers" && return 1; }
@@ -224,7 +224,7 @@ build_and_test_modules() {
   remove_unchecked_classes
   # The format has its own step, because Maven would check it after the slowest tests.
   maven_tests -Pchecks -Dspotless.check.skip=true -DskipSystemTests -DskipProcessTests verify || status=1
-  scripts/check-warnings.sh "$log" || return
+  scripts/dev/check-warnings.sh "$log" || return
   touch "$checked"
   return $status
 }
@@ -245,12 +245,12 @@ build_lane() { step "build, static checks and module tests" build_and_test_modul
 tools_lane() {
   step "tools" install_tools
   step "scripts" lint_scripts
-  step "portability" logged scripts/check-portability.sh
-  step "release script" logged scripts/check-release.sh
-  step "selection of tests" logged scripts/check-selection.sh
-  if $full; then step "examples" logged scripts/check-examples.sh; fi
+  step "portability" logged scripts/dev/check-portability.sh
+  step "release script" logged scripts/dev/check-release.sh
+  step "selection of tests" logged scripts/dev/check-selection.sh
+  if $full; then step "examples" logged scripts/dev/check-examples.sh; fi
   if $containers; then step "container engine" start_engine; fi
-  if $full && ! $console; then step "web console lint" logged scripts/check-console.sh --lint; fi
+  if $full && ! $console; then step "web console lint" logged scripts/dev/check-console.sh --lint; fi
   # Last, so that the build has usually downloaded what both Maven processes need.
   step "format" check_format
   if $full; then step "Kafka's jars" fetch_peers; fi
@@ -263,21 +263,21 @@ tests_lane() {
 }
 
 scripts_lane() {
-  if $console; then step "web console and monitoring files" logged scripts/check-console.sh; fi
-  if $with_packages; then step "packages" logged scripts/check-packages.sh; fi
+  if $console; then step "web console and monitoring files" logged scripts/dev/check-console.sh; fi
+  if $with_packages; then step "packages" logged scripts/dev/check-packages.sh; fi
 }
 
 # Not in idle_lane, because a mutant's test has a deadline.
 mutants_lane() {
-  if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/mutants.sh "${selected_mutants[@]}"; fi
+  if [ ${#selected_mutants[@]} -gt 0 ]; then step "mutants" logged scripts/dev/mutants.sh "${selected_mutants[@]}"; fi
 }
 
 # These only compute, so they use the CPU time that the tests leave while they wait.
 idle_lane() {
   renice -n 19 -p "$BASHPID" >/dev/null
-  if $checks; then step "Helm chart" logged scripts/check-chart.sh; fi
-  if $compatibility; then step "compatibility with the releases" logged scripts/check-compatibility.sh; fi
-  if $full; then step "simulator" logged scripts/simulate.sh --seeds "$seeds" --features $(((seeds + 3) / 4)) --from "$first_seed"; fi
+  if $checks; then step "Helm chart" logged scripts/dev/check-chart.sh; fi
+  if $compatibility; then step "compatibility with the releases" logged scripts/dev/check-compatibility.sh; fi
+  if $full; then step "simulator" logged scripts/dev/simulate.sh --seeds "$seeds" --features $(((seeds + 3) / 4)) --from "$first_seed"; fi
 }
 
 run_suite() {
@@ -294,7 +294,7 @@ run_suite() {
   if $containers; then step "container tests" run_container_tests; fi
   together tests_lane idle_lane
   # Alone, because it replaces the jars if a source has changed meanwhile.
-  if $all || [ -n "$shard" ]; then step "quickstart" logged scripts/check-quickstart.sh; fi
+  if $all || [ -n "$shard" ]; then step "quickstart" logged scripts/dev/check-quickstart.sh; fi
   items_run >"$items"
   if [ -n "$shard" ]; then step "every item of the shard ran" check_shard_ran; fi
   report_times

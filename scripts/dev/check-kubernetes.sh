@@ -28,7 +28,7 @@
 # It needs root on Debian, micromamba and a container engine, and takes about 20 minutes. Logs are in target/kubernetes/logs.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 all=(image invalid-values install helm-test upgrade delete-pod evict grow-volumes delete-volume scale-up scale-down kubectl-scale rollback
   secrets restart-all verify)

@@ -15,9 +15,9 @@
 # Exits with 1 if a mutant escaped or too few were caught in time. To trace one: simulate.sh --mutant NAME --seeds 1 --from S --trace
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
-# shellcheck source=scripts/lib/simulator.sh
-. "$FLOTILLA_SCRIPTS/lib/simulator.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
+# shellcheck source=scripts/dev/lib/simulator.sh
+. "$FLOTILLA_SCRIPTS/dev/lib/simulator.sh"
 
 case "${1:-}" in
   -h | --help) usage_of "$0"; exit 0 ;;

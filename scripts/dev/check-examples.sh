@@ -9,7 +9,7 @@
 # A step whose tools are missing is reported and skipped, or fails if CI is set.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 no_options "$@"
 

@@ -6,7 +6,7 @@
 # Takes seconds, because the copy has stand-ins for the scripts that run Maven.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 no_options "$@"
 cd "$FLOTILLA_ROOT"
@@ -31,14 +31,14 @@ git config gc.auto 0
 
 save() { git add --all && git commit --quiet --message "$1"; }
 stand_in() { { say '#!/usr/bin/env bash' && cat; } >"scripts/$1" && chmod +x "scripts/$1"; }
-release() { scripts/release.sh "$@" >"$log" 2>&1 || die "release.sh $* failed: $(cat "$log")"; }
+release() { scripts/dev/release.sh "$@" >"$log" 2>&1 || die "release.sh $* failed: $(cat "$log")"; }
 has() { grep -qF -- "$2" "$1" || die "$1 lacks '$2'"; }
 
 # refused MESSAGE ARGUMENT...: release.sh fails with this message, and leaves the checkout as it was.
 refused() {
   local before
   before=$(git rev-parse HEAD && git status --porcelain)
-  ! scripts/release.sh "${@:2}" >"$log" 2>&1 || die "release.sh ${*:2} did not fail with '$1'"
+  ! scripts/dev/release.sh "${@:2}" >"$log" 2>&1 || die "release.sh ${*:2} did not fail with '$1'"
   grep -qF -- "$1" "$log" || die "release.sh ${*:2} did not fail with '$1', but: $(cat "$log")"
   [ "$(git rev-parse HEAD && git status --porcelain)" = "$before" ] || die "release.sh ${*:2} failed, but changed the checkout"
 }

@@ -10,7 +10,7 @@
 # changes if there are any. Stored data is checked by the process test ReleasedDataTest.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 for argument in "$@"; do
   case "$argument" in

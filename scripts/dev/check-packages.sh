@@ -11,7 +11,7 @@
 # It needs root on Debian and a container engine, and takes about nine minutes.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 dist='' checks=()
 while [ $# -gt 0 ]; do

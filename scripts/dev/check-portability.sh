@@ -10,7 +10,7 @@
 # Empty arrays under set -u need no rule, because lib.sh turns that option off in the versions of bash that reject them.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 case "${1:-}" in
   -h | --help) usage_of "$0"; exit 0 ;;
@@ -112,7 +112,7 @@ self_test
 if [ $# = 0 ]; then
   cd "$FLOTILLA_ROOT"
   set -- scripts/{flotilla,kafka/kafka-tool} scripts/{lib,build,quickstart,start-cluster,stop-cluster,cluster-status,archive-classes}.sh \
-    scripts/lib/{deploy,hosts,node,restore,secrets,systemd}.sh mvnw scripts/{test,shards,lib/maven}.sh
+    scripts/lib/{deploy,hosts,node,restore,secrets,systemd}.sh mvnw scripts/{test,dev/lib/maven}.sh
 fi
 for file in "$@"; do [ -f "$file" ] || die "$file: there is no such file"; done
 check "$@" || die "macOS has bash 3.2 and BSD's tools; see --help"

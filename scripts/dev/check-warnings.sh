@@ -6,7 +6,7 @@
 #   LOG   the output of mvn -B -Pchecks; pom.xml lists the warnings that are turned on
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
-. "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
+. "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 baseline=4f9dc501
 
