@@ -22,13 +22,14 @@
 #   --settings   the same for nodes whose server.properties differ, from 6000000
 #   --schemas    the same for the schema registry, from 7000000
 #   --filters    the same for share groups whose filters change, from 8000000
-#   --features N  run plain seeds, whatever S is, and then N of each family from --queues to --filters
+#   --features N  run plain seeds, whatever S is, and then N of each family from --queues to --filters; a family gets more seeds
+#                until each of its rarer paths has been reached
 #   --trace      print every event of seed S
 #   --mutant N   apply a known bug (see mutants.sh); failing seeds are not saved
 #
 # Prints activity counts across seeds (minimum, median, maximum), simulated hours and events per second, and for each failing
 # seed the violation and how to reproduce it. Failing seeds are saved in target/simulation/corpus.txt.
-# A run also fails if a feature of its seeds did nothing.
+# A run also fails if a feature of its seeds did nothing, or if a seed that it repeats gives another result.
 # Environment: FLOTILLA_SIM_PATCH, a directory of classes that override the build's; JAVA_HOME.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh

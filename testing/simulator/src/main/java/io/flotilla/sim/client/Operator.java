@@ -53,7 +53,7 @@ import java.util.function.Supplier;
 public final class Operator {
     private static final long PAUSE_NANOS = 300 * World.MS;
 
-    /** Multiples of this set {@code compression.type}. The seeds that SimulationTest pins are not among them. */
+    /** Multiples of this set {@code compression.type}. */
     private static final int CODEC_SEED_INTERVAL = 8;
 
     private static final List<String> CODECS = List.of("producer", "gzip", "lz4", "uncompressed");

@@ -14,7 +14,7 @@ public final class UpgradePlan {
     /** Exactly one of the seeds 1-4 is upgraded, one of 5-8, and so on, so that a short run has one too. */
     private static final int BLOCK_SEEDS = 4;
 
-    /** With this name, the seeds that SimulationTest pins start at the current level. */
+    /** Another name would change which seeds are upgraded, including those that tests name. */
     private static final String STREAM = "upgrades 26";
 
     private UpgradePlan() {}

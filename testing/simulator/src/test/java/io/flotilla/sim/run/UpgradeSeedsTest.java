@@ -3,10 +3,12 @@ package io.flotilla.sim.run;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.sim.kv.SimulatedKv;
 import io.flotilla.sim.upgrade.UpgradePlan;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,6 +24,16 @@ class UpgradeSeedsTest {
             LongStream.range(first, first + 5).forEach(seed -> levels.add(UpgradePlan.initialLevel(seed)));
         }
         assertThat(levels).containsAll(UpgradePlan.RELEASED_LEVELS).contains(FeatureRange.CURRENT.max());
+    }
+
+    @Test
+    @Tag("system")
+    void anUpgradeEnablesTheKeyValueStore() {
+        Outcome outcome = Simulation.outcome(Family.KV.seed(806), null);
+
+        assertThat(outcome.failure()).isEmpty();
+        assertThat(outcome.counts()).containsKeys("upgrade: from level 7", "upgrade: calls refused below level 12");
+        assertThat(outcome.counts().get(SimulatedKv.TRANSACTIONS)).isPositive();
     }
 
     @Test

@@ -4,6 +4,7 @@ import io.flotilla.sim.run.Outcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -12,19 +13,21 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs seeds in parallel, each on one thread. It repeats some to check that they are deterministic. */
 final class SeedRun {
+    /** The third seed runs twice, and then one in this many. A run of one seed reproduces a failure, and repeats none. */
+    private static final int TWICE_ONE_IN = 100;
+
+    private final AtomicLong finished = new AtomicLong();
     private final LongFunction<Outcome> simulation;
     private final Seeds seeds;
     private final int threads;
-    private final int twiceOneIn;
     private final LongSupplier nanosLeft;
     private final AtomicReference<@Nullable Throwable> broken = new AtomicReference<>();
 
     /** @param nanosLeft no further seed starts once this is not positive */
-    SeedRun(LongFunction<Outcome> simulation, Seeds seeds, int threads, int twiceOneIn, LongSupplier nanosLeft) {
+    SeedRun(LongFunction<Outcome> simulation, Seeds seeds, int threads, LongSupplier nanosLeft) {
         this.simulation = simulation;
         this.seeds = seeds;
         this.threads = threads;
-        this.twiceOneIn = twiceOneIn;
         this.nanosLeft = nanosLeft;
     }
 
@@ -53,7 +56,6 @@ final class SeedRun {
     }
 
     private void work(Consumer<Outcome> done, Consumer<Outcome> differs) {
-        long count = 0;
         while (nanosLeft.getAsLong() > 0) {
             OptionalLong seed = seeds.next();
             if (seed.isEmpty()) {
@@ -61,13 +63,14 @@ final class SeedRun {
             }
             Outcome outcome = simulation.apply(seed.getAsLong());
             boolean same = true;
-            if (++count % twiceOneIn == 1 + twiceOneIn / 2) { // never a thread's first seed
+            if (finished.incrementAndGet() % TWICE_ONE_IN == 3) {
                 Outcome again = simulation.apply(seed.getAsLong());
                 same = again.extent().equals(outcome.extent())
                         && again.counts().equals(outcome.counts())
                         && again.failure().isPresent() == outcome.failure().isPresent();
             }
             seeds.ran(outcome.seed(), outcome.isNonVacuous());
+            seeds.counted(outcome.counts());
             synchronized (this) {
                 done.accept(outcome);
                 if (!same) {

@@ -3,12 +3,15 @@ package io.flotilla.sim.cli.seeds;
 import io.flotilla.sim.run.Family;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
- * Hands out the seeds of a run: previously failing seeds, then consecutive ones until enough were non-vacuous or the
- * limit is reached. A seed is vacuous if too little happened in it for a pass to be meaningful. The consecutive seeds
+ * Hands out the seeds of a run: previously failing seeds, then consecutive ones until enough were non-vacuous and
+ * each required count was raised, or until the limit is reached. A seed is vacuous if too little happened in it for a pass to be meaningful. The consecutive seeds
  * wrap around within the family of the first. Thread-safe.
  */
 final class Seeds {
@@ -23,6 +26,7 @@ final class Seeds {
     private final LongPredicate selected;
     private final Family family;
     private final long wanted;
+    private final Set<String> missingCounts;
     private long next;
     private long drawn;
     private long nonVacuous;
@@ -33,11 +37,15 @@ final class Seeds {
      * @param wanted the required number of non-vacuous seeds
      */
     Seeds(List<Long> known, long first, long wanted) {
-        this(known, first, wanted, seed -> true);
+        this(known, first, wanted, seed -> true, Set.of());
     }
 
-    /** @param selected the consecutive seeds that fail this test are skipped */
-    Seeds(List<Long> known, long first, long wanted, LongPredicate selected) {
+    /**
+     * @param selected the consecutive seeds that fail this test are skipped
+     * @param requiredCounts the counts that must be positive in some seed
+     */
+    Seeds(List<Long> known, long first, long wanted, LongPredicate selected, Set<String> requiredCounts) {
+        this.missingCounts = new TreeSet<>(requiredCounts);
         this.known = List.copyOf(known);
         this.knownLeft = this.known.iterator();
         this.family = Family.of(first);
@@ -51,7 +59,7 @@ final class Seeds {
         if (knownLeft.hasNext()) {
             return OptionalLong.of(knownLeft.next());
         }
-        while (drawn < wanted || (nonVacuous < wanted && drawn < TIMES_MAX * wanted + SPARE)) {
+        while (drawn < wanted || ((!enough() || !missingCounts.isEmpty()) && drawn < TIMES_MAX * wanted + SPARE)) {
             long seed = family.seed(next++);
             if (!selected.test(seed)) {
                 continue;
@@ -66,6 +74,15 @@ final class Seeds {
 
     synchronized void ran(long seed, boolean isNonVacuous) {
         nonVacuous += isNonVacuous && Family.of(seed) == family && selected.test(seed) ? 1 : 0;
+    }
+
+    synchronized void counted(Map<String, Long> counts) {
+        missingCounts.removeIf(name -> counts.getOrDefault(name, 0L) > 0);
+    }
+
+    /** The required counts that no seed has raised. */
+    synchronized List<String> missingCounts() {
+        return List.copyOf(missingCounts);
     }
 
     /** Whether enough seeds were non-vacuous. */

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
@@ -28,7 +29,6 @@ import picocli.CommandLine.Spec;
         description = "Run a cluster in simulated time with seeded faults, and check its invariants.",
         mixinStandardHelpOptions = true)
 public final class SimulateCommand implements Callable<Integer> {
-    private static final int TWICE_ONE_IN = 100;
     private static final long NANOS_PER_MINUTE = 60_000_000_000L;
     private static final String FEATURES =
             "--queues, --kv, --jobs, --mirror, --remote, --settings, --schemas and --filters";
@@ -171,10 +171,11 @@ public final class SimulateCommand implements Callable<Integer> {
                 first,
                 count,
                 seed -> (!transactions || Workload.of(seed).transactional())
-                        && (!upgrades || UpgradePlan.isUpgraded(seed)));
+                        && (!upgrades || UpgradePlan.isUpgraded(seed)),
+                featureSeeds > 0 ? RequiredCounts.of(Family.of(first)) : Set.of());
         int workers = threads > 0 ? threads : Runtime.getRuntime().availableProcessors();
         Report report = new Report(out, clock::nanos);
-        new SeedRun(simulation, queue, workers, TWICE_ONE_IN, timeLeft).run(report::take, report::differs);
+        new SeedRun(simulation, queue, workers, timeLeft).run(report::take, report::differs);
         report.print(workers);
         for (Outcome failed : report.failed()) {
             Corpus.add(corpus, failed);
@@ -183,7 +184,8 @@ public final class SimulateCommand implements Callable<Integer> {
             out.println("fewer than " + queue.wanted()
                     + " seeds were non-vacuous (\"telling\" in the summary): this run proves nothing");
         }
-        return report.failed().isEmpty() && report.holds() && queue.enough();
+        queue.missingCounts().forEach(name -> out.println("  a feature did nothing: \"" + name + "\" is 0 in every seed"));
+        return report.failed().isEmpty() && report.holds() && queue.enough() && queue.missingCounts().isEmpty();
     }
 
     private LongSupplier limit() {

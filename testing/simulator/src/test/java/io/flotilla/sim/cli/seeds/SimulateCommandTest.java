@@ -2,6 +2,8 @@ package io.flotilla.sim.cli.seeds;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.collect.Maps;
+import io.flotilla.sim.run.Family;
 import io.flotilla.sim.run.Outcome;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -9,8 +11,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -47,6 +51,33 @@ class SimulateCommandTest {
             .collect(Collectors.toMap(name -> name, name -> 1_000L));
     private final List<Long> ran = new ArrayList<>();
     private final StringWriter output = new StringWriter();
+    private LongPredicate redrives = seed -> true;
+    private boolean deterministic = true;
+
+    @BeforeEach
+    void raiseTheRequiredCounts() {
+        Stream.of(Family.values())
+                .flatMap(family -> RequiredCounts.of(family).stream())
+                .forEach(name -> counts.put(name, 1L));
+    }
+
+    @Test
+    void aFamilyGetsMoreSeedsUntilOneRaisesARequiredCount() {
+        redrives = seed -> seed == 3_000_002;
+
+        assertThat(run("--seeds 1 --features 1")).isZero();
+        assertThat(ran).filteredOn(seed -> Family.of(seed) == Family.JOBS).containsExactly(3_000_001L, 3_000_002L);
+    }
+
+    @Test
+    void runFailsIfARepeatedSeedDiffers() {
+        assertThat(run("--seeds 3")).isZero();
+
+        deterministic = false;
+
+        assertThat(run("--seeds 3")).isEqualTo(1);
+        assertThat(output.toString()).contains("seed 3: two runs differ");
+    }
 
     @Test
     void featuresRunEveryFamilyWhateverTheFirstSeed() {
@@ -88,6 +119,7 @@ class SimulateCommandTest {
         "--seeds 1 --mirror, mirror: batches copied",
         "--seeds 1 --from 4000000, mirror: batches copied",
         "--seeds 1 --features 1, mirror: batches copied",
+        "--seeds 1 --features 1, queues: jobs redriven",
         "--seeds 1 --remote, remote: objects committed",
         "--seeds 1 --settings, settings: stored values changed",
         "--seeds 1 --schemas, schemas: versions added",
@@ -138,7 +170,8 @@ class SimulateCommandTest {
 
     private Outcome outcome(long seed) {
         ran.add(seed);
-        return new Outcome(
-                seed, new Outcome.Extent(100_000, 0, 0), counts, Map.of("a", 1, "b", 1, "c", 1), Optional.empty());
+        Map<String, Long> raised = Maps.filterKeys(counts, name -> redrives.test(seed) || !name.endsWith("redriven"));
+        var extent = new Outcome.Extent(100_000, 0, deterministic ? 0 : ran.size());
+        return new Outcome(seed, extent, raised, Map.of("a", 1, "b", 1, "c", 1), Optional.empty());
     }
 }
