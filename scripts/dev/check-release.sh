@@ -3,15 +3,13 @@
 #
 # Usage: check-release.sh
 #
-# Takes seconds, because the copy has stand-ins for the scripts that run Maven.
+# Takes seconds, because the copy has stand-ins for the scripts that run Maven and the tests.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
 no_options "$@"
 cd "$FLOTILLA_ROOT"
-# shellcheck source=scripts/lib/features.sh
-. scripts/lib/features.sh
 [ -e .git ] || { say "left out: the check of release.sh, which needs a git checkout" && exit 0; }
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -20,7 +18,7 @@ log=$work/log baseline=testing/system-tests/src/test/resources/released/interfac
 # Only the files that name the version or that release.sh needs, committed or not.
 number=$(sed -n 's#^  <version>\([0-9.]*\).*#\1#p' pom.xml)
 mkdir "$work/a copy"
-git grep --untracked -lIF "$number" | sort -u - <(printf '%s\n' .gitignore CHANGELOG.md scripts/{lib,release}.sh $baseline) |
+git grep --untracked -lIF "$number" | sort -u - <(printf '%s\n' .gitignore CHANGELOG.md scripts/{lib,dev/release}.sh $baseline) |
   tar -cf - -T - | tar -xf - -C "$work/a copy"
 cd "$work/a copy"
 export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
@@ -54,18 +52,18 @@ has_versions() {
   has sdk/python/pyproject.toml "version = \"$3\""
 }
 
-# only_versions_differ FROM TO: so the record of passed items still holds.
-only_versions_differ() {
-  local others
-  others=$(changed_paths "$1" "$2" | grep -vE "[.]md$|^$baseline$") || return 0
-  die "setting the version counts as a change to: $others"
-}
-
 stand_in build.sh </dev/null
-stand_in shards.sh <<<'printenv STALE || true'
-stand_in check-patches.sh <<<'! printenv PATCH'
-stand_in kafka-suites.sh <<<'! printenv SUITES'
-stand_in check-compatibility.sh <<<"grep -qx recorded $baseline || echo recorded >>$baseline"
+stand_in dev/check-patches.sh <<<'! printenv PATCH'
+stand_in test.sh <<'END'
+[ "$CI $1 $2 $3" = 'true --all --keep-going --results' ] || exit 2
+for item in ${PASS:-}; do echo "$(git rev-parse --short=10 HEAD) class $item"; done >>"$4"
+! printenv TESTS
+END
+stand_in kafka-suites.sh <<'END'
+printf 'PASSED\t%s\n' ${CASES:-FetchTest} >>"$2"
+! printenv SUITES
+END
+stand_in dev/check-compatibility.sh <<<"grep -qx recorded $baseline || echo recorded >>$baseline"
 stand_in package.sh <<'END'
 [ -z "${FAIL:-}" ] || { echo "$FAIL" && exit 1; }
 name=flotilla-$(sed -n 's/^version: //p' distribution/helm/flotilla/Chart.yaml)
@@ -77,7 +75,7 @@ END
 save copy
 
 planned=90.0.0 version=100.0.0 next=100.1.0
-STALE=item PATCH=library release "$planned-SNAPSHOT"
+TESTS=failing PATCH=library release "$planned-SNAPSHOT"
 refused "is not a version" "v$version"
 refused "is lower than" 9.0.0
 say "image: flotilla:$planned" >new.yaml
@@ -86,22 +84,26 @@ save "name the version in a new file"
 refused "new.yaml:1:" --version-only "$version"
 git reset --quiet --hard HEAD~
 FAIL=interrupted refused interrupted "$version"
-STALE='class kv.KvLogTest' refused 'class kv.KvLogTest' "$version"
-has "$log" 'scripts/test.sh --stale'
 PATCH='netty: NOT TAKEN' refused 'netty: NOT TAKEN' "$version"
-SUITES='FAILED FetchRequestTest' refused 'FAILED FetchRequestTest' "$version"
+SUITES='FAILED FetchRequestTest' PASS=Forgotten refused 'FAILED FetchRequestTest' "$version"
+TESTS='FAILED KvLogTest' PASS='A B' CASES='C D' refused "release.sh --resume $version" "$version"
+first=$(git rev-parse --short=10 HEAD)
+git commit --quiet --allow-empty --message fix
+second=$(git rev-parse --short=10 HEAD)
 
 mkdir -p cli/target/flotilla/lib
-release "$version"
+PASS='B KvLogTest' CASES=D release --resume "$version"
+printf '%s\n' "$first "{'class A','kafka-case C'} "$second "{'class B','class KvLogTest','kafka-case D'} | sort |
+  diff - "run/release-$version/commits.txt" || die "release.sh --resume reported the wrong commits"
+has "$log" "$second     2 class"
 has_versions "$version" "$version" "$version"
 has CHANGELOG.md "## $version ("
 has docs/operate/upgrading.md "## Version $version"
 has $baseline recorded
-only_versions_differ HEAD~ HEAD
 [ -f "dist/flotilla-$version.tar.gz" ] || die "the packages are not in dist/"
 [ ! -e cli/target/flotilla/lib ] || die "the jars of the old version are still there"
 git tag "v$version"
-STALE=item PATCH=library release "$version"
+TESTS=failing PATCH=library release "$version"
 [ "$(git describe --tags --dirty)" = "v$version" ] || die "repeating the release changed the checkout"
 refused "is lower than" "$version-SNAPSHOT"
 refused "first start the next one" "$next"
@@ -110,8 +112,7 @@ refused "already released" "$version"
 
 release "$next-SNAPSHOT"
 has_versions "$next-SNAPSHOT" "$next-dev" "$next.dev0"
-only_versions_differ HEAD~ HEAD
-STALE=item PATCH=library release --version-only "$next"
+TESTS=failing PATCH=library release --version-only "$next"
 for number in "$version" "$next"; do
   has CHANGELOG.md "## $number ("
   has docs/operate/upgrading.md "## Version $number"

@@ -2,24 +2,26 @@
 # Makes a release in this checkout: sets the version everywhere, records the compatibility baselines, commits both, and builds every
 # package of that commit into dist/. It pushes and publishes nothing, and ends by listing what is left to do.
 #
-# Usage: release.sh [--version-only] VERSION
+# Usage: release.sh [--version-only | --resume] VERSION
 #
 #   VERSION          MAJOR.MINOR.PATCH for a release; with -SNAPSHOT, only starts the work on that version
 #   --version-only   only set the version and commit it, which needs no build
+#   --resume         after a fix or an interruption: run CI's list, and of the other tests only those that have not passed
 #
-# A release needs every long test to have passed since the last change to its features (shards.sh stale), and every newer patch
-# release of a library to be taken or excused (check-patches.sh). It then runs all of Kafka's suites (kafka-suites.sh).
+# A release needs every newer patch release of a library to be taken or excused (check-patches.sh). It then runs test.sh --all and
+# Kafka's suites (kafka-suites.sh), and prints on which commit each test passed. It needs root and all tools of sdk/package.sh.
 #
-# The checkout must have no uncommitted changes. It changes only once every step has passed, so repeat the command after a failure or
-# an interruption; until then, the work and Maven's logs stay in run/release. A release needs all tools of sdk/package.sh.
+# The checkout must have no uncommitted changes, and changes only once every step has passed. The results of the tests stay in
+# run/release-VERSION. After a failure, the work and Maven's logs stay in run/release.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
 
-new='' version_only=false
+new='' version_only=false resume=false
 for argument in "$@"; do
   case "$argument" in
     --version-only) version_only=true ;;
+    --resume) resume=true ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     -*) die "unknown option '$argument'; see --help" ;;
     *) [ -z "$new" ] || die "give only one version; see --help"; new=$argument ;;
@@ -50,23 +52,29 @@ check_checkout() {
   fi
 }
 
-# Reports both before it fails, because taking a patch release makes the tests stale.
-check_ready() {
-  local stale ready=true
-  stale=$(scripts/shards.sh stale)
-  scripts/dev/check-patches.sh || ready=false
-  if [ -n "$stale" ]; then
-    ready=false
-    say "these $(grep -c . <<<"$stale") items have not passed since the last change to their features:"
-    say "    ${stale//$'\n'/$'\n'    }"
-    say "as root, run: scripts/test.sh --stale --keep-going; then run scripts/shards.sh record, and commit the result"
-  fi
-  $ready || die "$new is not ready to be released"
-  # Last, because it takes hours. A repeated release of this commit continues from its results.
-  mkdir -p run
-  scripts/build.sh
-  scripts/kafka-suites.sh --results "run/kafka-suites-$(git rev-parse --short HEAD).tsv" ||
-    die "Kafka's suites have unexpected results; to repeat a case, delete its line in run/kafka-suites-*.tsv"
+# An item that ran twice counts for the later commit.
+report_tests() {
+  say "the tests passed on these commits:"
+  awk -F '\t' '
+    FILENAME ~ /tsv$/ && /^#/ { commit = substr($0, 3); next }
+    FILENAME ~ /tsv$/ { passed["kafka-case " $2] = commit; next }
+    { passed[substr($0, index($0, " ") + 1)] = substr($0, 1, index($0, " ") - 1) }
+    END { for (item in passed) print passed[item], item }' "$results/tests.txt" "$results/kafka-suites.tsv" | sort >"$results/commits.txt"
+  cut -d' ' -f1,2 "$results/commits.txt" | uniq -c | awk '{ printf "    %s  %4d %s\n", $2, $1, $3 }'
+  say "CI's list ran on $(git rev-parse --short=10 HEAD); $results/commits.txt has the commit of each other item"
+}
+
+run_tests() {
+  local results=run/release-$new passed=true
+  $resume || rm -rf "$results"
+  mkdir -p "$results"
+  # With CI set, a test whose tools are missing fails. Kafka's suites run in any case, so that one run finds all that needs a fix.
+  CI=true scripts/test.sh --all --keep-going --results "$results/tests.txt" || passed=false
+  # The suites ignore this line. A result belongs to the commit above it.
+  say "# $(git rev-parse --short=10 HEAD)" >>"$results/kafka-suites.tsv"
+  scripts/kafka-suites.sh --results "$results/kafka-suites.tsv" || passed=false
+  $passed || die "some tests failed; commit a fix, and then run: release.sh --resume $new"
+  report_tests
 }
 
 # replace PERL PATHSPEC...: edits the tracked files, each as one string.
@@ -141,7 +149,10 @@ check_version
 check_checkout
 if is_snapshot "$new"; then version_only=true; fi
 # The packages of a tagged release can always be built again.
-if ! $version_only && { [ -z "$tagged" ] || [ "$new" != "$old" ]; }; then check_ready; fi
+if ! $version_only && { [ -z "$tagged" ] || [ "$new" != "$old" ]; }; then
+  scripts/dev/check-patches.sh || die "$new is not ready to be released"
+  run_tests
+fi
 
 # A second work tree has nothing of an earlier build, and keeps a failure out of the checkout.
 rm -rf "$work"

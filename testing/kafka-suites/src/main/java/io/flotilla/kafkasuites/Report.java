@@ -46,20 +46,30 @@ final class Report {
     }
 
     void add(Case test, Outcome outcome) {
-        Optional<CaseList.Entry> expected = expectedFailures.find(test.name());
-        Verdict verdict = switch (outcome.kind()) {
-            case PASSED, WORDING -> Verdict.PASSED;
-            case NOT_APPLICABLE -> expected.map(CaseList.Entry::verdict).orElse(Verdict.NOT_APPLICABLE);
-            case FAILED -> expected.map(CaseList.Entry::verdict).orElse(Verdict.FAILED);
-        };
-        if (verdict == Verdict.FAILED) {
-            surprises.add("FAILED " + test.name() + ": " + outcome.detail());
-        } else if (outcome.passed() && expected.isPresent()) {
-            surprises.add("PASSED " + test.name() + ", which expected-failures.txt lists: "
-                    + expected.get().reason());
-        }
+        Verdict verdict = verdict(outcome);
+        surprise(outcome).ifPresent(surprises::add);
         wording += verdict == Verdict.PASSED && outcome.kind() != Outcome.Kind.PASSED ? 1 : 0;
         count(test, new Counted(verdict, true));
+    }
+
+    /** Describes an outcome that is not the listed one. */
+    Optional<String> surprise(Outcome outcome) {
+        if (verdict(outcome) == Verdict.FAILED) {
+            return Optional.of("FAILED " + outcome.name() + ": " + outcome.detail());
+        }
+        return expectedFailures
+                .find(outcome.name())
+                .filter(entry -> outcome.passed())
+                .map(entry -> "PASSED " + outcome.name() + ", which expected-failures.txt lists: " + entry.reason());
+    }
+
+    private Verdict verdict(Outcome outcome) {
+        Optional<Verdict> expected = expectedFailures.find(outcome.name()).map(CaseList.Entry::verdict);
+        return switch (outcome.kind()) {
+            case PASSED, WORDING -> Verdict.PASSED;
+            case NOT_APPLICABLE -> expected.orElse(Verdict.NOT_APPLICABLE);
+            case FAILED -> expected.orElse(Verdict.FAILED);
+        };
     }
 
     private void count(Case test, Counted result) {

@@ -15,7 +15,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Runs the selected cases that have no result yet, and reports all. Exits with 1 if a result is not the listed one. */
+/** Runs the selected cases that lack their listed result, and reports all. Exits with 1 if a result is not the listed one. */
 public final class Suites {
     private final Options options = Options.ofSystemProperties();
     private final Map<String, Outcome> outcomes = new ConcurrentHashMap<>();
@@ -29,8 +29,10 @@ public final class Suites {
                 : CaseList.read(options.module().resolve("expected-failures.txt"));
         if (Files.exists(options.results())) {
             Files.readAllLines(options.results()).stream()
+                    .filter(line -> !line.startsWith("#"))
                     .map(Outcome::parse)
                     .forEach(outcome -> outcomes.put(outcome.name(), outcome));
+            outcomes.values().removeIf(outcome -> new Report(expectedFailures).surprise(outcome).isPresent());
         }
     }
 
