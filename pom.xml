@@ -54,6 +54,7 @@
     <test.excluded.tags>system,slow,process,chaos</test.excluded.tags>
     <test.system.tags>smoke,unit</test.system.tags>
     <test.process.tags>process&amp;smoke</test.process.tags>
+    <test.chaos.tags>chaos</test.chaos.tags>
     <!-- What a test prints goes to target/surefire-reports. Failures still reach the console. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <!-- The phase of the tests that start the distribution. The full suite packages it first, and so sets "test". -->
@@ -346,6 +347,18 @@
       <properties>
         <test.excluded.tags>slow,process,chaos</test.excluded.tags>
         <test.system.tags>any()|none()</test.system.tags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Those of "system", and the long tests that are tagged "ci". -->
+      <id>ci</id>
+      <properties>
+        <test.excluded.tags>(slow&amp;!ci),process,chaos</test.excluded.tags>
+        <test.system.tags>any()|none()</test.system.tags>
+        <test.process.tags>process&amp;ci</test.process.tags>
+        <test.chaos.tags>chaos&amp;ci</test.chaos.tags>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+        <skipClassArchive>false</skipClassArchive>
       </properties>
     </profile>
     <profile>

@@ -70,7 +70,7 @@
             <phase>${test.distribution.phase}</phase>
             <goals><goal>test</goal></goals>
             <configuration>
-              <groups>chaos</groups>
+              <groups>${test.chaos.tags}</groups>
               <excludedGroups combine.self="override"/>
               <skipTests>${skipChaosTests}</skipTests>
               <!-- A scenario injects faults for up to 10 minutes, and the first test waits for the image. -->

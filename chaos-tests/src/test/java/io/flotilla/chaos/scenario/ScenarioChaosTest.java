@@ -22,19 +22,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Runs a selection of scenarios on an image of this build. Set flotilla.chaos.scenarios to other names, or to all.
+ * Runs the scenarios on an image of this build: all, or those that flotilla.chaos.scenarios names.
  *
  * <p>For a long run: {@code -Pcontainers -Dflotilla.chaos.minutes=2}.
  */
 @Tag("chaos")
+@Tag("ci")
 class ScenarioChaosTest {
     private static final double MINUTES = Double.parseDouble(System.getProperty("flotilla.chaos.minutes", "0.1"));
-    private static final String SELECTION =
-            "kill-leader,kafka-clients,kill-controller,hung-disk-controller,drop-inbound,"
-                    + "corrupt-segment,power-loss,power-loss-replicated,rolling-upgrade";
 
     static Stream<Scenario> scenarios() {
-        String names = System.getProperty("flotilla.chaos.scenarios", SELECTION);
+        String names = System.getProperty("flotilla.chaos.scenarios", "all");
         return names.equals("all")
                 ? Stream.of(Scenario.values())
                 : Stream.of(names.split(","))
@@ -59,7 +57,7 @@ class ScenarioChaosTest {
         }
         long startNanos = System.nanoTime();
         run(scenario);
-        // scripts/dev/lib/suite.sh reads this line.
+        // scripts/dev/lib/items.sh reads this line.
         System.out.println(
                 "took " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startNanos) + " s: scenario " + scenario);
     }

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Ratis pitfall: it returns NotLeader for a command that is already in its log, and commits it afterwards. */
 @Tag("slow")
+@Tag("ci")
 class AmbiguousNotLeaderTrapTest {
 
     @TempDir

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Ratis pitfalls: if a state machine callback throws or fails, callers hang, the group closes, or reads stall. */
 @Tag("slow")
+@Tag("ci")
 class CallbackTrapsTest {
 
     @TempDir

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * dangling link.
  */
 @Tag("slow")
+@Tag("ci")
 class FailedLogTrapTest {
 
     private static final String MEGABYTE = "x".repeat(MetadataRaft.COMMAND_BYTES_MAX);

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Leadership notifications, transfers and failover. */
 @Tag("slow")
+@Tag("ci")
 class LeadershipTest {
 
     @TempDir

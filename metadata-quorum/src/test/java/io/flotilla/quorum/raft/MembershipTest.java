@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A quorum grows and shrinks by one voter at a time. */
 @Tag("slow")
+@Tag("ci")
 class MembershipTest {
 
     @TempDir

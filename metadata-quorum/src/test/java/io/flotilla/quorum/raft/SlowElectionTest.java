@@ -15,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Elections on a host where votes or heartbeats take longer than the configured election timeout. */
 @Tag("slow")
+@Tag("ci")
 class SlowElectionTest {
     private static final String REQUEST_VOTE = "RaftServerImpl.requestVote";
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

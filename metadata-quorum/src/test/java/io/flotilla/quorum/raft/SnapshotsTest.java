@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** When snapshots are taken, and how they are retained, loaded and installed on lagging followers. */
 @Tag("slow")
+@Tag("ci")
 class SnapshotsTest {
 
     private static final int MEGABYTE = MetadataRaft.COMMAND_BYTES_MAX - 8;

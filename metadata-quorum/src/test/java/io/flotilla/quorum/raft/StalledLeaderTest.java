@@ -14,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A leader with an idle log whose disk probe blocks, as do the Raft requests that would write to its disk. */
 @Tag("slow")
+@Tag("ci")
 class StalledLeaderTest {
     private static final List<String> REQUESTS = List.of("RaftServerImpl.appendEntries", "RaftServerImpl.requestVote");
 

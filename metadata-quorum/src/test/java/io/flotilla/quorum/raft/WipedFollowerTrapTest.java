@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Ratis pitfall: a follower that returns without its log stays empty as long as the leader has nothing to append. */
 @Tag("slow")
+@Tag("ci")
 class WipedFollowerTrapTest {
 
     private static final List<String> TEN =

@@ -48,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Quorum change requests against a quorum whose only voter is node 1. */
 @Tag("slow")
+@Tag("ci")
 class QuorumChangesTest {
     private static final ByteString FIRST = ByteString.copyFromUtf8("first");
     private static final ByteString SECOND = ByteString.copyFromUtf8("second");

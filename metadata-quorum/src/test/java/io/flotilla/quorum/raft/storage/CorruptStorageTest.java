@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** A voter starts on corrupt Raft files: it repairs them without losing an entry, or names the file and the remedy. */
 @Tag("slow")
+@Tag("ci")
 class CorruptStorageTest {
     /** Three terms with one command, one segment and one snapshot each. */
     @TempDir

@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Ratis pitfall: in RECOVER mode it silently formats missing storage, so a voter rejoins without its log or vote. */
 @Tag("slow")
+@Tag("ci")
 class LostDiskTrapTest {
 
     @TempDir

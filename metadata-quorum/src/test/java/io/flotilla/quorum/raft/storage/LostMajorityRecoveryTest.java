@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Recovery of a new quorum from the one surviving voter of three. */
 @Tag("slow")
+@Tag("ci")
 class LostMajorityRecoveryTest {
 
     @TempDir

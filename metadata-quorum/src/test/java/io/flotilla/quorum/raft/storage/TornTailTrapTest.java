@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Ratis pitfall: it refuses to start if a power loss tore the last write to the preallocated open segment. */
 @Tag("slow")
+@Tag("ci")
 class TornTailTrapTest {
 
     /** Spans several sectors, so that a part of it can be missing. */

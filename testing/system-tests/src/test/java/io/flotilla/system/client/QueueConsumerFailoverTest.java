@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** QueueConsumer against three nodes. */
 @Tag("process")
+@Tag("ci")
 @Timeout(300)
 class QueueConsumerFailoverTest {
     private static final int JOBS = 1_500;

@@ -28,6 +28,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Every protocol reads the same records from a log that mixes Kafka and protobuf batches of every codec. */
 @Tag("process")
+@Tag("ci")
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class MixedEncodingsTest {
     @RegisterExtension

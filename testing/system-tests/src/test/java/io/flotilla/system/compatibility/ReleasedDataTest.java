@@ -26,6 +26,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Starts this build on the data of an earlier release that was killed with SIGKILL; see {@link ReleasedDataWriter}. */
 @Tag("process")
+@Tag("ci")
 class ReleasedDataTest {
     private static final Path FIXTURES = Path.of("src", "test", "resources", "released");
 

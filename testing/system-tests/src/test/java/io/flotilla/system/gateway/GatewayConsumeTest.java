@@ -44,6 +44,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Read and Consume through a generated stub, with leaders and coordinators on other brokers. */
 @Tag("process")
+@Tag("ci")
 class GatewayConsumeTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
     private static final long BASE_TIMESTAMP_MS = System.currentTimeMillis();

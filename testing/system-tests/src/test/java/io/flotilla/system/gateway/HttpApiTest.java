@@ -52,6 +52,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The HTTP API on controller 1 and brokers 2 and 3. JSON responses are validated against the served OpenAPI file. */
 @Tag("process")
+@Tag("ci")
 @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class HttpApiTest {

@@ -48,6 +48,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** StreamService.Publish through a generated stub, on three nodes. */
 @Tag("process")
+@Tag("ci")
 class PublishTest {
     /** Admits the records of {@link StubClient}, which are dated 2096, and retains those dated 1970. */
     @RegisterExtension

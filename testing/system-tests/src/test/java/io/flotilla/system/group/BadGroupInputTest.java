@@ -38,14 +38,12 @@ import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Invalid group requests get a specific error, and cause no loss of offsets or records. */
 @Tag("process")
-@Order(TestCluster.SHARED_ORDER)
 class BadGroupInputTest {
     private static final String TOPIC = "inputs";
     private static final int RECORDS = 10;
@@ -55,7 +53,7 @@ class BadGroupInputTest {
     private static final Duration POLL = Duration.ofMillis(50);
 
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.sharedNode();
+    static final TestCluster CLUSTER = TestCluster.ofNodes(1);
 
     private static ManagedChannel channel;
 

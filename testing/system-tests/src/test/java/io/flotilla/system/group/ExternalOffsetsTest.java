@@ -22,7 +22,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -31,7 +30,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Kills the copy-to-database example, which stores its offsets in its database, at random moments. */
 @Tag("process")
-@Order(TestCluster.SHARED_ORDER)
 @Timeout(120)
 class ExternalOffsetsTest {
     private static final String TOPIC = "orders";
@@ -43,7 +41,7 @@ class ExternalOffsetsTest {
     private static final long SEED = 6;
 
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.sharedNode();
+    static final TestCluster CLUSTER = TestCluster.ofNodes(1);
 
     @TempDir
     Path folder;

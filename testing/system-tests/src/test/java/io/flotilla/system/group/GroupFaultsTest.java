@@ -26,6 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * <p>For a long run: {@code -Dflotilla.process.groups.seconds=300}.
  */
 @Tag("process")
+@Tag("ci")
 class GroupFaultsTest {
     private static final int SECONDS = Integer.getInteger("flotilla.process.groups.seconds", 20);
     private static final long SEED = Long.getLong("flotilla.process.groups.seed", 1);

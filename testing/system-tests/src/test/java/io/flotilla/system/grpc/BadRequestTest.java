@@ -38,7 +38,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -48,13 +47,12 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Invalid requests get a clear error, and the node keeps serving. */
 @Tag("process")
-@Order(TestCluster.SHARED_ORDER)
 class BadRequestTest {
     private static final String TOPIC = "good";
     private static final int FIXED32_OF_COUNT = 1;
 
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.sharedNode();
+    static final TestCluster CLUSTER = TestCluster.ofNodes(1);
 
     private static StubClient stub;
 

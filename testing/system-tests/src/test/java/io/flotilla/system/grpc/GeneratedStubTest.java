@@ -23,14 +23,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Generated stubs suffice as a client, and the .proto schema suffices to decode a segment. */
 @Tag("process")
-@Order(TestCluster.SHARED_ORDER)
 class GeneratedStubTest {
     private static final Path PROTOC = Path.of(
             System.getProperty("maven.repo.local", System.getProperty("user.home") + "/.m2/repository"),
@@ -40,7 +38,7 @@ class GeneratedStubTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.sharedNode();
+    static final TestCluster CLUSTER = TestCluster.ofNodes(1);
 
     @Test
     void aStubCreatesProducesAndFetches() throws IOException {

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The README's command that starts a secure cluster on three hosts, over real ssh. */
 @Tag("process")
+@Tag("ci")
 class SecureHostsTest {
     @RegisterExtension
     static final SshHosts HOSTS = SshHosts.of(3);

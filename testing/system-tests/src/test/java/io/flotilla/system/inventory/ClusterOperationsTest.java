@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The life of one cluster, which the last release creates. Each operation also meets what the earlier ones left. */
 @Tag("process")
+@Tag("ci")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterOperationsTest {
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)

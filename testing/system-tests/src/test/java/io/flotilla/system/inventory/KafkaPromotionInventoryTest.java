@@ -27,15 +27,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Moves the lived-in cluster's Kafka subset from Apache Kafka to three nodes, while its clients keep running behind one
- * address. scripts/test.sh --kafka runs it.
+ * address.
  */
 @Tag("process")
-@EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class KafkaPromotionInventoryTest {
     private static final String HOST = "127.0.0.1:";
 

@@ -32,13 +32,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Follows the manual's way back to a real Kafka, with the file and the command that its page shows. */
 @Tag("process")
-@EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class BackToKafkaTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final long NOW_MS = System.currentTimeMillis();

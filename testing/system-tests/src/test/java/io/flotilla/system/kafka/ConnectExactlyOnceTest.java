@@ -13,13 +13,11 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka Connect's exactly-once source (KIP-618) through kill -9 of its worker. scripts/test.sh --kafka runs it. */
+/** Kafka Connect's exactly-once source (KIP-618) through kill -9 of its worker. */
 @Tag("process")
-@EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class ConnectExactlyOnceTest {
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(

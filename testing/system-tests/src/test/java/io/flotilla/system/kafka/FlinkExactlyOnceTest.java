@@ -3,8 +3,10 @@ package io.flotilla.system.kafka;
 import static org.apache.kafka.common.IsolationLevel.READ_COMMITTED;
 import static org.apache.kafka.common.IsolationLevel.READ_UNCOMMITTED;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.flotilla.system.support.ClientProcess;
+import io.flotilla.system.support.Repository;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
@@ -20,16 +22,14 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Flink's exactly-once Kafka sink through kill -9 of the whole job, with both of its strategies for transactional ids.
- * The job is src/test/clients/apache-flink/FlinkCopy.java. scripts/test.sh --kafka downloads Flink and runs this.
+ * The job is src/test/clients/apache-flink/FlinkCopy.java. scripts/test.sh --all downloads Flink.
  */
 @Tag("process")
-@EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class FlinkExactlyOnceTest {
     private static final List<String> OUTPUTS = List.of("INCREMENTING", "POOLING");
 
@@ -41,6 +41,9 @@ class FlinkExactlyOnceTest {
 
     @BeforeEach
     void compileTheJob() throws IOException {
+        assumeTrue(
+                Files.isDirectory(Repository.ROOT.resolve("target/flink")) || System.getenv("CI") != null,
+                "Flink's jars are missing; scripts/test.sh --all downloads them");
         String command = "javac -Xlint:all,-path,-classfile -Werror -proc:none -cp 'target/flink/*' -d " + folder
                 + " testing/system-tests/src/test/clients/apache-flink/FlinkCopy.java";
         try (var javac = new ClientProcess(command, folder.resolve("javac.out"))) {

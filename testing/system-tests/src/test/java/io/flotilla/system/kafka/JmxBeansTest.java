@@ -42,7 +42,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -142,7 +141,6 @@ class JmxBeansTest {
     }
 
     @Test
-    @EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
     @SuppressWarnings("BanJNDI") // connects only to the broker that this test starts
     void kafkaHasEveryBeanWithTheSameAttributesAndUnits() throws Exception {
         int port = FreePorts.take(1).get(0);

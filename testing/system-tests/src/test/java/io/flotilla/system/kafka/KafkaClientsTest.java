@@ -52,6 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's Java client and kcat, with their default settings, against three nodes. */
 @Tag("process")
+@Tag("ci")
 class KafkaClientsTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 

@@ -30,13 +30,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka Streams, Connect and MirrorMaker 2 against Flotilla. Takes minutes; scripts/test.sh --kafka runs it. */
+/** Kafka Streams, Connect and MirrorMaker 2 against Flotilla. */
 @Tag("process")
-@EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class KafkaEcosystemTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
 

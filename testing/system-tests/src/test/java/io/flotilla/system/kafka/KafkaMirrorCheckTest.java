@@ -33,13 +33,11 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code flotilla mirror --check} against Apache Kafka; scripts/test.sh --kafka runs it. */
+/** {@code flotilla mirror --check} against Apache Kafka. */
 @Tag("process")
-@EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class KafkaMirrorCheckTest {
     private static final String BROKER_CONFIG = """
             authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer

@@ -75,6 +75,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Raw Kafka requests: every API version, and pipelined, invalid and mutated requests. */
 @Tag("process")
+@Tag("ci")
 class KafkaWireTest {
     private static final MemoryRecords RECORD = KafkaRequests.records(CompressionType.NONE, 10);
 

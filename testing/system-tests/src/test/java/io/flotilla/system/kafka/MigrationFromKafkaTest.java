@@ -45,13 +45,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Moves topics, a group and a Streams application from a live Kafka with {@code flotilla mirror}. */
 @Tag("process")
-@EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class MigrationFromKafkaTest {
     private static final Duration TIMEOUT = TopicReader.TIMEOUT;
     private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");

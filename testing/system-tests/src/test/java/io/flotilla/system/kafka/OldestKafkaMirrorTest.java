@@ -34,13 +34,11 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka 2.1 as a mirror's source; scripts/test.sh --kafka runs it. A test's mirror, topic and group share one name. */
+/** Kafka 2.1 as a mirror's source. A test's mirror, topic and group share one name. */
 @Tag("process")
-@EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class OldestKafkaMirrorTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
 

@@ -30,16 +30,13 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kafka Streams' word count with exactly_once_v2, through kill -9 of brokers and of the application. scripts/test.sh
- * --kafka runs it.
+ * Kafka Streams' word count with exactly_once_v2, through kill -9 of brokers and of the application.
  */
 @Tag("process")
-@EnabledIfSystemProperty(named = "flotilla.kafka.ecosystem", matches = "true")
 class StreamsExactlyOnceTest {
     private static final String INPUT = "streams-plaintext-input";
     private static final String OUTPUT = "streams-wordcount-output";

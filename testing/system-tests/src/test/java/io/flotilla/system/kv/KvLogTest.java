@@ -23,6 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The footprint of the key-value store under load, on a cluster that does nothing else. */
 @Tag("slow")
+@Tag("ci")
 class KvLogTest {
     @RegisterExtension
     static final InProcessCluster CLUSTER = InProcessCluster.ofNodes(3, Map.of("kv.history.max.bytes", "2000000"));

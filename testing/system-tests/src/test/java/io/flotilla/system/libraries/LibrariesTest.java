@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** The libraries' own tests, their packages, and the examples, on one node. */
 @Tag("process")
+@Tag("ci")
 class LibrariesTest {
     private static final String GUIDE = "docs/develop/grpc.md";
 

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The differences that {@code flotilla mirror --promote} corrects or names. A test's topic and group share a name. */
 @Tag("slow")
+@Tag("ci")
 class PromotionTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
 

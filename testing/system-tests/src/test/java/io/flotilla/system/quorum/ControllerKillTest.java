@@ -18,6 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Kills a node that is both the partition leader and the active controller. */
 @Tag("process")
+@Tag("ci")
 class ControllerKillTest {
     private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(60);
 

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Under load, first one and then two of three controllers lose their disks. */
 @Tag("process")
+@Tag("ci")
 class QuorumRepairTest {
     private static final int RECORDS = 500;
     private static final int STARTUP_FAILURE = 1;

@@ -67,6 +67,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Restores deleted topics into one running node, as docs/operate/backup.md describes. */
 @Tag("slow")
+@Tag("ci")
 class TopicRestoreTest {
     @TempDir
     static Path bucket;

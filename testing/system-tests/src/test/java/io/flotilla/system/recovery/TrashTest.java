@@ -40,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Undoes deletions in a new cluster of three nodes without a backup, as docs/operate/trash.md describes. */
 @Tag("slow")
+@Tag("ci")
 class TrashTest {
     private static final long DAY_MS = 86_400_000;
 

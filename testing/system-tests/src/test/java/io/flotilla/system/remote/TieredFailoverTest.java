@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tiered partitions on brokers 2 and 3, of which the first stops. */
 @Tag("slow")
+@Tag("ci")
 @Timeout(300)
 class TieredFailoverTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);

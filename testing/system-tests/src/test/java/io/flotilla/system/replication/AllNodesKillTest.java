@@ -15,6 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * <p>For a long run: {@code -Dflotilla.process.all.kills=20}.
  */
 @Tag("process")
+@Tag("ci")
 class AllNodesKillTest {
     private static final int KILLS = Integer.getInteger("flotilla.process.all.kills", 3);
     private static final int RECORDS_BETWEEN = 1_500;

@@ -20,6 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * <p>For a long run: {@code -Dflotilla.process.leader.seconds=300}.
  */
 @Tag("process")
+@Tag("ci")
 class LeaderKillTest {
     private static final int KILLS = Integer.getInteger("flotilla.process.leader.kills", 4);
     /** If positive, a leader is killed every ten seconds for this long, and KILLS is ignored. */

@@ -24,6 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Reassignment, partition creation and preferred leader election under load lose no acknowledged record. */
 @Tag("process")
+@Tag("ci")
 class ReassignmentTest {
     private static final int NODES = 4;
     private static final int PARTITIONS = 3;

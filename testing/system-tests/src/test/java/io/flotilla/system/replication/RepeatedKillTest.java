@@ -18,6 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Repeatedly kills a single node under load. The topic fsyncs records before it acknowledges them. */
 @Tag("process")
+@Tag("ci")
 class RepeatedKillTest {
     /** 50 kills take about four minutes. */
     private static final int KILLS = Integer.getInteger("flotilla.process.kills", 5);

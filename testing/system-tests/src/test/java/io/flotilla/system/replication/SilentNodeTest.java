@@ -19,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The probe timeout fences a stopped process, and no acknowledged record is lost when it continues. */
 @Tag("process")
+@Tag("ci")
 class SilentNodeTest {
     private static final int NODES = 3;
     private static final int RECORDS = 200;

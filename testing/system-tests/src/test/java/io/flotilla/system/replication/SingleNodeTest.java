@@ -8,6 +8,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A single node loses no acknowledged record when it is killed. */
 @Tag("process")
+@Tag("ci")
 @Tag("smoke")
 class SingleNodeTest {
     @RegisterExtension

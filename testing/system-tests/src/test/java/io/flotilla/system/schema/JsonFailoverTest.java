@@ -22,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Converts JSON at a broker that has cached no schema, just after the registry's coordinator was killed. */
 @Tag("process")
+@Tag("ci")
 @Timeout(240)
 class JsonFailoverTest {
     @RegisterExtension

@@ -60,6 +60,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * rule. The test fails if a call has no rule.
  */
 @Tag("process")
+@Tag("ci")
 class AuthorizationRulesTest {
     @RegisterExtension
     static final SecureCluster CLUSTER = new SecureCluster();

@@ -47,7 +47,7 @@ final class Kdc implements AutoCloseable {
 
     Kdc(Path folder) throws Exception {
         assumeTrue(
-                Files.isDirectory(HOME) || System.getenv("CI") != null, "scripts/test.sh --no-containers fetches it");
+                Files.isDirectory(HOME) || System.getenv("CI") != null, "scripts/test.sh --all fetches it");
         this.folder = folder;
         String modules = run("ls -d " + HOME + "/usr/lib/*/krb5/plugins/kdb").strip();
         Files.writeString(

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A compacted topic keeps the last value of each key, even if brokers are killed during compaction. */
 @Tag("process")
+@Tag("ci")
 class CompactionTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int KEYS = 50;

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A partition's only replica is corrupted. Its files are kept, and it stays readable below the corruption (R19). */
 @Tag("process")
+@Tag("ci")
 class CorruptOnlyReplicaTest {
     private static final TopicPartition PARTITION = new TopicPartition("only", 0);
     private static final Duration TIMEOUT = Duration.ofSeconds(60);

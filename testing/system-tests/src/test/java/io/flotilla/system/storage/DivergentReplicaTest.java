@@ -19,6 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** One replica's records are altered but have valid CRCs, so only comparing replicas can detect it (R19). */
 @Tag("process")
+@Tag("ci")
 class DivergentReplicaTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int VALUE_CHARS = 1_000;

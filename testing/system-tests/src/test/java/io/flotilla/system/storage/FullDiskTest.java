@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The file system of a node's only log directory fills up under load, and is then enlarged. */
 @Tag("process")
+@Tag("ci")
 class FullDiskTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int MIB = 1 << 20;

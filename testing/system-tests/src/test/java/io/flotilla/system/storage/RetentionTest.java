@@ -31,6 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Deletion by size, by age and through DeleteRecords. The log start offset survives a leader failover. */
 @Tag("process")
+@Tag("ci")
 class RetentionTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final int VALUE_BYTES = 100_000;

@@ -19,7 +19,7 @@ public final class ApacheKafka {
     public static void assumeDownloaded() {
         assumeTrue(
                 Files.isDirectory(Repository.ROOT.resolve("target/kafka/old")) || System.getenv("CI") != null,
-                "Kafka's jars are missing; scripts/test.sh --no-containers downloads them");
+                "Kafka's jars are missing; scripts/test.sh --all downloads them");
     }
 
     /** @param command a main class and its arguments, in the shell's syntax */
@@ -29,6 +29,7 @@ public final class ApacheKafka {
     }
 
     public static ClientProcess start(Version version, Path folder, String command) throws IOException {
+        assumeDownloaded();
         String first = version == Version.PREVIOUS ? "target/kafka/previous/*:" : "";
         return new ClientProcess(
                 "java -Xmx512m -XX:+UseSerialGC -cp '" + first + "target/kafka/lib/*' " + command,

@@ -35,11 +35,6 @@ public final class TestCluster extends LocalCluster<NodeProcess>
                 AfterEachCallback,
                 AfterAllCallback,
                 TestExecutionExceptionHandler {
-    /** The {@code @Order} of a class that uses {@link #sharedNode()}. These run last, so that the node never idles. */
-    public static final int SHARED_ORDER = Integer.MAX_VALUE;
-
-    private static TestCluster sharedNode;
-
     /** The proxy in front of each node's internal listener; empty unless the layout has proxies. */
     private final Map<Integer, TcpProxy> proxies = new TreeMap<>();
 
@@ -58,21 +53,6 @@ public final class TestCluster extends LocalCluster<NodeProcess>
                 Path.of("target", "process", UUID.randomUUID().toString().substring(0, 8))
                         .toAbsolutePath());
         with(Map.of());
-    }
-
-    /**
-     * One node with the default settings, which runs until the last class has finished. The classes that share it use
-     * their own names for topics and groups, and neither stop nor reconfigure it.
-     */
-    public static synchronized TestCluster sharedNode() {
-        if (sharedNode == null) {
-            sharedNode = ofNodes(1);
-        }
-        return sharedNode;
-    }
-
-    private boolean isShared() {
-        return equals(sharedNode);
     }
 
     /** Nodes 1 to {@code size}, each a broker and a controller. */
@@ -207,14 +187,7 @@ public final class TestCluster extends LocalCluster<NodeProcess>
     @Override
     public void beforeAll(ExtensionContext context) {
         perClass = true;
-        if (isShared()) {
-            // JUnit closes the values of this store at the end of the run.
-            context.getRoot()
-                    .getStore(ExtensionContext.Namespace.GLOBAL)
-                    .computeIfAbsent(this, TestCluster::startNodes);
-        } else {
-            startNodes();
-        }
+        startNodes();
     }
 
     @Override
@@ -224,7 +197,7 @@ public final class TestCluster extends LocalCluster<NodeProcess>
         }
     }
 
-    private TestCluster startNodes() {
+    private void startNodes() {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> nodes().forEach(NodeProcess::close), "end-nodes"));
         try {
             if (layout.behindProxies()) {
@@ -237,7 +210,6 @@ public final class TestCluster extends LocalCluster<NodeProcess>
                 }
             }
             awaitReady(layout.brokers().size());
-            return this;
         } catch (AssertionError e) {
             reportFailure();
             nodes().forEach(NodeProcess::close);
@@ -263,9 +235,6 @@ public final class TestCluster extends LocalCluster<NodeProcess>
 
     @Override
     public void afterAll(ExtensionContext context) {
-        if (isShared()) {
-            return;
-        }
         try {
             close();
         } finally {

@@ -29,7 +29,7 @@ public final class ZooKeeperKafka implements AutoCloseable {
         this.jars = "target/kafka/" + version;
         assumeTrue(
                 Files.isDirectory(Repository.ROOT.resolve(jars)) || System.getenv("CI") != null,
-                jars + " is missing; scripts/test.sh --kafka downloads it");
+                jars + " is missing; scripts/test.sh --all downloads it");
         Files.writeString(folder.resolve("log4j.properties"), """
                 log4j.rootLogger=WARN,err
                 log4j.logger.kafka.server.KafkaServer=INFO

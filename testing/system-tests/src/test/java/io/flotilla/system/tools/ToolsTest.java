@@ -12,7 +12,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -20,10 +19,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the producer and consumer commands against a node, with valid and invalid flags. */
 @Tag("process")
-@Order(TestCluster.SHARED_ORDER)
 class ToolsTest {
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.sharedNode();
+    static final TestCluster CLUSTER = TestCluster.ofNodes(1);
 
     @BeforeAll
     static void sendThreeRecords() {

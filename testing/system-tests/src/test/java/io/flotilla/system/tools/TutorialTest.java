@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * cluster gets free ports and a temporary directory.
  */
 @Tag("process")
+@Tag("ci")
 class TutorialTest {
     private static final Path ROOT = Shell.SCRIPTS.getParent();
     private static final Pattern STEP = Pattern.compile("```sh\n([^`]*)```\\s+```text\n([^`]*)```");
