@@ -298,7 +298,7 @@ public final class ProduceHandler {
                     valid,
                     () -> !followsRetriableFailure(),
                     !context.image().mirrors().isEmpty());
-            api.produceKafka(request.build(), batch, origin, version < ENLIST_VERSION, caller, arrivedNanos, this);
+            api.produce(request.build(), batch, origin, version < ENLIST_VERSION, caller, arrivedNanos, this);
         }
 
         /** Copies the batch to direct memory, after a gap for the log entry's header, and wraps it as an entry. */

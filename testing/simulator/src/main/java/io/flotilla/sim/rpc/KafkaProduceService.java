@@ -78,7 +78,7 @@ public final class KafkaProduceService {
                 var converter = new ProduceConverter(true);
                 KafkaBatchValidator.Valid valid =
                         converter.validate(batch, path.partitions().image().featureLevel());
-                api.produceKafka(
+                api.produce(
                         request,
                         valid == null ? converter.convert(batch) : KafkaBatch.wrap(batch, valid.uncompressedSize()),
                         new AppendRequest.KafkaOrigin(batch.remaining(), valid, () -> false, false),

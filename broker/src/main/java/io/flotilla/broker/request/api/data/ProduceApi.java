@@ -49,26 +49,24 @@ public final class ProduceApi {
         this.lookup = path.newLookup();
     }
 
+    /** Appends the batches of a client that does not use Kafka's protocol. */
+    public void produce(
+            ProduceRequest request, ByteBuffer batches, CallContext caller, long nowNanos, AppendCallback callback) {
+        produce(request, batches, null, false, caller, nowNanos, callback);
+    }
+
     /**
-     * Appends batches to one partition.
+     * Appends batches to one partition, for a client of any protocol.
      *
      * @param request its batches field is ignored
      * @param batches the encoded batches field; writable, and in use until {@link AppendCallback#onConsumed}
+     * @param kafka null unless the batch is from a Kafka client. The caller may then pass a Kafka-encoded entry only
+     *     from feature level {@code KAFKA_BATCHES} on
+     * @param verifyOnly see {@link AppendRequest.Transactional}
      * @param nowNanos when the request arrived; its timeout starts then
      * @param callback also receives validation and lookup errors, even with acks=0
      */
     public void produce(
-            ProduceRequest request, ByteBuffer batches, CallContext caller, long nowNanos, AppendCallback callback) {
-        produceKafka(request, batches, null, false, caller, nowNanos, callback);
-    }
-
-    /**
-     * As {@link #produce}, for a batch of a Kafka client. The caller may pass a Kafka-encoded entry only from feature
-     * level {@code KAFKA_BATCHES} on.
-     *
-     * @param verifyOnly see {@link AppendRequest.Transactional}
-     */
-    public void produceKafka(
             ProduceRequest request,
             ByteBuffer batches,
             AppendRequest.@Nullable KafkaOrigin kafka,
