@@ -62,7 +62,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
 
     private long skippedBytes;
 
-    /** See {@link ConsumeApi#read}. */
+    /** See {@link OutboundStreams#read}. */
     private @Nullable Map<Integer, Long> endOffsets;
 
     private @Nullable FeedFilter filter;

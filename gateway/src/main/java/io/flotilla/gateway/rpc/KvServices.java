@@ -1,7 +1,7 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.request.rpc.ServiceBuilder;
-import io.flotilla.gateway.consume.ConsumeApi;
+import io.flotilla.gateway.consume.OutboundStreams;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.KvServiceGrpc;
@@ -11,7 +11,7 @@ import io.grpc.ServerServiceDefinition;
 public final class KvServices {
     private KvServices() {}
 
-    public static ServerServiceDefinition forClients(KvApi kv, ConsumeApi streams, String listener, Clock clock) {
+    public static ServerServiceDefinition forClients(KvApi kv, OutboundStreams streams, String listener, Clock clock) {
         return new ServiceBuilder(KvServiceGrpc.getServiceDescriptor(), listener, clock)
                         .unary(KvServiceGrpc.getGetMethod(), kv::get)
                         .unary(KvServiceGrpc.getListMethod(), kv::list)

@@ -1,7 +1,7 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.request.rpc.ServiceBuilder;
-import io.flotilla.gateway.consume.ConsumeApi;
+import io.flotilla.gateway.consume.OutboundStreams;
 import io.flotilla.gateway.publish.PendingTransact;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
@@ -20,7 +20,7 @@ import io.grpc.ServerServiceDefinition;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Serves {@link PublishApi}, {@link TransactApi}, {@link ConsumeApi} and {@link QueueApi} over gRPC. */
+/** Serves {@link PublishApi}, {@link TransactApi}, {@link OutboundStreams} and {@link QueueApi} over gRPC. */
 public final class StreamService {
     static final FlotillaError NO_REQUEST =
             FlotillaError.notApplied(ErrorCode.INVALID_REQUEST, "the call has no request message; send exactly one");
@@ -30,7 +30,7 @@ public final class StreamService {
     public static ServerServiceDefinition definition(
             PublishApi publish,
             TransactApi transact,
-            ConsumeApi consume,
+            OutboundStreams streams,
             QueueApi queues,
             String listener,
             Clock clock) {
@@ -46,13 +46,13 @@ public final class StreamService {
                 StreamServiceGrpc.getTransactMethod(), (call, caller) -> new TransactCall(call, caller, transact));
         service.stream(
                 RecordsMarshaller.on(StreamServiceGrpc.getReadMethod()),
-                (call, caller) -> new ServerStreamCall<>(call, (request, sink) -> consume.read(request, caller, sink)));
+                (call, caller) -> new ServerStreamCall<>(call, (request, sink) -> streams.read(request, caller, sink)));
         service.stream(
                 RecordsMarshaller.on(StreamServiceGrpc.getConsumeMethod()),
-                (call, caller) -> new ConsumeCall<>(call, consume.consume(caller, new CallSink<>(call))));
+                (call, caller) -> new ConsumeCall<>(call, streams.consume(caller, new CallSink<>(call))));
         service.stream(
                 StreamServiceGrpc.getReceiveStreamMethod(),
-                (call, caller) -> new ConsumeCall<>(call, consume.receive(queues, caller, new CallSink<>(call))));
+                (call, caller) -> new ConsumeCall<>(call, streams.receive(queues, caller, new CallSink<>(call))));
         service.cancellable(StreamServiceGrpc.getReceiveMethod(), queues::receive);
         service.unary(StreamServiceGrpc.getAcknowledgeMethod(), queues::acknowledge);
         return service.build();

@@ -62,7 +62,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     public long peakBytes;
     List<String> watchedTopics = List.of();
 
-    private final ConsumeApi api;
+    private final OutboundStreams api;
     private final List<StreamSession> sessions = new ArrayList<>();
     boolean controllerLost;
     List<Integer> unreachable = List.of();
@@ -156,7 +156,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
                 budget,
                 this,
                 () -> new UUID(0, 0));
-        api = new ConsumeApi(context, registry.context(budget));
+        api = new OutboundStreams(context, registry.context(budget));
     }
 
     void createTopic(TopicId id) {

@@ -12,8 +12,8 @@ import io.flotilla.broker.request.api.kv.KvStoreClient;
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.ManualLoop;
-import io.flotilla.gateway.consume.ConsumeApi;
 import io.flotilla.gateway.consume.ConsumeFixture;
+import io.flotilla.gateway.consume.OutboundStreams;
 import io.flotilla.gateway.json.FakeRegistry;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.gateway.stream.StreamSession;
@@ -49,8 +49,8 @@ class WatchSessionTest {
             .build();
 
     private final ConsumeFixture gateway = new ConsumeFixture();
-    private final ConsumeApi streams =
-            new ConsumeApi(gateway.context, new FakeRegistry().context(gateway.context.budget()));
+    private final OutboundStreams streams =
+            new OutboundStreams(gateway.context, new FakeRegistry().context(gateway.context.budget()));
     private final KvApi kv = new KvApi(gateway.context, router(), Authorizer.DISABLED);
     private final List<String> failures = new ArrayList<>();
     private int delivered;

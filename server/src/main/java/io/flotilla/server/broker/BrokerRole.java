@@ -345,7 +345,7 @@ public final class BrokerRole implements AutoCloseable {
         return new Backend(
                 services.publish,
                 services.transact,
-                services.consume,
+                services.streams,
                 services.queues,
                 services.queueAdmin,
                 services.shares.admin,

@@ -40,7 +40,7 @@ import io.flotilla.broker.request.rpc.transaction.TransactionServices;
 import io.flotilla.gateway.admin.QueueAdminApi;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.TopicResolver;
-import io.flotilla.gateway.consume.ConsumeApi;
+import io.flotilla.gateway.consume.OutboundStreams;
 import io.flotilla.gateway.json.JsonContext;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.publish.PublishApi;
@@ -83,7 +83,7 @@ final class BrokerServices {
     final DataPath clientPath;
     final PublishApi publish;
     final TransactApi transact;
-    final ConsumeApi consume;
+    final OutboundStreams streams;
     final ShareEngine shares;
     final QueueApi queues;
     final QueueAdminApi queueAdmin;
@@ -136,7 +136,7 @@ final class BrokerServices {
         JsonContext json = JsonContext.of(schemas.resolver(), base.ports.schemaWorkers(), base.budget);
         this.publish = new PublishApi(gateway, json);
         this.transact = new TransactApi(gateway, json, transactions);
-        this.consume = new ConsumeApi(gateway, json);
+        this.streams = new OutboundStreams(gateway, json);
         this.shares = new ShareEngine(base, coordinator, publish, schemas.resolver());
         this.admin = adminApi(base, remote);
         this.queues = new QueueApi(gateway, json, shares.router, base.security.authorizer());
@@ -244,7 +244,7 @@ final class BrokerServices {
 
     private List<ServerServiceDefinition> clientServices(BrokerContext base) {
         return List.of(
-                StreamService.definition(publish, transact, consume, queues, CLIENT, base.clock),
+                StreamService.definition(publish, transact, streams, queues, CLIENT, base.clock),
                 new LogService(clientPath, ids, base.ports.messages()).definition(),
                 AdminService.definition(admin, CLIENT, base.clock),
                 AdminService.quorumDefinition(admin, CLIENT, base.clock),
@@ -259,7 +259,7 @@ final class BrokerServices {
                         base.clock),
                 MetadataService.definition(metadata, CLIENT, base.clock),
                 GroupsService.definition(groups, CLIENT, base.clock),
-                KvServices.forClients(kv, consume, CLIENT, base.clock),
+                KvServices.forClients(kv, streams, CLIENT, base.clock),
                 SchemaService.definition(schemas, CLIENT, base.clock),
                 QueuesService.definition(queueAdmin, CLIENT, base.clock),
                 ShareServices.forClients(shares.admin, CLIENT, base.clock),

@@ -9,7 +9,7 @@ import io.flotilla.broker.request.api.transaction.TransactionApi;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.gateway.admin.QueueAdminApi;
 import io.flotilla.gateway.cluster.TopicResolver;
-import io.flotilla.gateway.consume.ConsumeApi;
+import io.flotilla.gateway.consume.OutboundStreams;
 import io.flotilla.gateway.kv.KvApi;
 import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.publish.TransactApi;
@@ -22,7 +22,7 @@ import io.flotilla.server.diagnostics.ClusterHealthApi;
 public record Backend(
         PublishApi publish,
         TransactApi transact,
-        ConsumeApi consume,
+        OutboundStreams streams,
         QueueApi queues,
         QueueAdminApi queueAdmin,
         ShareAdminApi shares,

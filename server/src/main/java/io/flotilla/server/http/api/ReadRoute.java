@@ -116,7 +116,7 @@ final class ReadRoute {
             ReadRequest.Builder request,
             @Nullable Map<Integer, Long> endOffsets,
             ResponseSink<ReadResponse> sink) {
-        StreamSession session = call.backend().consume().read(request.build(), endOffsets, call.caller(), sink);
+        StreamSession session = call.backend().streams().read(request.build(), endOffsets, call.caller(), sink);
         call.exchange().onFinished(session::cancel);
         return session;
     }

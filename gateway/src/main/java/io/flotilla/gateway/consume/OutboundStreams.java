@@ -24,14 +24,17 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** Opens Read, Consume, ReceiveStream and Watch streams. Thread-safe; never blocks. */
-public final class ConsumeApi {
+/**
+ * Opens the streams that send records, jobs or key changes to clients: Read, Consume, ReceiveStream and Watch. They
+ * share one memory limit, and are spread over the gateway's loops. Thread-safe; never blocks.
+ */
+public final class OutboundStreams {
     private final GatewayContext context;
     private final JsonContext json;
     private final ConsumeMemory memory;
     private final AtomicInteger opened = new AtomicInteger();
 
-    public ConsumeApi(GatewayContext context, JsonContext json) {
+    public OutboundStreams(GatewayContext context, JsonContext json) {
         this.context = context;
         this.json = json;
         this.memory = ConsumeMemory.of(context.budget());
