@@ -1,7 +1,7 @@
 package io.flotilla.gateway.rpc;
 
 import io.flotilla.broker.request.rpc.ServiceBuilder;
-import io.flotilla.gateway.admin.QueueAdminApi;
+import io.flotilla.gateway.queue.admin.QueueAdminApi;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.QueuesServiceGrpc;
 import io.grpc.ServerServiceDefinition;

@@ -1,6 +1,6 @@
 package io.flotilla.server.http.api;
 
-import io.flotilla.gateway.admin.QueueAdminApi;
+import io.flotilla.gateway.queue.admin.QueueAdminApi;
 import io.flotilla.proto.v1.AlterQueueRequest;
 import io.flotilla.proto.v1.CancelJobRequest;
 import io.flotilla.proto.v1.CreateQueueRequest;

@@ -1,4 +1,4 @@
-package io.flotilla.gateway.admin;
+package io.flotilla.gateway.queue.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

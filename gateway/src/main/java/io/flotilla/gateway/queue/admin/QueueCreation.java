@@ -1,4 +1,4 @@
-package io.flotilla.gateway.admin;
+package io.flotilla.gateway.queue.admin;
 
 import com.google.common.base.Ascii;
 import com.google.common.collect.Iterables;

@@ -1,4 +1,4 @@
-package io.flotilla.gateway.admin;
+package io.flotilla.gateway.queue.admin;
 
 import com.google.protobuf.Message;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;

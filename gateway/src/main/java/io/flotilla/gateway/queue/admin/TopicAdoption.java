@@ -1,4 +1,4 @@
-package io.flotilla.gateway.admin;
+package io.flotilla.gateway.queue.admin;
 
 import com.google.common.collect.Lists;
 import com.google.common.collect.Maps;

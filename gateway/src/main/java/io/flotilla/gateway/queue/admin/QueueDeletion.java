@@ -1,4 +1,4 @@
-package io.flotilla.gateway.admin;
+package io.flotilla.gateway.queue.admin;
 
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.model.error.ErrorCode;
