@@ -115,7 +115,10 @@ public record InternalTopic(
         return Optional.empty();
     }
 
-    /** The partition that stores a key, by the same hash as Kafka's coordinators. */
+    /**
+     * The partition that stores a key. Stored data depends on it, so it must never change. It clears the sign bit where
+     * Kafka takes the absolute value, so a key with a negative hash code may have another partition than in Kafka.
+     */
     public static int partitionOf(String key, int partitions) {
         return (key.hashCode() & Integer.MAX_VALUE) % partitions;
     }

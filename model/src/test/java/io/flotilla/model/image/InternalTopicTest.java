@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class InternalTopicTest {
-    /** Kafka's Utils.abs(groupId.hashCode()) % partitions. */
     @Test
-    void keysMapToTheSamePartitionsAsInKafka() {
-        assertThat(InternalTopic.partitionOf("billing", 50)).isEqualTo(("billing".hashCode() & 0x7fff_ffff) % 50);
+    void keysMapToThePartitionsOfReleasedVersions() {
+        assertThat("audit".hashCode()).isEqualTo(93_166_555);
+        assertThat(InternalTopic.partitionOf("audit", 50)).isEqualTo(5);
+        assertThat("billing".hashCode()).isEqualTo(-109_829_509);
+        assertThat(InternalTopic.partitionOf("billing", 50)).isEqualTo(39); // 9 in Kafka
         assertThat("polygenelubricants".hashCode()).isEqualTo(Integer.MIN_VALUE);
         assertThat(InternalTopic.partitionOf("polygenelubricants", 50)).isZero();
     }

@@ -166,7 +166,7 @@ public final class GroupChecker implements RunObserver {
         return !lossy.contains(partition);
     }
 
-    /** The group's offsets partition, by the hash of its name as in Kafka; empty until the topic exists. */
+    /** The group's offsets partition, by the hash of its name; empty until the topic exists. */
     Optional<PartitionId> offsetsPartitionOf(String group) {
         return image().topics()
                 .named(InternalTopics.CONSUMER_OFFSETS)
