@@ -1,6 +1,6 @@
 package io.flotilla.schema.avro;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import io.flotilla.schema.api.AbstractSchema;
 import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
 import io.flotilla.schema.api.Reference;
@@ -20,12 +20,9 @@ import java.util.regex.Pattern;
 import org.apache.avro.Schema;
 
 /** A parsed Avro schema. Immutable and thread-safe. */
-public final class AvroSchema implements ParsedSchema {
+public final class AvroSchema extends AbstractSchema {
     private static final Pattern BARE_NAME = Pattern.compile("[A-Za-z_][\\w.]*+");
 
-    private final List<Reference> references;
-    private final String text;
-    private final byte[] canonicalForm;
     private final Schema root;
 
     /** The named types that this schema defines, by full name. */
@@ -36,24 +33,22 @@ public final class AvroSchema implements ParsedSchema {
 
     private final long heapBytes;
 
-    private AvroSchema(String source, List<Reference> references) {
-        JsonNode tree = JsonReader.readSchema(source);
-        AvroParser parser = new AvroParser(importedTypes(references));
-        AvroParser.Parsed parsed = parser.parse(tree);
-        this.references = List.copyOf(references);
-        this.text = JsonReader.minify(source);
-        this.canonicalForm = CanonicalJson.bytes(parsed.canonical());
+    private AvroSchema(String source, List<Reference> references, AvroParser parser, AvroParser.Parsed parsed) {
+        super(SchemaFormat.AVRO, references, JsonReader.minify(source), CanonicalJson.bytes(parsed.canonical()));
         this.root = parsed.schema();
         this.types = parser.definedTypes();
         parser.unions().forEach(union -> unions.put(union, new UnionWrapping(union)));
         references.forEach(reference -> unions.putAll(((AvroSchema) reference.schema()).unions));
-        this.heapBytes = 1_024 + 96L * unions.size() + 4L * text.length() + canonicalForm.length + parser.heapBytes();
+        this.heapBytes =
+                1_024 + 96L * unions.size() + 4L * text().length() + canonicalForm().length + parser.heapBytes();
     }
 
     /** Also accepts a type's name without quotes, such as {@code string}. */
     public static ParsedSchema parse(String text, List<Reference> references) {
         String name = text.strip();
-        return new AvroSchema(BARE_NAME.matcher(name).matches() ? '"' + name + '"' : text, references);
+        String source = BARE_NAME.matcher(name).matches() ? '"' + name + '"' : text;
+        AvroParser parser = new AvroParser(importedTypes(references));
+        return new AvroSchema(source, references, parser, parser.parse(JsonReader.readSchema(source)));
     }
 
     /** Of two types with one name, the nearer reference's counts. */
@@ -65,30 +60,10 @@ public final class AvroSchema implements ParsedSchema {
             AvroSchema schema = (AvroSchema) queue.remove().schema();
             if (seen.add(schema)) {
                 schema.types.forEach(imported::putIfAbsent);
-                queue.addAll(schema.references);
+                queue.addAll(schema.references());
             }
         }
         return imported;
-    }
-
-    @Override
-    public SchemaFormat format() {
-        return SchemaFormat.AVRO;
-    }
-
-    @Override
-    public List<Reference> references() {
-        return references;
-    }
-
-    @Override
-    public String text() {
-        return text;
-    }
-
-    @Override
-    public byte[] canonicalForm() {
-        return canonicalForm.clone();
     }
 
     @Override

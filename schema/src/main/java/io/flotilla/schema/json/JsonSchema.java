@@ -1,6 +1,7 @@
 package io.flotilla.schema.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.flotilla.schema.api.AbstractSchema;
 import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
 import io.flotilla.schema.api.Reference;
@@ -15,45 +16,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /** A parsed JSON Schema, of draft 4 to 2020-12. Immutable and thread-safe. */
-public final class JsonSchema implements ParsedSchema {
-    private final List<Reference> references;
-    private final String text;
-    private final byte[] canonicalForm;
+public final class JsonSchema extends AbstractSchema {
     private final Target root;
     private final long heapBytes;
 
-    private JsonSchema(String source, List<Reference> references) {
-        JsonNode tree = JsonReader.readSchema(source);
-        this.references = List.copyOf(references);
-        this.text = JsonReader.minify(source);
-        this.canonicalForm = CanonicalJson.bytes(tree);
+    private JsonSchema(String source, List<Reference> references, JsonNode tree) {
+        super(SchemaFormat.JSON, references, JsonReader.minify(source), CanonicalJson.bytes(tree));
         Normalizer normalizer = new Normalizer(new RefResolver(tree, references));
         this.root = normalizer.normalize(tree);
-        this.heapBytes = 4_096 + 4L * text.length() + canonicalForm.length + normalizer.heapBytes();
+        this.heapBytes = 4_096 + 4L * text().length() + canonicalForm().length + normalizer.heapBytes();
     }
 
     public static ParsedSchema parse(String text, List<Reference> references) {
-        return new JsonSchema(text, references);
-    }
-
-    @Override
-    public SchemaFormat format() {
-        return SchemaFormat.JSON;
-    }
-
-    @Override
-    public List<Reference> references() {
-        return references;
-    }
-
-    @Override
-    public String text() {
-        return text;
-    }
-
-    @Override
-    public byte[] canonicalForm() {
-        return canonicalForm.clone();
+        return new JsonSchema(text, references, JsonReader.readSchema(text));
     }
 
     /** Includes the parts of the references that this schema uses, because it has its own copy of them. */

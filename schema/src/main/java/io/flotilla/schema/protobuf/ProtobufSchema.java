@@ -9,6 +9,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.ExtensionRegistry;
 import com.google.protobuf.Message;
+import io.flotilla.schema.api.AbstractSchema;
 import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
 import io.flotilla.schema.api.Reference;
@@ -24,24 +25,22 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /** A Protobuf file, given as text or as a FileDescriptorProto in Base64. Immutable and thread-safe. */
-public final class ProtobufSchema implements ParsedSchema {
+public final class ProtobufSchema extends AbstractSchema {
     private static final Pattern BASE64 = Pattern.compile("[A-Za-z0-9+/\\s]++=?=?\\s*+");
 
-    private final String text;
-    private final List<Reference> references;
     private final Linked linked;
-    private final byte[] canonicalForm;
     private final AnyTypes types;
     private final long heapBytes;
 
-    private ProtobufSchema(String text, List<Reference> references) {
-        this.text = text;
-        this.references = List.copyOf(references);
-        linked = Linker.compile(text, references);
-        canonicalForm = ProtoPrinter.text(linked).getBytes(UTF_8);
+    private ProtobufSchema(String text, List<Reference> references, Linked linked) {
+        super(SchemaFormat.PROTOBUF, references, text, ProtoPrinter.text(linked).getBytes(UTF_8));
+        this.linked = linked;
         types = AnyTypes.of(file());
-        heapBytes =
-                4096 + 2L * text.length() + 3L * canonicalForm.length + 64L * types.count() + declarationBytes(file());
+        heapBytes = 4096
+                + 2L * text.length()
+                + 3L * canonicalForm().length
+                + 64L * types.count()
+                + declarationBytes(file());
     }
 
     /** Throws {@link SchemaException} if the schema is invalid or exceeds a limit. */
@@ -49,7 +48,8 @@ public final class ProtobufSchema implements ParsedSchema {
         try {
             boolean isDescriptor =
                     BASE64.matcher(source).matches() && !source.strip().contains(" ");
-            return new ProtobufSchema(isDescriptor ? print(source, references) : source, references);
+            String text = isDescriptor ? print(source, references) : source;
+            return new ProtobufSchema(text, references, Linker.compile(text, references));
         } catch (IOException | RuntimeException e) {
             throw refusal("the schema is neither valid .proto text nor a valid descriptor in Base64", e);
         }
@@ -106,30 +106,10 @@ public final class ProtobufSchema implements ParsedSchema {
     }
 
     @Override
-    public SchemaFormat format() {
-        return SchemaFormat.PROTOBUF;
-    }
-
-    @Override
-    public List<Reference> references() {
-        return references;
-    }
-
-    @Override
-    public String text() {
-        return text;
-    }
-
-    @Override
     public String serialized() {
         FileDescriptorProto.Builder proto = file().toProto().toBuilder().setName("default");
         proto.clearDependency().addAllDependency(linked.imports());
         return Base64.getEncoder().encodeToString(proto.build().toByteArray());
-    }
-
-    @Override
-    public byte[] canonicalForm() {
-        return canonicalForm.clone();
     }
 
     @Override
