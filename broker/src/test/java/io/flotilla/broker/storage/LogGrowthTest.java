@@ -36,7 +36,7 @@ class LogGrowthTest {
 
     @Test
     void growingLogReopensCompletelyAndKeepsNoIdleIndexInMemory(@TempDir Path folder) {
-        var file = new FileLog(folder, new LogConfig(Math.min(128, MIB_MAX / 4) << 20, 4096, ProducerLimits.DEFAULT));
+        var file = new LogFixture(folder, new LogConfig(Math.min(128, MIB_MAX / 4) << 20, 4096, ProducerLimits.DEFAULT));
         log = file.log();
         random.nextBytes(value);
         System.out.println("      MiB  segments  indexes held  append+sync of 1 MiB  read of 1 MiB  timestamp lookup"
@@ -62,7 +62,7 @@ class LogGrowthTest {
         log.close();
     }
 
-    private double reopen(FileLog file) {
+    private double reopen(LogFixture file) {
         long end = log.logEnd();
         long begun = clock.nanos();
         log = file.reopen();

@@ -3,7 +3,7 @@ package io.flotilla.broker.request.network;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.storage.Batches;
-import io.flotilla.broker.storage.FileLog;
+import io.flotilla.broker.storage.LogFixture;
 import io.flotilla.broker.storage.LogOnDisk;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.disk.FileDisk;
@@ -39,7 +39,7 @@ class FileRegionGateTest {
 
     @BeforeEach
     void writeAResponse(@TempDir Path directory) {
-        log = new FileLog(FileDisk.at(directory, SyncWatch.NONE, cache), LogOnDisk.SMALL).log();
+        log = new LogFixture(FileDisk.at(directory, SyncWatch.NONE, cache), LogOnDisk.SMALL).log();
         first = appendAndRead(0);
         second = appendAndRead(1);
         for (Object message : new Object[] {first, second, "end"}) {

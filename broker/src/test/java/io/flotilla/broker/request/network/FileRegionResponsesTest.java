@@ -8,8 +8,8 @@ import io.flotilla.broker.request.rpc.BatchesResponseMarshaller;
 import io.flotilla.broker.request.rpc.ResponseQueue;
 import io.flotilla.broker.request.rpc.SliceRegion;
 import io.flotilla.broker.storage.Batches;
-import io.flotilla.broker.storage.FileLog;
 import io.flotilla.broker.storage.LogConfig;
+import io.flotilla.broker.storage.LogFixture;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.broker.storage.disk.OpenFileCache;
@@ -104,7 +104,7 @@ class FileRegionResponsesTest {
     @BeforeEach
     void start(@TempDir Path directory) throws IOException {
         var config = new LogConfig(BATCH_BYTES, 4_096, new ProducerLimits(5, 0));
-        log = new FileLog(FileDisk.at(directory, SyncWatch.NONE, cache), config).log();
+        log = new LogFixture(FileDisk.at(directory, SyncWatch.NONE, cache), config).log();
         for (int i = 0; i < SEGMENTS; i++) {
             log.appendAsLeader(Batches.ofBytes(BATCH_BYTES - i), 0, 0);
         }

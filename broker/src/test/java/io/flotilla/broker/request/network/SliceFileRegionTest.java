@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.storage.Batches;
-import io.flotilla.broker.storage.FileLog;
+import io.flotilla.broker.storage.LogFixture;
 import io.flotilla.broker.storage.LogOnDisk;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.disk.FileDisk;
@@ -32,7 +32,7 @@ class SliceFileRegionTest {
     /** One batch per segment. */
     @BeforeEach
     void fill(@TempDir Path directory) {
-        log = new FileLog(FileDisk.at(directory, SyncWatch.NONE, cache), LogOnDisk.SMALL).log();
+        log = new LogFixture(FileDisk.at(directory, SyncWatch.NONE, cache), LogOnDisk.SMALL).log();
         for (int i = 0; i < SEGMENTS; i++) {
             log.appendAsLeader(Batches.ofBytes(1_500), 0, 0);
         }

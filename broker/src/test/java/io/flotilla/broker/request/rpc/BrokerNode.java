@@ -33,8 +33,8 @@ import io.flotilla.broker.request.rpc.replication.GrpcFailureProbe;
 import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
 import io.flotilla.broker.request.rpc.replication.ReplicaStreams;
 import io.flotilla.broker.request.rpc.replication.ReplicationService;
-import io.flotilla.broker.storage.FileLog;
 import io.flotilla.broker.storage.Flusher;
+import io.flotilla.broker.storage.LogFixture;
 import io.flotilla.broker.storage.directory.DirectorySpace;
 import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.broker.storage.segment.LogReaders;
@@ -107,7 +107,12 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
     private long nextProducerId = FIRST_PRODUCER_ID;
 
     BrokerNode(
-            int id, long epoch, IncarnationId incarnation, FileLog storage, Durability durability, TwoBrokers cluster)
+            int id,
+            long epoch,
+            IncarnationId incarnation,
+            LogFixture storage,
+            Durability durability,
+            TwoBrokers cluster)
             throws IOException {
         this.id = id;
         this.epoch = epoch;

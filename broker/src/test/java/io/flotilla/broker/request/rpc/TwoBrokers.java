@@ -6,7 +6,7 @@ import io.flotilla.broker.replication.isr.IsrProposal;
 import io.flotilla.broker.replication.isr.ProposalOutcome;
 import io.flotilla.broker.replication.isr.ReplicaView;
 import io.flotilla.broker.replication.partition.follower.FollowerAssignment;
-import io.flotilla.broker.storage.FileLog;
+import io.flotilla.broker.storage.LogFixture;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
@@ -37,7 +37,7 @@ public final class TwoBrokers implements AutoCloseable {
     private static final long ASSIGNED_AT = 4;
 
     private final Durability durability;
-    private final Map<Integer, FileLog> storage;
+    private final Map<Integer, LogFixture> storage;
     private final @Nullable BrokerNode[] nodes = new BrokerNode[3];
     /** Written under the lock; the nodes' threads read. */
     private volatile MetadataImage image = Cluster.threeBrokers();
@@ -46,7 +46,7 @@ public final class TwoBrokers implements AutoCloseable {
 
     public TwoBrokers(Path directory, Durability durability) throws IOException {
         this.durability = durability;
-        this.storage = Map.of(1, new FileLog(directory.resolve("1")), 2, new FileLog(directory.resolve("2")));
+        this.storage = Map.of(1, new LogFixture(directory.resolve("1")), 2, new LogFixture(directory.resolve("2")));
         apply(Cluster.orders());
         start(1);
         start(2);

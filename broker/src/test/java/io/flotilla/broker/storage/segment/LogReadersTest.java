@@ -3,7 +3,7 @@ package io.flotilla.broker.storage.segment;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.storage.Batches;
-import io.flotilla.broker.storage.FileLog;
+import io.flotilla.broker.storage.LogFixture;
 import io.flotilla.broker.storage.LogOnDisk;
 import io.flotilla.broker.storage.PartitionLog;
 import io.flotilla.broker.storage.disk.FileDisk;
@@ -32,8 +32,8 @@ class LogReadersTest {
 
     @BeforeEach
     void open(@TempDir Path one, @TempDir Path other) {
-        log = new FileLog(FileDisk.at(one, SyncWatch.NONE, files), LogOnDisk.SMALL).log();
-        onOtherDisk = new FileLog(FileDisk.at(other, SyncWatch.NONE, files), LogOnDisk.SMALL).log();
+        log = new LogFixture(FileDisk.at(one, SyncWatch.NONE, files), LogOnDisk.SMALL).log();
+        onOtherDisk = new LogFixture(FileDisk.at(other, SyncWatch.NONE, files), LogOnDisk.SMALL).log();
     }
 
     @AfterEach

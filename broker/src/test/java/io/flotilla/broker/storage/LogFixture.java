@@ -12,7 +12,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** A log fixture on the real file system that can be reopened. */
-public final class FileLog implements LogStorage.Checkpoint {
+public final class LogFixture implements LogStorage.Checkpoint {
     private static final LogConfig SMALL_SEGMENTS = new LogConfig(100_000, 2_000, new ProducerLimits(50, 0));
 
     private final Disk disk;
@@ -21,18 +21,18 @@ public final class FileLog implements LogStorage.Checkpoint {
     private LogOffsets checkpointed = LogOffsets.NONE;
     private PartitionLog log;
 
-    public FileLog(Path directory) {
+    public LogFixture(Path directory) {
         this(directory, SMALL_SEGMENTS);
     }
 
-    FileLog(Path directory, LogConfig config) {
+    LogFixture(Path directory, LogConfig config) {
         this(FileDisk.at(directory), config);
     }
 
-    public FileLog(Disk disk, LogConfig config) {
+    public LogFixture(Disk disk, LogConfig config) {
         this.config = config;
         this.disk = disk;
-        health = new DirectoryHealth(disk.name(), FileLog::unexpected);
+        health = new DirectoryHealth(disk.name(), LogFixture::unexpected);
         disk.createDirectory("p");
         disk.syncDirectory("");
         log = open();
