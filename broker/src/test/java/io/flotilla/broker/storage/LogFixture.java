@@ -8,34 +8,36 @@ import io.flotilla.broker.storage.producer.ProducerLimits;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import java.nio.file.Path;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
-/** A log fixture on the real file system that can be reopened. */
-public final class LogFixture implements LogStorage.Checkpoint {
+/** A partition log that can be opened again, on any disk. Its checkpoint is in memory. */
+public class LogFixture implements LogStorage.Checkpoint {
     private static final LogConfig SMALL_SEGMENTS = new LogConfig(100_000, 2_000, new ProducerLimits(50, 0));
 
     private final Disk disk;
-    private final DirectoryHealth health;
+    private final Consumer<DiskException> onFailure;
+    private DirectoryHealth health;
     private final LogConfig config;
-    private LogOffsets checkpointed = LogOffsets.NONE;
-    private PartitionLog log;
+    LogOffsets checkpointed = LogOffsets.NONE;
+    public PartitionLog log;
 
     public LogFixture(Path directory) {
-        this(directory, SMALL_SEGMENTS);
-    }
-
-    LogFixture(Path directory, LogConfig config) {
-        this(FileDisk.at(directory), config);
+        this(FileDisk.at(directory), SMALL_SEGMENTS);
     }
 
     public LogFixture(Disk disk, LogConfig config) {
-        this.config = config;
+        this(disk, config, LogFixture::unexpected);
+    }
+
+    LogFixture(Disk disk, LogConfig config, Consumer<DiskException> onFailure) {
         this.disk = disk;
-        health = new DirectoryHealth(disk.name(), LogFixture::unexpected);
+        this.config = config;
+        this.onFailure = onFailure;
         disk.createDirectory("p");
         disk.syncDirectory("");
-        log = open();
+        open();
     }
 
     public PartitionLog log() {
@@ -53,14 +55,20 @@ public final class LogFixture implements LogStorage.Checkpoint {
     /** Recovers the log from its files, as a restart would. The previous instance must no longer be used. */
     public PartitionLog reopen() {
         log.close();
-        log = open();
-        return log;
+        return open();
     }
 
-    private PartitionLog open() {
-        return LogRecovery.open(
-                new LogStorage(disk, LogFolder.found(new UnsyncedFolders(disk), "p"), config, health, this),
+    final PartitionLog open() {
+        return open(disk);
+    }
+
+    /** Recovers the log through a disk that wraps this one. Does not close the previous instance. */
+    public final PartitionLog open(Disk wrapper) {
+        health = new DirectoryHealth(disk.name(), onFailure);
+        log = LogRecovery.open(
+                new LogStorage(wrapper, LogFolder.found(new UnsyncedFolders(wrapper), "p"), config, health, this),
                 checkpointed);
+        return log;
     }
 
     @Override

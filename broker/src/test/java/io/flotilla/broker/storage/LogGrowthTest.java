@@ -2,6 +2,7 @@ package io.flotilla.broker.storage;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.broker.storage.producer.ProducerLimits;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.model.record.Codec;
@@ -36,7 +37,8 @@ class LogGrowthTest {
 
     @Test
     void growingLogReopensCompletelyAndKeepsNoIdleIndexInMemory(@TempDir Path folder) {
-        var file = new LogFixture(folder, new LogConfig(Math.min(128, MIB_MAX / 4) << 20, 4096, ProducerLimits.DEFAULT));
+        var config = new LogConfig(Math.min(128, MIB_MAX / 4) << 20, 4096, ProducerLimits.DEFAULT);
+        var file = new LogFixture(FileDisk.at(folder), config);
         log = file.log();
         random.nextBytes(value);
         System.out.println("      MiB  segments  indexes held  append+sync of 1 MiB  read of 1 MiB  timestamp lookup"

@@ -1,11 +1,7 @@
 package io.flotilla.broker.storage;
 
-import io.flotilla.broker.storage.file.DirectoryHealth;
-import io.flotilla.broker.storage.file.LogFolder;
-import io.flotilla.broker.storage.file.UnsyncedFolders;
 import io.flotilla.broker.storage.producer.ProducerLimits;
 import io.flotilla.broker.storage.segment.LogView;
-import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchRegion;
@@ -14,57 +10,22 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /** A partition log on a simulated disk that can be crashed and opened again. */
-public final class LogOnDisk {
+public final class LogOnDisk extends LogFixture {
     public static final LogConfig SMALL = new LogConfig(2000, 200, new ProducerLimits(5, 0));
 
-    public final SimulatedDisk disk = new SimulatedDisk("disk");
-    final LogConfig config;
-    public final List<DiskException> failures = new ArrayList<>();
-    LogOffsets checkpointed = LogOffsets.NONE;
-    public PartitionLog log;
+    public final SimulatedDisk disk;
+    public final List<DiskException> failures;
 
     public LogOnDisk(LogConfig config) {
-        this.config = config;
-        disk.createDirectory("p");
-        disk.syncDirectory("");
-        log = open();
+        this(new SimulatedDisk("disk"), config, new ArrayList<>());
     }
 
-    PartitionLog open() {
-        return open(disk);
-    }
-
-    public PartitionLog open(Disk disk) {
-        var checkpoint = new LogStorage.Checkpoint() {
-            @Override
-            public boolean recordSync(LongSupplier end) {
-                long now = Math.max(checkpointed.recoveryPoint(), end.getAsLong());
-                checkpointed = new LogOffsets(checkpointed.logStart(), now, checkpointed.highWatermark());
-                return true;
-            }
-
-            @Override
-            public void lower(LogOffsets offsets) {
-                checkpointed = new LogOffsets(
-                        checkpointed.logStart(),
-                        Math.min(checkpointed.recoveryPoint(), offsets.recoveryPoint()),
-                        Math.min(checkpointed.highWatermark(), offsets.highWatermark()));
-            }
-
-            @Override
-            public void replace(Supplier<LogOffsets> offsets) {
-                checkpointed = offsets.get();
-            }
-        };
-        var health = new DirectoryHealth("disk", failures::add);
-        log = LogRecovery.open(
-                new LogStorage(disk, LogFolder.found(new UnsyncedFolders(disk), "p"), config, health, checkpoint),
-                checkpointed);
-        return log;
+    private LogOnDisk(SimulatedDisk disk, LogConfig config, List<DiskException> failures) {
+        super(disk, config, failures::add);
+        this.disk = disk;
+        this.failures = failures;
     }
 
     PartitionLog crash(Random random) {
