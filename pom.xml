@@ -94,6 +94,8 @@
     <snappy.version>1.1.10.13</snappy.version>
     <!-- Matches in linear time, so that one member's pattern cannot stall the coordinator. -->
     <re2j.version>1.8</re2j.version>
+    <!-- Reads the byte order mark of input files. It has no further dependencies. -->
+    <commons-io.version>2.22.0</commons-io.version>
     <!-- Verifies JWTs against a JWKS. -->
     <nimbus.version>10.10</nimbus.version>
     <!-- The S3 client of remote storage, with its credential chain. -->
@@ -194,6 +196,7 @@
       <dependency><groupId>at.yawk.lz4</groupId><artifactId>lz4-java</artifactId><version>${lz4.version}</version></dependency>
       <dependency><groupId>org.xerial.snappy</groupId><artifactId>snappy-java</artifactId><version>${snappy.version}</version></dependency>
       <dependency><groupId>com.google.re2j</groupId><artifactId>re2j</artifactId><version>${re2j.version}</version></dependency>
+      <dependency><groupId>commons-io</groupId><artifactId>commons-io</artifactId><version>${commons-io.version}</version></dependency>
       <dependency><groupId>com.nimbusds</groupId><artifactId>nimbus-jose-jwt</artifactId><version>${nimbus.version}</version></dependency>
       <dependency>
         <groupId>software.amazon.awssdk</groupId><artifactId>s3</artifactId><version>${aws-sdk.version}</version>

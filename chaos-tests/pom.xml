@@ -44,7 +44,7 @@
             <goals><goal>copy-dependencies</goal></goals>
             <configuration>
               <includeScope>runtime</includeScope>
-              <includeGroupIds>org.testcontainers,com.github.docker-java,org.rnorth.duct-tape,net.java.dev.jna,org.apache.commons,commons-codec,commons-io,com.h2database,net.bytebuddy,org.ow2.asm</includeGroupIds>
+              <includeGroupIds>org.testcontainers,com.github.docker-java,org.rnorth.duct-tape,net.java.dev.jna,org.apache.commons,commons-codec,com.h2database,net.bytebuddy,org.ow2.asm</includeGroupIds>
               <outputDirectory>${chaos.lib}</outputDirectory>
             </configuration>
           </execution>

@@ -1,15 +1,9 @@
 package io.flotilla.cli.security;
 
 import io.flotilla.cli.common.CommandFailure;
-import java.io.BufferedReader;
+import io.flotilla.server.input.TextFile;
 import java.io.Console;
 import java.io.IOException;
-import java.io.InputStream;
-import java.io.InputStreamReader;
-import java.io.Reader;
-import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class Passwords {
     static final int CHARS_MAX = 1_024;
 
-    private static final int BYTE_ORDER_MARK = 0xFEFF;
+    private static final int MEBIBYTES_MAX = 1;
 
     private Passwords() {}
 
@@ -27,33 +21,10 @@ final class Passwords {
         if (file == null) {
             return prompt();
         }
-        if (file.toString().equals("-")) {
-            return firstLine(System.in);
-        }
-        if (Files.isDirectory(file)) {
-            throw new CommandFailure("--password-file " + file + " is a directory");
-        }
-        try (InputStream in = Files.newInputStream(file)) {
-            return firstLine(in);
-        }
-    }
-
-    static String firstLine(InputStream in) throws IOException, CommandFailure {
-        Reader reader = new BufferedReader(new InputStreamReader(in, StandardCharsets.UTF_8.newDecoder()));
-        StringBuilder line = new StringBuilder();
-        try {
-            int next = reader.read();
-            if (next == BYTE_ORDER_MARK) {
-                next = reader.read();
-            }
-            while (next >= 0 && next != '\n' && next != '\r' && line.length() <= CHARS_MAX) {
-                line.append((char) next);
-                next = reader.read();
-            }
-        } catch (CharacterCodingException e) {
-            throw new CommandFailure("--password-file is not UTF-8 text; convert it");
-        }
-        return checked(line.toString());
+        TextFile content = file.toString().equals("-")
+                ? TextFile.read(System.in, Path.of("standard input"), MEBIBYTES_MAX)
+                : TextFile.read(file, MEBIBYTES_MAX);
+        return checked(content.verbatimText().lines().findFirst().orElse(""));
     }
 
     @SuppressWarnings("SystemConsoleNull") // Console.isTerminal needs JDK 22

@@ -51,13 +51,20 @@ class ConfigCommandTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"UTF-8,true", "UTF-16LE,true", "UTF-16BE,true", "UTF-16LE,false", "UTF-16BE,false", "GBK,false"})
+    @CsvSource({"UTF-8,true", "UTF-16LE,true", "UTF-16BE,true", "GBK,false"})
     void encodingDoesNotChangeTheResult(Charset charset, boolean bom) throws IOException {
         String text = (bom ? "\uFEFF" : "") + (MINIMAL + "# 数据目录\n").replace("\n", "\r\n");
 
         assertThat(check(0, text, charset))
                 .endsWith("is valid: node 1 of cluster test\n")
                 .hasLineCount(1);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"UTF-16LE", "UTF-16BE"})
+    void utf16WithoutAByteOrderMarkIsRefused(Charset charset) throws IOException {
+        assertThat(check(1, MINIMAL, charset))
+                .contains("UTF-16 without a byte order mark; save it as plain text in UTF-8");
     }
 
     @ParameterizedTest

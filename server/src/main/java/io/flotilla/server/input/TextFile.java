@@ -9,10 +9,14 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.regex.Pattern;
+import org.apache.commons.io.ByteOrderMark;
+import org.apache.commons.io.Charsets;
+import org.apache.commons.io.input.BOMInputStream;
 
 /**
- * The decoded content of a UTF-8 or UTF-16 file, without its byte order mark. Bytes in any other encoding become
- * U+FFFD: parsers ignore them in comments and call {@link #requireDecoded} on the text they use. Immutable.
+ * The decoded content of a file in UTF-8, or in UTF-16 with a byte order mark, without that mark. Bytes in any other
+ * encoding become U+FFFD: parsers ignore them in comments and call {@link #requireDecoded} on the text they use.
+ * Immutable.
  */
 public final class TextFile {
     private static final char REPLACEMENT = '\uFFFD';
@@ -45,32 +49,23 @@ public final class TextFile {
     /** Likewise reads a stream, which it does not close. The path names it in errors. */
     public static TextFile read(InputStream in, Path path, int maxMebibytes) throws IOException {
         int maxBytes = maxMebibytes << 20;
-        byte[] bytes = in.readNBytes(maxBytes + 1);
+        BOMInputStream content = BOMInputStream.builder()
+                .setInputStream(in)
+                .setByteOrderMarks(ByteOrderMark.UTF_8, ByteOrderMark.UTF_16LE, ByteOrderMark.UTF_16BE)
+                .get();
+        byte[] bytes = content.readNBytes(maxBytes + 1);
         if (bytes.length > maxBytes) {
             throw new InputFileException(
                     path, "larger than the limit of " + maxMebibytes + " MiB; check the path, or use a smaller file");
         }
-        Charset charset = detectCharset(bytes);
+        Charset charset = Charsets.toCharset(content.getBOMCharsetName(), StandardCharsets.UTF_8);
         String text = new String(bytes, charset);
+        if (text.indexOf('\0') >= 0) {
+            throw new InputFileException(
+                    path, "not a text file, or UTF-16 without a byte order mark; save it as plain text in UTF-8");
+        }
         boolean malformed = text.indexOf(REPLACEMENT) >= 0 && !Arrays.equals(text.getBytes(charset), bytes);
-        if (malformed && text.indexOf('\0') >= 0) {
-            throw new InputFileException(path, "not a text file; save it as plain text in UTF-8");
-        }
-        return new TextFile(path, text.startsWith("\uFEFF") ? text.substring(1) : text, malformed);
-    }
-
-    /** Without a byte order mark, UTF-16 is recognized by two leading ASCII characters (RFC 4627, section 3). */
-    private static Charset detectCharset(byte[] bytes) {
-        byte[] head = Arrays.copyOf(bytes, 4);
-        if ((head[0] == (byte) 0xff && head[1] == (byte) 0xfe)
-                || (head[0] > 0 && head[1] == 0 && head[2] > 0 && head[3] == 0)) {
-            return StandardCharsets.UTF_16LE;
-        }
-        if ((head[0] == (byte) 0xfe && head[1] == (byte) 0xff)
-                || (head[0] == 0 && head[1] > 0 && head[2] == 0 && head[3] > 0)) {
-            return StandardCharsets.UTF_16BE;
-        }
-        return StandardCharsets.UTF_8;
+        return new TextFile(path, text, malformed);
     }
 
     /** The content with every line ending converted to LF. */

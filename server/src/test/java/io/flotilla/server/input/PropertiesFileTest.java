@@ -1,5 +1,6 @@
 package io.flotilla.server.input;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -48,6 +49,17 @@ class PropertiesFileTest {
         assertThat(read("a=#\nb=\"\nc=CLIENT://h:1\nd=/disk#2\ne=;\nf=it's\nf=it's")
                         .warnings())
                 .isEmpty();
+    }
+
+    /** Kafka reads its properties as ISO-8859-1. */
+    @Test
+    void latin1IsAcceptedInACommentAndRefusedInAValue() throws IOException {
+        Path path = Files.writeString(folder.resolve("kafka"), "# Köln\na=K\\u00f6ln\nb=Köln\n", ISO_8859_1);
+
+        PropertiesFile file = PropertiesFile.read(path);
+
+        assertThat(file.values()).containsEntry("a", "Köln");
+        assertThat(file.problems()).containsExactly("line 3: not valid UTF-8 or UTF-16; save the file as UTF-8");
     }
 
     @Test

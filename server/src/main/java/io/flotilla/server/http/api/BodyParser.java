@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.regex.Pattern;
+import org.apache.commons.io.input.BOMInputStream;
 
 /**
  * Parses a JSON request body strictly. It follows the schema token by token and never skips a value, so nesting beyond
@@ -31,8 +32,6 @@ import java.util.regex.Pattern;
  * one thread.
  */
 final class BodyParser {
-    private static final ByteString BOM = ByteString.copyFromUtf8("\uFEFF");
-
     /** Matches the trailing advice in a Jackson message, which refers to Jackson's settings and is removed. */
     private static final Pattern JACKSON_ADVICE = Pattern.compile(
             "(: enable `| \\(not recognized as| \\(for \\w+ starting at| \\(consider enabling|, from `).*");
@@ -66,9 +65,9 @@ final class BodyParser {
                     "the body is not valid UTF-8 at byte " + bytes.position()
                             + "; encode it as UTF-8, and send binary data in value_base64");
         }
-        ByteString text = body.startsWith(BOM) ? body.substring(BOM.size()) : body;
         // Given bytes instead of a reader, Jackson would guess the encoding.
-        try (JsonParser json = FACTORY.createParser(new InputStreamReader(text.newInput(), UTF_8))) {
+        try (var text = BOMInputStream.builder().setInputStream(body.newInput()).get();
+                JsonParser json = FACTORY.createParser(new InputStreamReader(text, UTF_8))) {
             return new BodyParser(json).document(example, reader);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
