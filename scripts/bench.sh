@@ -5,13 +5,10 @@
 #        bench.sh table [ROW...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
 #                 [--flotilla-only] [--batch-size BYTES] [--flame-graph DIR]
 #        bench.sh NAME... [OPTION]...
-#        bench.sh machine [--duration S] [--output FILE]
-#        bench.sh report FILE [--plots DIR] [--update PAGE]...
-#        bench.sh failover [NAME...] [--rounds N] [--system flotilla|kafka] [--kv-writers N] [--base-port PORT]
+#        bench.sh report FILE [--update PAGE]...
 #        bench.sh silent-failover [broker|controller] [--rounds N] [--warm-up S] [--base-port PORT]
 #        bench.sh scale [OPERATION...] [--size N] [--one-size] [--flotilla-only] [--nodes 1|3] [--heap-mib N]
 #                 [--timeout S] [--config KEY=VALUE]... [--flame-graph DIR] [--base-port PORT]
-#        bench.sh gateway [--nodes N] [--rounds N] [--base-port PORT]
 #        bench.sh distance [ROW...] [--round-trip-ms MS]
 #        bench.sh backlog [--kafka-client] [--nice-consumers] [--backlog-mib N] [--warm-up S] [--base-port PORT]
 #        bench.sh mirror [--records N] [--base-port PORT]
@@ -21,20 +18,16 @@
 #        bench.sh queue-latency [--delayed N] [--blocked N] [--nodes N] [--warm-up S] [--duration S]
 #        bench.sh kv [SERVICE...] [--rounds N] [--warm-up S] [--duration S] [--writers N] [--flame-graph DIR]
 #
-#   list              list the benchmarks; "groups" selects group-join and group-replace, "headline" the main
-#                     throughput and latency workloads
+#   list              list the workloads that NAME selects
 #   table             measure and print the table of docs/benchmarks.md, or only some rows (default: 3 rounds of 3 s
 #                     after 12 s of warm-up; without --duration, kafka-keyed* and idle* have longer rounds).
 #                     They replace their earlier rounds in FILE (default
 #                     bench/target/table.jsonl); --update-docs rewrites the checked-in results and pages instead.
 #                     Results of another commit or host move to FILE.old. The sustained-* rows need 48 GB of disk.
 #                     A failed row does not stop the others. --flotilla-only runs one variant, to compare two builds
-#   machine           measure raw disk and loopback rates
-#   report            print a file written by --output as a Markdown table; --plots also draws it with gnuplot, and
-#                     --update rewrites the figures of a page. If NAME-repeat.jsonl beside NAME.jsonl holds a second
-#                     run of the same commit, a result that it does not repeat is inconclusive
-#   failover          measure failover under load against its targets (default: every NAME, 20 rounds each, Flotilla);
-#                     --kv-writers repeats each round while N threads (at most 1000) saturate the key-value store
+#   report            print a file written by --output as a Markdown table; --update rewrites the figures of a page.
+#                     If NAME-repeat.jsonl beside NAME.jsonl holds a second run of the same commit, a result that it
+#                     does not repeat is inconclusive
 #   silent-failover   freeze a node that leads, follows and coordinates, and print how long producers, stubs,
 #                     transactions, queues and locks wait (default: both victims, 4 rounds each, 12 s apart)
 #   scale             run operations at --size (default 1000) and ten times that (at most 100000), and Kafka at
@@ -42,7 +35,6 @@
 #                     segments, create, fill, metadata, failover, restart, leaders, read, delete-records or retention
 #                     (default: all); each also runs those that it needs. --one-size omits the larger size, and --config
 #                     sets a key of Flotilla's nodes. Defaults: 3 nodes, 1024 MiB of heap, 120 s for each operation
-#   gateway           compare PublishStream and Consume through a generated stub with the Java client
 #   distance          measure one partition's replication and fetches with a round trip of 50 ms and without, beside
 #                     plain TCP. Needs root, for a network namespace
 #   backlog           measure a quiet topic's write latency, alone and while 16 consumers read a backlog (default
@@ -63,8 +55,8 @@
 #                     Unpacks Debian's etcd, and downloads ZooKeeper, into bench/target/kv
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
 #   --base-port PORT  first of 200 ports used by the nodes (default 29000)
-#   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-*, ack-* and e2e-*;
-#                     synced,kafka for *txn-*, sustained-*, stub-*, kafka-read-* and kafka-topic-*; otherwise
+#   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-*, ack-* and
+#                     kafka-tail-*; synced,kafka for sustained-*, stub-*, kafka-read-* and kafka-topic-*; otherwise
 #                     replicated,kafka). stub-publish-single and -stream also run noop, a service that stores nothing
 #   --jvm-option=OPT  JVM option for the nodes and clients of both systems; repeatable
 #   --flotilla-jvm-option=OPT
@@ -79,11 +71,10 @@
 #   --duration S      seconds to measure (default 20, at most 3600); sustained-* measure at least 30
 #   --partitions N    override the partition count (at most 10000)
 #   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*,
-#                     stub-*, kafka-read-* and kafka-topic-*; multiplies the producers of *txn-*
-#   --rate N          override the records per second of ack-*, e2e-*, kafka-keyed* and kafka-tail-* (at most 1000000)
+#                     stub-*, kafka-read-* and kafka-topic-*
+#   --rate N          override the records per second of ack-*, kafka-keyed* and kafka-tail-* (at most 1000000)
 #   --batch-size N    batch.size of Kafka's unthrottled producer (at most 1000000); "table" otherwise picks the fastest
 #   --secure          mutual TLS on every port, and ACLs; needs openssl; not with stubs
-#   --acls N          with --secure, add this many ACLs of other principals (at most 99000)
 #   --flame-graph DIR write a CPU flame graph per process and round ("table" keeps the last); Maven downloads async-profiler
 #
 # Prints one line per round, the medians of each variant and, for replicated against kafka,
@@ -127,14 +118,12 @@ bench() {
 }
 
 if [ "$1" = list ] || [ "$1" = report ]; then
-  if [[ " $* " == *" --plots"[\ =]* ]] && ! command -v gnuplot >/dev/null; then ensure_debian_packages gnuplot-nox >&2; fi
   bench "$@"
   exit 0
 fi
 command -v ss >/dev/null || ensure_debian_packages iproute2 >&2
 with_kafka=true
-case $1 in backlog | distance | gateway | machine | kv | queue-latency | silent-failover) with_kafka=false ;; esac
-if [ "$1" = failover ] && [[ " $* " != *[\ =]kafka\ * ]]; then with_kafka=false; fi
+case $1 in backlog | distance | kv | queue-latency | silent-failover) with_kafka=false ;; esac
 if [ "$1" = scale ] && [[ " $* " == *" --flotilla-only "* ]]; then with_kafka=false; fi
 kafka=$target/kafka profile=()
 [ "$1" != mirror ] || kafka=$target/kafka-mirror profile=(-Pmirror)
@@ -268,6 +257,6 @@ case $1 in
     export AWS_ACCESS_KEY_ID=dummykey AWS_SECRET_ACCESS_KEY=dummysecret AWS_EC2_METADATA_DISABLED=true
     bench "$@" --weed "$FLOTILLA_ROOT/target/seaweedfs/bin/weed" "${paths[@]}" ;;
   kv) install_kv_peers; bench "$@" --peers "$target/kv" "${paths[@]}" ;;
-  failover | gateway | machine | mirror | queue-latency | scale | silent-failover) bench "$@" "${paths[@]}" ;;
+  mirror | queue-latency | scale | silent-failover) bench "$@" "${paths[@]}" ;;
   *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;
 esac

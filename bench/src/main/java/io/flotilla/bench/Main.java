@@ -1,7 +1,6 @@
 package io.flotilla.bench;
 
 import io.flotilla.bench.drive.DriveCommand;
-import io.flotilla.bench.failover.FailoverCommand;
 import io.flotilla.bench.failover.SilentFailoverCommand;
 import io.flotilla.bench.queue.QueueLatencyCommand;
 import io.flotilla.bench.queue.QueuesCommand;
@@ -9,9 +8,7 @@ import io.flotilla.bench.report.ReportCommand;
 import io.flotilla.bench.scale.ScaleCommand;
 import io.flotilla.bench.scenario.BacklogCommand;
 import io.flotilla.bench.scenario.DistanceCommand;
-import io.flotilla.bench.scenario.GatewayCommand;
 import io.flotilla.bench.scenario.KvBenchCommand;
-import io.flotilla.bench.scenario.MachineCommand;
 import io.flotilla.bench.scenario.MirrorCommand;
 import io.flotilla.bench.scenario.RemoteCommand;
 import io.flotilla.bench.suite.ListCommand;
@@ -32,10 +29,8 @@ import picocli.CommandLine.ParameterException;
             ListCommand.class,
             RunCommand.class,
             TableCommand.class,
-            FailoverCommand.class,
             SilentFailoverCommand.class,
             ScaleCommand.class,
-            GatewayCommand.class,
             DistanceCommand.class,
             BacklogCommand.class,
             MirrorCommand.class,
@@ -43,7 +38,6 @@ import picocli.CommandLine.ParameterException;
             QueuesCommand.class,
             QueueLatencyCommand.class,
             KvBenchCommand.class,
-            MachineCommand.class,
             ReportCommand.class,
             DriveCommand.class,
             CommandLine.HelpCommand.class

@@ -47,16 +47,12 @@ class MainTest {
         "silent-failover --warm-up=601, between 0 and 600",
         "backlog --warm-up=601, between 0 and 600",
         "distance far --delay-script=., unknown row",
-        "failover --system=kafka --kv-writers=1, between 0 and 0",
-        "gateway --nodes=6, between 1 and 5",
         "kv redis --peers=., unknown service",
-        "machine --duration=0, between 1 and 3600",
         "mirror --records=1, between 1000000 and",
         "queue-latency --duration=0, between 1 and 600",
         "queues --backlog=1 --output=., between 100000 and",
         "remote --history-mib=1 --weed=., between 640 and",
-        "run groups nothing, unknown workload 'nothing'",
-        "run groups --acls=1, needs --secure",
+        "run idle nothing, unknown workload 'nothing'",
         "silent-failover leader, controller"
     })
     void anInvalidArgumentOfAnySubcommandIsAUsageError(String arguments, String message, @TempDir Path work) {
@@ -85,7 +81,7 @@ class MainTest {
                         "--kafka=.",
                         "--work=" + work);
 
-        assertThat(err.toString()).contains("unknown row 'produce'", "kafka-produce-json");
+        assertThat(err.toString()).contains("unknown row 'produce'", "kafka-produce-rf3-json");
         assertThat(code).isEqualTo(2);
         assertThat(work).isEmptyDirectory();
     }

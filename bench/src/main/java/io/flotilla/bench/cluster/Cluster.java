@@ -93,11 +93,8 @@ public final class Cluster implements AutoCloseable {
             start(node);
         }
         if (security.isPresent()) {
-            String[] acls = {
-                "--principal=User:CN=" + Security.CLIENT,
-                "--others=" + security.get().acls()
-            };
-            try (Driver driver = drive(LoadClients.KAFKA, Security.ADMIN, "create-acls", Security.CLIENT, acls)) {
+            String[] principal = {"--principal=User:CN=" + Security.CLIENT};
+            try (Driver driver = drive(LoadClients.KAFKA, Security.ADMIN, "create-acls", Security.CLIENT, principal)) {
                 driver.await("created");
             }
         }

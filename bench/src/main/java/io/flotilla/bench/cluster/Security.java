@@ -12,9 +12,8 @@ import java.util.stream.IntStream;
  * Mutual TLS on every port, and ACLs. Both systems use the same certificates and nearly the same settings.
  *
  * @param script scripts/make-certificate.sh
- * @param acls how many ACLs of other principals the cluster holds, besides those of the load generator
  */
-public record Security(Path script, int acls) {
+public record Security(Path script) {
     static final String ADMIN = "admin";
     static final String CLIENT = "bench";
 

@@ -30,9 +30,6 @@ final class AdminCommand implements Callable<Integer> {
     @Option(names = "--topics", description = "number of topics for create-many, named TOPIC-0, TOPIC-1, ...")
     private int topics;
 
-    @Option(names = "--replication-factor", defaultValue = "1")
-    private int replicationFactor;
-
     @Override
     public Integer call() throws IOException {
         BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
@@ -49,8 +46,6 @@ final class AdminCommand implements Callable<Integer> {
                 .mapToObj(i -> options.topic + "-" + i)
                 .toList();
         switch (request) {
-            case "create" -> create(admin, List.of(options.topic));
-            case "create-small" -> Creation.create(admin, new LoadAdmin.Topic(options.topic, 1, 1, false));
             case "create-many" -> create(admin, many);
             case "fill-many" -> many.forEach(this::fill);
             case "await-many" -> awaitServed(admin, many);
@@ -58,31 +53,26 @@ final class AdminCommand implements Callable<Integer> {
                 return Creation.retry(admin::controller);
             }
             case "leaders" -> {
-                return partitions(admin).stream()
-                        .map(partition -> Integer.toString(partition.leader()))
-                        .collect(Collectors.joining(" "));
-            }
-            case "in-sync" -> {
-                return partitions(admin).stream().allMatch(LoadAdmin.Partition::inSync);
+                return leaders(admin).stream().map(String::valueOf).collect(Collectors.joining(" "));
             }
             default -> throw new IllegalArgumentException("unknown request: " + request);
         }
         return "done";
     }
 
-    private List<LoadAdmin.Partition> partitions(LoadAdmin admin) {
+    private List<Integer> leaders(LoadAdmin admin) {
         return Creation.retry(() -> {
-            List<LoadAdmin.Partition> partitions = admin.partitions(options.topic);
-            if (partitions.isEmpty()) {
+            List<Integer> leaders = admin.leaders(options.topic);
+            if (leaders.isEmpty()) {
                 throw new IllegalStateException("the broker has no partitions of " + options.topic + " yet");
             }
-            return partitions;
+            return leaders;
         });
     }
 
     private void create(LoadAdmin admin, List<String> names) {
         List<LoadAdmin.Topic> all = names.stream()
-                .map(name -> new LoadAdmin.Topic(name, options.partitions, replicationFactor, options.synced))
+                .map(name -> new LoadAdmin.Topic(name, options.partitions, 1, options.synced))
                 .toList();
         try {
             admin.createTopics(all);

@@ -1,7 +1,6 @@
 package io.flotilla.bench.drive;
 
 import io.flotilla.bench.load.LoadConsumer;
-import io.flotilla.bench.rpc.StubConsumer;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
@@ -13,8 +12,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Reads a topic repeatedly for a fixed time or, without --duration, once to warm up and once timed. */
-@Command(name = "consume", description = "Print consumer throughput, or the time of the second pass.")
+/** Reads a topic repeatedly for a fixed time, or once. */
+@Command(name = "consume", description = "Print consumer throughput.")
 final class ConsumeCommand implements Callable<Integer> {
     private final Clock clock = new SystemClock();
 
@@ -35,27 +34,12 @@ final class ConsumeCommand implements Callable<Integer> {
         if (once) {
             phases.skipWarmUp();
         }
-        try (LoadConsumer consumer = options.stub
-                ? new StubConsumer(options.firstBroker(), options.topic)
-                : options.system
-                        .client()
-                        .consumer(options.bootstrap, options.topic, options.partitions, Map.of(), value -> {})) {
-            if (phases.isTimed()) {
-                phases.run(seconds -> read(consumer, seconds));
-            } else {
-                readAll(consumer);
-                consumer.toBeginning();
-                Phases.time(clock, () -> readAll(consumer));
-            }
+        try (LoadConsumer consumer = options.system
+                .client()
+                .consumer(options.bootstrap, options.topic, options.partitions, Map.of(), value -> {})) {
+            phases.run(seconds -> read(consumer, seconds));
         }
         return 0;
-    }
-
-    private void readAll(LoadConsumer consumer) {
-        long remaining = records;
-        while (remaining > 0) {
-            remaining -= consumer.awaitRecords().records();
-        }
     }
 
     private Map<String, Double> read(LoadConsumer consumer, int seconds) {

@@ -7,7 +7,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Creates the ACLs for {@code --secure}, with Kafka's admin client against either system. */
-@Command(name = "create-acls", description = "Allow the load generator its topics and groups, and add unrelated ACLs.")
+@Command(name = "create-acls", description = "Allow the load generator its topics and groups.")
 final class CreateAclsCommand implements Callable<Integer> {
     @Mixin
     private DriveOptions options = new DriveOptions();
@@ -15,12 +15,9 @@ final class CreateAclsCommand implements Callable<Integer> {
     @Option(names = "--principal", required = true)
     private String principal = "";
 
-    @Option(names = "--others", required = true, description = "ACLs of other principals")
-    private int others;
-
     @Override
     public Integer call() {
-        KafkaAcls.create(options.bootstrap, principal, options.topic, others);
+        KafkaAcls.create(options.bootstrap, principal, options.topic);
         System.out.println("created");
         return 0;
     }

@@ -85,7 +85,7 @@ final class Creation {
 
     private static boolean exists(LoadAdmin admin, LoadAdmin.Topic topic) {
         try {
-            return admin.partitions(topic.name()).size() == topic.partitions();
+            return admin.leaders(topic.name()).size() == topic.partitions();
         } catch (RuntimeException e) {
             return false;
         }

@@ -18,9 +18,6 @@ class DriveOptions {
     @Option(names = "--partitions", defaultValue = "1")
     int partitions;
 
-    @Option(names = "--stub", description = "produce or consume through StreamService on the first broker")
-    boolean stub;
-
     @Option(names = "--synced", description = "create topics with durability=synced, or on Kafka flush.messages=1")
     boolean synced;
 

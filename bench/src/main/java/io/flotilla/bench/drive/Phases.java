@@ -27,12 +27,8 @@ final class Phases {
     private int durationSeconds;
 
     void run(Load load) throws IOException, InterruptedException, ExecutionException {
-        run(load, load);
-    }
-
-    void run(Load warmUp, Load load) throws IOException, InterruptedException, ExecutionException {
         if (warmUpSeconds > 0) {
-            warmUp.run(warmUpSeconds);
+            load.run(warmUpSeconds);
         }
         report("warm");
         report("measured "

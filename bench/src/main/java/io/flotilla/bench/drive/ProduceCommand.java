@@ -3,7 +3,6 @@ package io.flotilla.bench.drive;
 import io.flotilla.bench.load.LoadClient;
 import io.flotilla.bench.load.LoadConsumer;
 import io.flotilla.bench.load.LoadProducer;
-import io.flotilla.bench.rpc.StubPublisher;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
@@ -55,9 +54,6 @@ final class ProduceCommand implements Callable<Integer> {
     @Option(names = "--consumers", description = "with --rate, consumers that each read every record")
     private int consumerCount;
 
-    @Option(names = "--warm-up-records")
-    private long warmUpRecords;
-
     @Option(names = "--max-bytes", description = "ends an unthrottled phase early after this many bytes of values")
     private long maxBytes = Long.MAX_VALUE;
 
@@ -79,10 +75,7 @@ final class ProduceCommand implements Callable<Integer> {
         appended = options.appendedRecords();
         try {
             for (int i = 0; i < connections; i++) {
-                producers.add(
-                        options.stub
-                                ? new StubPublisher(options.firstBroker(), options.topic)
-                                : client.producer(options.bootstrap, options.topic, settings));
+                producers.add(client.producer(options.bootstrap, options.topic, settings));
             }
             for (int i = 0; i < consumerCount; i++) {
                 consumers.add(client.consumer(
@@ -90,7 +83,6 @@ final class ProduceCommand implements Callable<Integer> {
                 consumers.get(i).awaitRecords(); // the record written by first-ack
             }
             if (!phases.isTimed()) {
-                sendCount(payload, warmUpRecords);
                 Phases.time(clock, () -> sendCount(payload, options.records));
             } else if (consumerCount > 0) {
                 phases.run(seconds -> sendAndConsume(payload, seconds));

@@ -11,12 +11,6 @@ public enum Fault {
             cluster.kill(node);
         }
     },
-    STOP {
-        @Override
-        void inject(Cluster cluster, int node) {
-            cluster.stop(node);
-        }
-    },
     FREEZE {
         @Override
         void inject(Cluster cluster, int node) throws IOException {

@@ -1,7 +1,5 @@
 package io.flotilla.bench.failover;
 
-import io.flotilla.bench.load.FlotillaLoad;
-import io.flotilla.bench.load.LoadTransactions;
 import io.flotilla.bench.rpc.UnaryPublisher;
 import io.flotilla.client.Kv;
 import io.flotilla.client.KvLease;
@@ -72,8 +70,14 @@ enum Probe {
     }
 
     private static Session transactions(String bootstrap) {
-        LoadTransactions transactions = new FlotillaLoad().transactions(bootstrap, FOLLOWED, "probe");
-        return new Session(() -> transactions.transact(List.of(VALUE), true), transactions::close);
+        var producer = new Producer(Map.of("bootstrap.servers", bootstrap, "transactional.id", "probe"));
+        producer.initTransactions();
+        Runnable transact = () -> {
+            producer.beginTransaction();
+            var unused = producer.send(new ProducerRecord(FOLLOWED, 0, null, VALUE));
+            producer.commitTransaction();
+        };
+        return new Session(transact, producer::close);
     }
 
     private static Session queue(String bootstrap) {

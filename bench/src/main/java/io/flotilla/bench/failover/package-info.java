@@ -1,4 +1,4 @@
-/** Repeated faults on one cluster under a steady load. */
+/** Faults of a node, and the pauses that they cause for writers. */
 @NullMarked
 package io.flotilla.bench.failover;
 

@@ -2,7 +2,6 @@ package io.flotilla.bench.load;
 
 import io.flotilla.client.Admin;
 import io.flotilla.client.Consumer;
-import io.flotilla.client.ConsumerRebalanceListener;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetSpec;
@@ -13,7 +12,6 @@ import io.flotilla.client.QueueRecord;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.client.TopicResult;
 import java.time.Duration;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,33 +36,6 @@ public final class FlotillaLoad implements LoadClient {
             @Override
             public void flush() {
                 producer.flush();
-            }
-
-            @Override
-            public void close() {
-                producer.close();
-            }
-        };
-    }
-
-    @Override
-    public LoadTransactions transactions(String bootstrap, String topic, String transactionalId) {
-        Map<String, String> config = ClientConfig.of(bootstrap, Map.of("transactional.id", transactionalId));
-        Producer producer = new Producer(config);
-        producer.initTransactions();
-        return new LoadTransactions() {
-            @Override
-            public void transact(List<byte[]> values, boolean commit) {
-                producer.beginTransaction();
-                for (int partition = 0; partition < values.size(); partition++) {
-                    var unused = producer.send(new ProducerRecord(topic, partition, null, values.get(partition)));
-                }
-                if (commit) {
-                    producer.commitTransaction();
-                } else {
-                    producer.flush();
-                    producer.abortTransaction();
-                }
             }
 
             @Override
@@ -113,24 +84,6 @@ public final class FlotillaLoad implements LoadClient {
     }
 
     @Override
-    public Runnable subscribe(
-            String bootstrap, String topic, Map<String, String> settings, RebalanceListener listener) {
-        Consumer consumer = new Consumer(ClientConfig.of(bootstrap, settings));
-        consumer.subscribe(List.of(topic), new ConsumerRebalanceListener() {
-            @Override
-            public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-                listener.rebalanced(partitions, List.of());
-            }
-
-            @Override
-            public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-                listener.rebalanced(List.of(), partitions);
-            }
-        });
-        return () -> consumer.poll(GROUP_POLL);
-    }
-
-    @Override
     public LoadQueueConsumer queueConsumer(
             String bootstrap, String topic, int prefetch, LoadQueueConsumer.Listener listener) {
         String records = Integer.toString(prefetch);
@@ -175,14 +128,12 @@ public final class FlotillaLoad implements LoadClient {
             }
 
             @Override
-            public List<Partition> partitions(String topic) {
+            public List<Integer> leaders(String topic) {
                 return Objects.requireNonNull(
                                 admin.describeTopics(List.of(topic)).get(topic))
                         .partitions()
                         .stream()
-                        .map(each -> new Partition(
-                                each.leader(),
-                                each.isr().size() == each.replicas().size()))
+                        .map(each -> each.leader())
                         .toList();
             }
 

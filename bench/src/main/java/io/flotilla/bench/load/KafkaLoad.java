@@ -2,7 +2,6 @@ package io.flotilla.bench.load;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +18,6 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.TopicDescription;
-import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -52,32 +50,6 @@ public final class KafkaLoad implements LoadClient {
             @Override
             public void flush() {
                 producer.flush();
-            }
-
-            @Override
-            public void close() {
-                producer.close();
-            }
-        };
-    }
-
-    @Override
-    public LoadTransactions transactions(String bootstrap, String topic, String transactionalId) {
-        KafkaProducer<byte[], byte[]> producer = newProducer(bootstrap, Map.of("transactional.id", transactionalId));
-        producer.initTransactions();
-        return new LoadTransactions() {
-            @Override
-            public void transact(List<byte[]> values, boolean commit) {
-                producer.beginTransaction();
-                for (int partition = 0; partition < values.size(); partition++) {
-                    var unused = producer.send(new ProducerRecord<>(topic, partition, null, values.get(partition)));
-                }
-                if (commit) {
-                    producer.commitTransaction();
-                } else {
-                    producer.flush();
-                    producer.abortTransaction();
-                }
             }
 
             @Override
@@ -143,24 +115,6 @@ public final class KafkaLoad implements LoadClient {
                 consumer.close();
             }
         };
-    }
-
-    @Override
-    public Runnable subscribe(
-            String bootstrap, String topic, Map<String, String> settings, RebalanceListener listener) {
-        KafkaConsumer<byte[], byte[]> consumer = newConsumer(bootstrap, settings);
-        consumer.subscribe(List.of(topic), new ConsumerRebalanceListener() {
-            @Override
-            public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
-                listener.rebalanced(partitions, List.of());
-            }
-
-            @Override
-            public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-                listener.rebalanced(List.of(), partitions);
-            }
-        });
-        return () -> consumer.poll(GROUP_POLL);
     }
 
     @Override
@@ -233,13 +187,11 @@ public final class KafkaLoad implements LoadClient {
         }
 
         @Override
-        public List<Partition> partitions(String topic) {
+        public List<Integer> leaders(String topic) {
             Map<String, TopicDescription> described =
                     await(admin.describeTopics(List.of(topic)).allTopicNames());
             return Objects.requireNonNull(described.get(topic)).partitions().stream()
-                    .map(each -> new Partition(
-                            each.leader() == null ? -1 : each.leader().id(),
-                            each.isr().size() == each.replicas().size()))
+                    .map(each -> each.leader() == null ? -1 : each.leader().id())
                     .toList();
         }
 

@@ -24,9 +24,6 @@ public interface LoadAdmin extends AutoCloseable {
         }
     }
 
-    /** A partition's leader, -1 if it has none, and whether all its replicas are in sync. */
-    record Partition(int leader, boolean inSync) {}
-
     /**
      * Creates topics with as few requests as the system allows.
      *
@@ -36,7 +33,8 @@ public interface LoadAdmin extends AutoCloseable {
 
     void deleteTopic(String topic);
 
-    List<Partition> partitions(String topic);
+    /** The leader of each partition; -1 if it has none. */
+    List<Integer> leaders(String topic);
 
     /** The end offsets of the partitions whose leaders responded, in any order. */
     List<Long> endOffsets(String topic, int partitions);

@@ -1,6 +1,5 @@
 package io.flotilla.bench.load;
 
-import java.util.Collection;
 import java.util.Map;
 
 /** An adapter over Flotilla's or Kafka's Java client, so that each load generator is written once. */
@@ -14,15 +13,7 @@ public interface LoadClient {
     /** Producer settings that send each record at once. */
     Map<String, String> NO_LINGER = Map.of("linger.ms", "0");
 
-    /** Receives a group member's rebalance callbacks, during a poll. */
-    interface RebalanceListener {
-        void rebalanced(Collection<?> revoked, Collection<?> assigned);
-    }
-
     LoadProducer producer(String bootstrap, String topic, Map<String, String> settings);
-
-    /** Returns an initialized transactional producer with default settings. */
-    LoadTransactions transactions(String bootstrap, String topic, String transactionalId);
 
     LoadConsumer consumer(
             String bootstrap,
@@ -30,9 +21,6 @@ public interface LoadClient {
             int partitions,
             Map<String, String> settings,
             LoadConsumer.Listener listener);
-
-    /** Subscribes a consumer that lives until the process ends. Returns a task that polls it for up to 100 ms. */
-    Runnable subscribe(String bootstrap, String topic, Map<String, String> settings, RebalanceListener listener);
 
     /** Subscribes a queue consumer that starts at the earliest offset, and lives until the process ends. */
     LoadQueueConsumer queueConsumer(String bootstrap, String topic, int prefetch, LoadQueueConsumer.Listener listener);

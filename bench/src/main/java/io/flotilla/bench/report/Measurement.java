@@ -37,8 +37,7 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds,
 
     /**
      * Reads a results file written by {@code --output}, and groups its rounds by workload and options, in file order.
-     * Skips blank lines and the results of {@code bench.sh machine}. A second run of NAME.jsonl is read from
-     * NAME-repeat.jsonl, if that exists.
+     * Skips blank lines. A second run of NAME.jsonl is read from NAME-repeat.jsonl, if that exists.
      */
     static List<Measurement> read(Path file) throws IOException {
         return read(file, false);
@@ -80,7 +79,7 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds,
                 throw new IOException(invalid, e);
             }
             String workload = round.path("workload").asText();
-            if (round.isMissingNode() || workload.equals("machine")) {
+            if (round.isMissingNode()) {
                 continue;
             }
             if (!workload.matches("[a-z0-9-]+") || !round.path(VALUE).isNumber()) {

@@ -1,31 +1,24 @@
 package io.flotilla.bench.report;
 
 import java.io.IOException;
-import java.io.OutputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** Prints the table of a results file and draws its plots. */
+/** Prints the table of a results file. */
 @Command(name = "report", description = "Print a results file as a Markdown table.", mixinStandardHelpOptions = true)
 public final class ReportCommand implements Callable<Integer> {
     @Parameters(paramLabel = "FILE", description = "written by --output")
     private Path file = Path.of("");
-
-    @Option(names = "--plots", paramLabel = "DIR", description = "also write SVG plots; needs gnuplot")
-    private @Nullable Path plots;
 
     @Option(names = "--update", paramLabel = "PAGE", description = "rewrite the figures of a Markdown page; repeatable")
     private List<Path> pages = new ArrayList<>();
@@ -34,7 +27,7 @@ public final class ReportCommand implements Callable<Integer> {
     private CommandSpec spec = CommandSpec.create();
 
     @Override
-    public Integer call() throws IOException, InterruptedException {
+    public Integer call() throws IOException {
         // A page attributes its figures to one commit and host.
         List<Measurement> measurements = Measurement.read(file, !pages.isEmpty());
         ResultTable.format(measurements).forEach(spec.commandLine().getOut()::println);
@@ -49,26 +42,6 @@ public final class ReportCommand implements Callable<Integer> {
             throw new IOException("the results lack " + missing + "; run: bench.sh "
                     + (queues ? "queues" : "table " + String.join(" ", missing)));
         }
-        if (plots != null) {
-            Files.createDirectories(plots);
-            for (Map.Entry<String, String> plot : Plots.scripts(measurements).entrySet()) {
-                draw(plot.getValue(), plots.resolve(plot.getKey()));
-            }
-        }
         return 0;
-    }
-
-    private static void draw(String script, Path svg) throws IOException, InterruptedException {
-        Process gnuplot = new ProcessBuilder("gnuplot")
-                .redirectOutput(svg.toFile())
-                .redirectError(ProcessBuilder.Redirect.INHERIT)
-                .start();
-        try (OutputStream input = gnuplot.getOutputStream()) {
-            input.write(script.getBytes(StandardCharsets.UTF_8));
-        }
-        if (gnuplot.waitFor() != 0) {
-            throw new IOException("gnuplot failed to draw " + svg);
-        }
-        Files.writeString(svg, Files.readString(svg).replace('\t', ' ')); // Checkstyle refuses tabs in docs
     }
 }

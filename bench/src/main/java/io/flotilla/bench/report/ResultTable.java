@@ -104,12 +104,8 @@ public final class ResultTable {
         labels.put("e2e_p999_ms", "p99.9, ms");
         labels.put(COLLECTIONS, "Young collections");
         labels.put(Measurement.MACHINE_BUSY, "Machine busy, %");
-        labels.put("catch_up_mb_per_s", "Catch-up MB/s");
-        // Transactions and workloads that measure ack latency send too few bytes for a meaningful cost per byte.
-        if (measured.has("txns")) {
-            labels.put("txn_p99_ms", "p99, ms");
-            labels.put("broker_cpu_ms_per_txn", "CPU ms/txn");
-        } else if (measured.has("broker_cpu_us_per_record")) {
+        // Workloads that measure ack latency send too few bytes for a meaningful cost per byte.
+        if (measured.has("broker_cpu_us_per_record")) {
             labels.put("broker_cpu_us_per_record", "CPU µs/record");
             labels.put("disk_bytes_per_record", "Disk bytes/record");
         } else if (!measured.overridesScale() && (!measured.isLatency() || measured.has("e2e_p50_ms"))) {

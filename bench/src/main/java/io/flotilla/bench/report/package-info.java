@@ -1,4 +1,4 @@
-/** Turns recorded results into a table and plots. Starts no cluster. */
+/** Turns recorded results into a table. Starts no cluster. */
 @NullMarked
 package io.flotilla.bench.report;
 

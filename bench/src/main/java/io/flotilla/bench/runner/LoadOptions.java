@@ -32,9 +32,6 @@ public final class LoadOptions {
     @Option(names = "--secure", description = "use mutual TLS and ACLs")
     public boolean secure;
 
-    @Option(names = "--acls", description = "with --secure, ACLs of other principals (default 0)")
-    int acls;
-
     @Option(names = "--certificate-script", hidden = true)
     Path certificateScript = Path.of("");
 
@@ -71,14 +68,10 @@ public final class LoadOptions {
         runner.requireRange("--connections", 1, 1_000);
         runner.requireRange("--rate", 1, 1_000_000);
         runner.requireRange("--batch-size", 1, 1_000_000);
-        runner.requireRange("--acls", 0, 99_000);
-        if (acls > 0 && !secure) {
-            throw runner.usageError("--acls " + acls + " needs --secure");
-        }
     }
 
     public Optional<Security> security() {
-        return secure ? Optional.of(new Security(certificateScript, acls)) : Optional.empty();
+        return secure ? Optional.of(new Security(certificateScript)) : Optional.empty();
     }
 
     public List<String> asArguments() {
@@ -97,9 +90,6 @@ public final class LoadOptions {
         }
         if (secure) {
             arguments.add("--secure");
-        }
-        if (acls > 0) {
-            arguments.add("--acls=" + acls);
         }
         return arguments;
     }

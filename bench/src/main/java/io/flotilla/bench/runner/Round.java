@@ -102,10 +102,6 @@ public record Round(String name, String topic, LoadOptions options) {
             String[] pair = metric.split("=", 2);
             metrics.put(pair[0], Double.valueOf(pair[1]));
         }
-        Double transactions = metrics.get("txns");
-        if (transactions != null) {
-            metrics.put("broker_cpu_ms_per_txn", brokers.withoutCompiler() * 1e3 / transactions);
-        }
         if (headline.equals(RECORDS_PER_SECOND)) {
             double millions = Objects.requireNonNull(metrics.get("records")) / 1e6;
             metrics.put("broker_cpu_us_per_record", brokers.withoutCompiler() / millions);

@@ -1,10 +1,7 @@
 package io.flotilla.bench.suite;
 
-import io.flotilla.bench.failover.Incident;
 import io.flotilla.bench.workload.Workloads;
-import java.util.Arrays;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
@@ -20,15 +17,6 @@ public final class ListCommand implements Callable<Integer> {
         Workloads.ALL.forEach(workload -> spec.commandLine()
                 .getOut()
                 .printf("%-22s %s (%s)%n", workload.name(), workload.description(), workload.unit()));
-        spec.commandLine()
-                .getOut()
-                .printf(
-                        "%-22s %s (ms)%n",
-                        "failover",
-                        "longest gaps between acks over repeated incidents on one cluster: "
-                                + Arrays.stream(Incident.values())
-                                        .map(Incident::label)
-                                        .collect(Collectors.joining(", ")));
         spec.commandLine()
                 .getOut()
                 .printf(

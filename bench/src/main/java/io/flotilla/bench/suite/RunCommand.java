@@ -52,7 +52,7 @@ public final class RunCommand extends Runner {
     @Override
     public Integer call() throws IOException {
         requireRange("--rounds", 1, Integer.MAX_VALUE);
-        List<Workload> chosen = choose("workload", Workloads.expand(names), Workloads.ALL, Workload::name);
+        List<Workload> chosen = choose("workload", names, Workloads.ALL, Workload::name);
         load.validate(this);
         for (Workload workload : chosen) {
             validate(workload);

@@ -91,7 +91,7 @@ public final class TableCommand extends Runner {
         for (List<TableRow> rows : groups) {
             TableRow first = rows.get(0);
             Optional<Security> security =
-                    first.secure() ? Optional.of(new Security(certificateScript, 0)) : Optional.empty();
+                    first.secure() ? Optional.of(new Security(certificateScript)) : Optional.empty();
             try (SharedClusters clusters =
                     new SharedClusters(clusterOptions, first.workload().nodes(), security)) {
                 new TableSchedule(rows, new ClusterLoad(clusters), file).run(rounds);
@@ -221,7 +221,7 @@ public final class TableCommand extends Runner {
 
     private void report(String round, TableRow row, Variant variant, Figure figure) {
         Map<String, Double> metrics = new LinkedHashMap<>(figure.metrics());
-        metrics.keySet().removeIf(name -> !name.matches("(broker|machine|disk|wire|e2e|catch_up)_.*"));
+        metrics.keySet().removeIf(name -> !name.matches("(broker|machine|disk|wire|e2e)_.*"));
         printTimed(
                 "%s %-22s %-10s %7.1f %s %s",
                 round, row.name(), variant, figure.value(), row.workload().unit(), Results.format(metrics));

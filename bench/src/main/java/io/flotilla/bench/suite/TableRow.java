@@ -49,33 +49,17 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
 
     /** Rows that run only when they are named. */
     static final List<TableRow> OPTIONAL = List.of(
-            plain("kafka-keyed", WRITERS),
-            plain("kafka-keyed-catch-up", DEFAULTS),
-            plain("kafka-keyed-max-rate", DEFAULTS),
-            plain("produce-1k", BROKERS),
-            plain("stub-topic-zstd", WRITERS),
-            plain("consume-1k", NO_FSYNC),
-            plain("kafka-consume-1k", NO_FSYNC),
-            plain("consume-1k-old", NO_FSYNC),
-            plain("produce-rf3-1k", BROKERS),
-            plain("ack-rf3-300p", BROKERS),
-            plain("txn-rf3", DEFAULTS),
-            plain("kafka-txn-rf3-8x", DEFAULTS),
-            plain("kafka-produce-json", BROKERS),
             plain("kafka-tail-json", BROKERS),
-            plain("kafka-consume-json", NO_FSYNC),
-            plain("txn-rf3-8x", DEFAULTS),
-            plain("kafka-txn-rf3", DEFAULTS),
             plain("restart-1k-crash", DEFAULTS),
             tls("produce-1k", List.of(REPLICATED, KAFKA, KAFKA_FSYNC)),
             tls("consume-1k", NO_FSYNC));
 
     private static TableRow plain(String workload, List<Variant> variants) {
-        return new TableRow(workload, Workloads.named(workload).get(0), false, variants);
+        return new TableRow(workload, Workloads.named(workload), false, variants);
     }
 
     private static TableRow tls(String workload, List<Variant> variants) {
-        return new TableRow(workload + "-tls", Workloads.named(workload).get(0), true, variants);
+        return new TableRow(workload + "-tls", Workloads.named(workload), true, variants);
     }
 
     TableRow firstVariantOnly() {

@@ -2,7 +2,6 @@ package io.flotilla.bench.workload;
 
 import io.flotilla.bench.cluster.Cluster;
 import io.flotilla.bench.cluster.CpuTime;
-import io.flotilla.bench.cluster.Driver;
 import io.flotilla.bench.cluster.Variant;
 import io.flotilla.bench.cluster.YoungCollections;
 import io.flotilla.bench.runner.Client;
@@ -16,37 +15,17 @@ import java.io.IOException;
 import java.util.List;
 
 /** Keyed records from ten of Kafka's producers to two consumer groups, as in the OpenMessaging benchmark. */
-record Keyed(String name, Kind kind, int rate) implements SharedWorkload {
+record Keyed(String name, int rate) implements SharedWorkload {
     private static final int PARTITIONS = 100;
-    private static final int P99_LIMIT_MS = 100;
-
-    /** In records per second. Unthrottled, the system that reads faster would disturb its writers more. */
-    private static final int CATCH_UP_RATE = 20_000;
-
-    /** Bounds the disk use. In a longer round, the reader starts over. */
-    private static final int BACKLOG_SECONDS_MAX = 120;
+    private static final int ROUND_SECONDS_MIN = 45;
 
     /** Two runs of three such rounds include ten young collections on Flotilla's three nodes together. */
     private static final int ROUND_RECORDS_MIN = 9_000;
 
-    enum Kind {
-        ALONE("median end-to-end latency", 45),
-        CATCH_UP(ALONE.description + " beside a catch-up reader", 10),
-        MAX_RATE("highest rate with an end-to-end p99 under " + P99_LIMIT_MS + " ms", 3);
-
-        private final String description;
-        private final int seconds;
-
-        Kind(String description, int seconds) {
-            this.description = description;
-            this.seconds = seconds;
-        }
-    }
-
     @Override
     public String description() {
-        return "%s: %s%d keyed 1 KiB records/s, RF 3, %d partitions, 10 producers, 2 groups%s"
-                .formatted(kind.description, kind == Kind.MAX_RATE ? "from " : "", rate, PARTITIONS, Client.KAFKA.note);
+        return "median end-to-end latency: %d keyed 1 KiB records/s, RF 3, %d partitions, 10 producers, 2 groups%s"
+                .formatted(rate, PARTITIONS, Client.KAFKA.note);
     }
 
     @Override
@@ -56,7 +35,7 @@ record Keyed(String name, Kind kind, int rate) implements SharedWorkload {
 
     @Override
     public String unit() {
-        return kind == Kind.MAX_RATE ? "records/s" : "ms";
+        return "ms";
     }
 
     @Override
@@ -66,65 +45,41 @@ record Keyed(String name, Kind kind, int rate) implements SharedWorkload {
 
     @Override
     public int roundSeconds() {
-        return kind == Kind.ALONE ? Math.max(kind.seconds, ROUND_RECORDS_MIN / rate) : kind.seconds;
+        return Math.max(ROUND_SECONDS_MIN, ROUND_RECORDS_MIN / rate);
     }
 
     @Override
     public void prepare(Cluster cluster, Round round) throws IOException {
         cluster.reuseDrivers();
         Topics.createEmpty(cluster, round.topic(), round.partitions(PARTITIONS), List.of());
-        if (kind == Kind.CATCH_UP) {
-            cluster.useKafkaClient(true);
-            try (Driver driver = cluster.drive(
-                    "produce",
-                    round.topic(),
-                    "--partitions=" + round.partitions(PARTITIONS),
-                    "--records=" + backlog(round),
-                    "--linger-ms=1000")) {
-                driver.await("seconds");
-            }
-            cluster.evictFromPageCache(round.topic() + "-");
-        }
-    }
-
-    private int backlog(Round round) {
-        return kind == Kind.CATCH_UP ? CATCH_UP_RATE * Math.min(round.options().duration, BACKLOG_SECONDS_MAX) : 0;
     }
 
     @Override
     public Figure warmUp(Cluster cluster, Round round) throws IOException {
-        return drive(cluster, round, kind == Kind.MAX_RATE ? Round.RECORDS_PER_SECOND : "e2e_p50_ms", 0);
+        return drive(cluster, round);
     }
 
     @Override
     public Figure run(Cluster cluster, Round round) throws IOException {
-        if (kind != Kind.MAX_RATE) {
-            long before = YoungCollections.count(cluster.pids());
-            Clock clock = new SystemClock();
-            long startNanos = clock.nanos();
-            double busySecondsBefore = CpuTime.machineSeconds();
-            Figure figure = drive(cluster, round, "e2e_p50_ms", 0);
-            double busyCores = (CpuTime.machineSeconds() - busySecondsBefore) * 1e9 / (clock.nanos() - startNanos);
-            return figure.with(
-                            "machine_busy_percent",
-                            100 * busyCores / Runtime.getRuntime().availableProcessors())
-                    .with("broker_collections", (double) (YoungCollections.count(cluster.pids()) - before));
-        }
-        // Costs per byte would average over the rates that the search happened to try.
-        Figure search = drive(cluster, round, "max_rate", P99_LIMIT_MS);
-        return new Figure(search.value(), search.cpuSeconds());
+        long before = YoungCollections.count(cluster.pids());
+        Clock clock = new SystemClock();
+        long startNanos = clock.nanos();
+        double busySecondsBefore = CpuTime.machineSeconds();
+        Figure figure = drive(cluster, round);
+        double busyCores = (CpuTime.machineSeconds() - busySecondsBefore) * 1e9 / (clock.nanos() - startNanos);
+        return figure.with(
+                        "machine_busy_percent",
+                        100 * busyCores / Runtime.getRuntime().availableProcessors())
+                .with("broker_collections", (double) (YoungCollections.count(cluster.pids()) - before));
     }
 
-    private Figure drive(Cluster cluster, Round round, String headline, int p99LimitMs) throws IOException {
+    private Figure drive(Cluster cluster, Round round) throws IOException {
         cluster.useKafkaClient(true);
         return round.measureAndVerify(
                 cluster,
-                headline,
+                "e2e_p50_ms",
                 "keyed",
                 "--partitions=" + round.partitions(PARTITIONS),
-                "--rate=" + round.rate(rate),
-                "--records=" + backlog(round),
-                "--catch-up-rate=" + CATCH_UP_RATE,
-                "--p99-limit-ms=" + p99LimitMs);
+                "--rate=" + round.rate(rate));
     }
 }

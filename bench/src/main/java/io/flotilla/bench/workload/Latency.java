@@ -27,11 +27,11 @@ record Latency(
         List<String> producerArguments)
         implements SharedWorkload {
     /** Records of 1 KiB without linger. */
-    static Latency unbatched(String name, int nodes, int partitions, int rate, boolean endToEnd) {
-        String description = "median %s latency at %d records/s, RF %d, %d partitions"
-                .formatted(endToEnd ? "end-to-end" : "acknowledgement", rate, nodes, partitions);
+    static Latency unbatched(String name, int nodes, int partitions, int rate) {
+        String description = "median acknowledgement latency at %d records/s, RF %d, %d partitions"
+                .formatted(rate, nodes, partitions);
         List<String> arguments = List.of(Records.KIB.arguments("--batch-bytes=0", "--linger-ms=0"));
-        return new Latency(name, description, nodes, Client.OWN, partitions, rate, endToEnd ? 1 : 0, arguments);
+        return new Latency(name, description, nodes, Client.OWN, partitions, rate, 0, arguments);
     }
 
     /** Batched JSON events in six partitions, which several consumers tail. */

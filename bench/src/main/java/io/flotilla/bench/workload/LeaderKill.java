@@ -12,15 +12,14 @@ import io.flotilla.bench.runner.Workload;
 import java.io.IOException;
 
 /** The longest gap between acknowledgements after killing a partition leader that is not the active controller. */
-record LeaderKill(String name, boolean kafkaClient) implements Workload {
+record LeaderKill(String name) implements Workload {
     private static final int NODES = 3;
     private static final int TOPICS_MAX = 20;
     private static final int WARM_UP_ACKS = 2_500;
 
     @Override
     public String description() {
-        return "longest gap between acks at 500 records/s when the partition's leader is killed (-9), defaults"
-                + (kafkaClient ? ", with Kafka's client against both systems" : "");
+        return "longest gap between acks at 500 records/s when the partition's leader is killed (-9), defaults";
     }
 
     @Override
@@ -37,11 +36,9 @@ record LeaderKill(String name, boolean kafkaClient) implements Workload {
     public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
         String topic = ledByAnotherThanTheController(cluster);
-        cluster.useKafkaClient(kafkaClient);
         double cpuBefore = cluster.cpuSeconds();
         try (SteadyLoad load = new SteadyLoad(cluster.drive("steady-load", topic))) {
             load.warmUp(0, WARM_UP_ACKS);
-            cluster.useKafkaClient(false);
             Outage.cause(cluster, Fault.KILL, leaders(cluster, topic)[0], load);
             return new Figure(load.gaps().longestMs(), cluster.cpuSeconds() - cpuBefore);
         }

@@ -6,8 +6,6 @@ import java.util.List;
 /** The records of a workload: JSON events or random bytes. */
 record Records(int bytes, String compression, boolean json) {
     static final Records KIB = new Records(1024, "none", false);
-    static final Records SMALL = new Records(100, "none", false);
-    static final Records ZSTD = new Records(1024, "zstd", false);
     static final Records JSON = new Records(400, "zstd", true);
     static final Records PLAIN_JSON = new Records(400, "none", true);
 

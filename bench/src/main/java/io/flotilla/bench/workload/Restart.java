@@ -5,22 +5,25 @@ import io.flotilla.bench.cluster.Driver;
 import io.flotilla.bench.runner.Figure;
 import io.flotilla.bench.runner.Round;
 import io.flotilla.bench.runner.Topics;
+import io.flotilla.bench.runner.Workload;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
 
-/**
- * The time from restarting a node with many small logs, after a clean shutdown or SIGKILL, until every partition
- * returns its end offset.
- */
-record Restart(String name, int partitionsPerTopic, boolean clean) implements TimedWorkload {
+/** The time from restarting a node with many small logs after SIGKILL, until every partition returns its end offset. */
+record Restart(String name, int partitionsPerTopic) implements Workload {
     private static final int TOPICS = 10;
     private static final double NANOS = 1e9;
 
     @Override
     public String description() {
-        return ("start of one node with %,d partitions of 10 records after %s, until each returns its" + " end offset")
-                .formatted(TOPICS * partitionsPerTopic, clean ? "a clean shutdown" : "kill -9");
+        return "start of one node with %,d partitions of 10 records after kill -9, until each returns its end offset"
+                .formatted(TOPICS * partitionsPerTopic);
+    }
+
+    @Override
+    public String unit() {
+        return "s";
     }
 
     @Override
@@ -36,11 +39,7 @@ record Restart(String name, int partitionsPerTopic, boolean clean) implements Ti
                 cluster.drive("admin", Topics.NAME, "--partitions=" + partitionsPerTopic, "--topics=" + TOPICS)) {
             driver.request("create-many");
             driver.request("fill-many");
-            if (clean) {
-                cluster.stop(1);
-            } else {
-                cluster.kill(1);
-            }
+            cluster.kill(1);
             double cpuBefore = cluster.cpuSeconds();
             long beganNanos = clock.nanos();
             cluster.start(1);

@@ -229,19 +229,6 @@ class ReportTest {
     }
 
     @Test
-    void transactionRowShowsCpuPerTransactionInsteadOfPerByte() throws IOException {
-        var measured = read(("{'workload':'txn-rf3','variant':'kafka','value':40,'unit':'txn/s','txns':160,"
-                        + "'txn_p99_ms':30,'broker_cpu_ms_per_txn':5,'broker_cpu_s_per_gb':9}")
-                .replace('\'', '"'));
-
-        assertThat(ResultTable.format(measured))
-                .endsWith(
-                        "| `txn-rf3` | txn/s | 40 (40–40) |",
-                        "|  | p99, ms | 30 (30–30) |",
-                        "|  | CPU ms/txn | 5 (5–5) |");
-    }
-
-    @Test
     void updateRewritesTheTableAndTheMarkedMediansOnly() throws IOException {
         var results = read(produce("synced", 150, "--duration=4"), produce("kafka", 100, "--duration=4"));
         String page = """
@@ -312,23 +299,10 @@ class ReportTest {
     }
 
     @Test
-    void growthPlotOrdersThePartitionCountsAndIncludesTheDefault() throws IOException {
-        var scripts = Plots.scripts(read(
-                produce("kafka", 1, "--partitions=3000"),
-                produce("kafka", 3, "--partitions=6"),
-                produce("kafka", 2, "--warm-up=30")));
-
-        assertThat(scripts).containsOnlyKeys("throughput.svg", "growth.svg");
-        assertThat(scripts.get("growth.svg"))
-                .contains("6 3.0 3.0 3.0\n300 2.0 2.0 2.0\n3000 1.0 1.0 1.0\n")
-                .doesNotContain("connections");
-    }
-
-    @Test
     void invalidLineIsRejectedWithItsLineNumber() {
-        String gnuplotCommand = produce("kafka", 1, "").replace("produce-300p", "x'; reset; '");
-        for (String line : List.of("{\"workload\":", "[]", gnuplotCommand)) {
-            assertThatThrownBy(() -> read("{\"workload\":\"machine\"}", "", line))
+        String invalidName = produce("kafka", 1, "").replace("produce-300p", "not a name");
+        for (String line : List.of("{\"workload\":", "[]", invalidName)) {
+            assertThatThrownBy(() -> read(produce("kafka", 1, ""), "", line))
                     .hasMessageContaining("line 3: not a result");
         }
     }

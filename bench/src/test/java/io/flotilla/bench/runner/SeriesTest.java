@@ -29,8 +29,7 @@ class SeriesTest {
     void everyWorkloadIsFoundByItsName() {
         assertThat(Workloads.ALL)
                 .allSatisfy(
-                        workload -> assertThat(Workloads.named(workload.name())).contains(workload));
+                        workload -> assertThat(Workloads.named(workload.name())).isEqualTo(workload));
         assertThat(Workloads.ALL).extracting(Workload::name).doesNotHaveDuplicates();
-        assertThat(Workloads.named("nothing")).isEmpty();
     }
 }

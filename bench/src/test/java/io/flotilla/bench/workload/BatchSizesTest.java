@@ -30,6 +30,6 @@ class BatchSizesTest {
     }
 
     private static List<Integer> sizes(String workload, Variant variant) {
-        return ((SharedWorkload) Workloads.named(workload).get(0)).batchSizes(variant);
+        return ((SharedWorkload) Workloads.named(workload)).batchSizes(variant);
     }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class SustainedTest {
     @Test
     void missingDiskSpaceIsReportedWithTheAmountNeeded() throws IOException {
-        Sustained row = (Sustained) Workloads.named("sustained-1k").get(0);
+        Sustained row = (Sustained) Workloads.named("sustained-1k");
 
         row.requireFree(Path.of("work"), 48_000_000_000L);
         assertThatThrownBy(() -> row.requireFree(Path.of("work"), 47_900_000_000L))
