@@ -85,6 +85,13 @@ final class KafkaConnection extends ChannelDuplexHandler {
     private static final Set<SupportedApi> LONG_POLLS =
             EnumSet.of(SupportedApi.FETCH, SupportedApi.JOIN_GROUP, SupportedApi.SYNC_GROUP);
 
+    /** The keys of the requests with which a member commits and leaves. A closing client may not await them. */
+    private static final Set<Short> COMMIT_AND_LEAVE = Set.of(
+            ApiKeys.OFFSET_COMMIT.id,
+            ApiKeys.LEAVE_GROUP.id,
+            ApiKeys.CONSUMER_GROUP_HEARTBEAT.id,
+            ApiKeys.SHARE_GROUP_HEARTBEAT.id);
+
     private final Channel channel;
     private final LingeringClose closer;
     private final KafkaContext broker;
@@ -303,9 +310,12 @@ final class KafkaConnection extends ChannelDuplexHandler {
         }
     }
 
-    /** With acks=0 a client may disconnect right after its last request, so received produce requests still run. */
+    /**
+     * A producer with acks=0 or a closing consumer may disconnect right after its last request, so the received produce
+     * requests and those of {@link #COMMIT_AND_LEAVE} still run, in order. The others are dropped.
+     */
     private void startRequests() {
-        if (!channel.isActive()) {
+        if (!channel.isActive() && !isCommittingOrLeaving()) {
             cancelInFlight();
         }
         while (mayReadNextFrame()) {
@@ -319,8 +329,12 @@ final class KafkaConnection extends ChannelDuplexHandler {
                 }
                 return;
             }
-            boolean produce = !session.expectsRawToken() && frame.body().getShort(0) == ApiKeys.PRODUCE.id;
+            short apiKey = session.expectsRawToken() ? -1 : frame.body().getShort(0);
+            boolean produce = apiKey == ApiKeys.PRODUCE.id;
             if (!produce && !channel.isActive()) {
+                cancelInFlight(); // no response is sent, so nothing else would remove them
+            }
+            if (!produce && !channel.isActive() && !COMMIT_AND_LEAVE.contains(apiKey)) {
                 next = null;
                 frame.release();
             } else if (produce || inFlight.isEmpty()) {
@@ -335,12 +349,24 @@ final class KafkaConnection extends ChannelDuplexHandler {
 
     /** Reads ahead only after produce requests: a frame queued behind a long poll could hold memory indefinitely. */
     private boolean mayReadNextFrame() {
-        return !submitting
-                && !draining
-                && (!channel.isActive()
-                        || (channel.isWritable()
-                                && !muted
-                                && (inFlight.isEmpty() || (lastWasProduce && inFlight.size() < IN_FLIGHT_MAX))));
+        if (submitting || draining) {
+            return false;
+        } else if (!channel.isActive()) {
+            return !isCommittingOrLeaving();
+        }
+        return channel.isWritable()
+                && !muted
+                && (inFlight.isEmpty() || (lastWasProduce && inFlight.size() < IN_FLIGHT_MAX));
+    }
+
+    /** Such a request is the only one in flight. A commit would be rejected if its member's leave overtook it. */
+    private boolean isCommittingOrLeaving() {
+        InFlight oldest = inFlight.peek();
+        if (oldest == null || oldest.response().isDone()) {
+            return false;
+        }
+        Header header = oldest.header();
+        return header != null && COMMIT_AND_LEAVE.contains(header.api().key().id);
     }
 
     private void start(FrameReader.Frame frame) {
