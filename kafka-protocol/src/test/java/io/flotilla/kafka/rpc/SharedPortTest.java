@@ -72,7 +72,7 @@ class SharedPortTest {
         var data = new DataPath(
                 null, null, clock, new LogReaders(Runnable::run, clock), StreamLimits.defaults(), "CLIENT");
         var context = new KafkaContext(
-                new KafkaContext.Settings(1, false, 1 << 20, () -> false, Map.of()),
+                new KafkaContext.Settings(1, false, 1 << 20, () -> false, 0, Map.of()),
                 data,
                 null,
                 null,

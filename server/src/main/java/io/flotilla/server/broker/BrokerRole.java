@@ -291,6 +291,7 @@ public final class BrokerRole implements AutoCloseable {
                         config.recompressFetches(),
                         config.fetchBytesMax(),
                         () -> base.settings().kafka().autoCreateTopics(),
+                        base.statics.autoCreatePartitions(),
                         DescribedKeys.of(base.config)),
                 services.clientPath,
                 new KafkaContext.Apis(

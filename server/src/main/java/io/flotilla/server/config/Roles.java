@@ -71,7 +71,6 @@ record Roles(boolean broker, boolean controller) {
             ServerKey.CONTROLLED_SHUTDOWN_ENABLE);
 
     private static final List<ServerKey> CONTROLLER_KEYS = List.of(
-            ServerKey.NUM_PARTITIONS,
             ServerKey.DEFAULT_REPLICATION_FACTOR,
             ServerKey.LOG_DURABILITY,
             ServerKey.MIN_INSYNC_REPLICAS,
@@ -135,6 +134,10 @@ record Roles(boolean broker, boolean controller) {
      */
     List<String> remarks(ServerProperties properties) {
         List<String> remarks = new ArrayList<>(withoutEffect(properties));
+        if (!controller && properties.isGiven(ServerKey.NUM_PARTITIONS)) {
+            remarks.add("num.partitions on a node that is only a broker applies only to automatically created topics,"
+                    + " and only if the cluster sets none; set it on the controllers");
+        }
         boolean several = properties.text(ServerKey.CONTROLLER_QUORUM_VOTERS).contains(",");
         if (controller
                 && several

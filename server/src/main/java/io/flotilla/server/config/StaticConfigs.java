@@ -113,6 +113,16 @@ public final class StaticConfigs implements MetadataListener {
         return published;
     }
 
+    /**
+     * The num.partitions of a node that is only a broker, or 0. A controller's counts only through the cluster's value,
+     * so that a rolling edit takes effect at its last restart.
+     */
+    public int autoCreatePartitions() {
+        return report.getController()
+                ? 0
+                : Integer.parseInt(report.getValuesOrDefault(BrokerConfigKey.NUM_PARTITIONS.key(), "0"));
+    }
+
     /** This broker's {@link #LOCAL} keys, compression and group defaults. As in Kafka, they may differ by broker. */
     public BrokerConfigsImage forBroker() {
         BrokerConfigsImage image = BrokerConfigsImage.EMPTY;

@@ -359,6 +359,18 @@ class NodeConfigTest {
     }
 
     @Test
+    void onlyANodeThatIsNoControllerAppliesItsOwnPartitionCount() throws ConfigException {
+        NodeConfig broker =
+                config(Map.of("process.roles", "broker", "controller.quorum.voters", "", "num.partitions", "3"));
+        NodeConfig combined = config(Map.of("num.partitions", "3"));
+
+        assertThat(new StaticConfigs(broker).autoCreatePartitions()).isEqualTo(3);
+        assertThat(broker.remarks()).singleElement().asString().contains("only to automatically created topics");
+        assertThat(new StaticConfigs(combined).autoCreatePartitions()).isZero();
+        assertThat(combined.remarks()).isEmpty();
+    }
+
+    @Test
     void brokerKeyOnAControllerOnlyNodeGetsAWarning() throws ConfigException {
         assertThat(controllerOnly(Map.of("log.dirs", "/data", "broker.rack", "r1", "num.partitions", "3"))
                         .remarks())

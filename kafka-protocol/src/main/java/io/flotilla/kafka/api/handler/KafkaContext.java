@@ -63,6 +63,7 @@ public record KafkaContext(
      * @param recompress whether fetches keep the codec of a batch that they convert
      * @param fetchBytesMax limits the records of a fetch response
      * @param autoCreateTopics whether a Metadata request may create topics
+     * @param autoCreatePartitions the partition count of such a topic if the cluster sets none; 0 for the default
      * @param serverKeys the keys of server.properties, and those of Kafka's that only tools read
      */
     public record Settings(
@@ -70,6 +71,7 @@ public record KafkaContext(
             boolean recompress,
             int fetchBytesMax,
             BooleanSupplier autoCreateTopics,
+            int autoCreatePartitions,
             Map<String, DescribedKey> serverKeys) {}
 
     /**

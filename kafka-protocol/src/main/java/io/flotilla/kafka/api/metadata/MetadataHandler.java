@@ -12,6 +12,8 @@ import io.flotilla.kafka.protocol.KafkaRequest;
 import io.flotilla.kafka.protocol.TopicIds;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.BrokerConfigKey;
+import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
@@ -161,10 +163,18 @@ public record MetadataHandler(KafkaContext context) {
         if (names.isEmpty()) {
             return CompletableFuture.completedFuture(Map.of());
         }
+        // Kafka 4 takes the count from the broker's file. Here the cluster's value wins, as for any key.
+        int partitions = ClusterSettings.configured(context.image(), BrokerConfigKey.NUM_PARTITIONS)
+                        .isPresent()
+                ? 0
+                : context.settings().autoCreatePartitions();
         CreateTopicsRequest.Builder request = CreateTopicsRequest.newBuilder();
         names.stream()
                 .limit(AUTO_CREATED_MAX)
-                .forEach(name -> request.addTopicsBuilder().setName(name).setAutoCreated(true));
+                .forEach(name -> request.addTopicsBuilder()
+                        .setName(name)
+                        .setPartitions(partitions)
+                        .setAutoCreated(true));
         return context.admin()
                 .createTopics(request.build(), caller.until(context.nowNanos() + WAIT_NANOS))
                 .handle((created, failure) -> failure != null
