@@ -5,31 +5,27 @@
 # Usage: kafka-suites.sh [OPTION...]
 #
 #   --only REGEX     the cases whose CLASS.METHOD contains a match; by default all, which take up to two hours
-#   --sample         the cases of testing/kafka-suites/sample.txt, as in CI
 #   --workers N      how many cases run at once, from 1 to 16 (default: the number of cores)
 #   --results FILE   keep the results there, and do not repeat the cases that it has. The nodes' logs are beside it
 #   --kafka          run against Kafka's own servers, to check a doubtful case
 #   --build          only download the jars and build the harness, with the static checks
-#   --no-build       use the harness as it is
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 module=$FLOTILLA_ROOT/testing/kafka-suites
 target=$module/target
-only='' workers=$(core_count) results='' kafka=false build=true run=true profiles=kafka-suites
+only='' workers=$(core_count) results='' kafka=false run=true profiles=kafka-suites
 while [ $# -gt 0 ]; do
   case $1 in
     --only | --workers | --results) [ $# -gt 1 ] || die "$1 needs a value" ;;
   esac
   case $1 in
     --only) only=$2 && shift ;;
-    --sample) only="^($(grep -v '^#' "$module/sample.txt" | paste -sd'|' -))\$" ;;
     --workers) workers=$2 && shift ;;
     --results) results=$(real_path "$2") && shift ;;
     --kafka) kafka=true ;;
     --build) run=false profiles+=,checks ;;
-    --no-build) build=false ;;
     -h | --help) usage_of "$0" && exit ;;
     *) die "unknown option '$1'; see --help" ;;
   esac
@@ -38,15 +34,12 @@ done
 [[ $workers =~ ^([1-9]|1[0-6])$ ]] || die "--workers is '$workers'; use 1 to 16"
 java=("$(java_command)" -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp "$target/classes:$target/lib/*")
 
-if $build; then
-  rm -rf "${target:?}"/{lib,older,patched}
-  (cd "$FLOTILLA_ROOT" && ./mvnw -B -ntp -Dstyle.color=never -P"$profiles" -pl testing/kafka-suites spotless:check compile)
-  "${java[@]}" io.flotilla.kafkasuites.Discovery "$target"
-fi
+rm -rf "${target:?}"/{lib,older,patched}
+(cd "$FLOTILLA_ROOT" && ./mvnw -B -ntp -Dstyle.color=never -P"$profiles" -pl testing/kafka-suites spotless:check compile)
+"${java[@]}" io.flotilla.kafkasuites.Discovery "$target"
 $run || exit 0
 
 require_build
-[ -f "$target/cases.txt" ] || die "the harness is not built; leave out --no-build"
 if [ -z "$results" ]; then
   results=$target/results.tsv
   rm -f "$results"*
