@@ -6,7 +6,8 @@
 #
 #   --only REGEX     the cases whose CLASS.METHOD contains a match; by default all, which take up to two hours
 #   --workers N      how many cases run at once, from 1 to 16 (default: the number of cores)
-#   --results FILE   keep the results there, and do not repeat the cases that it has. The nodes' logs are beside it
+#   --results FILE   keep the results there, and repeat only the cases that lack their listed result.
+#                    The nodes' logs are beside it
 #   --kafka          run against Kafka's own servers, to check a doubtful case
 #   --build          only download the jars and build the harness, with the static checks
 set -euo pipefail

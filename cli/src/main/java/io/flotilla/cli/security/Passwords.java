@@ -2,8 +2,11 @@ package io.flotilla.cli.security;
 
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.server.input.TextFile;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.Console;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -13,6 +16,7 @@ final class Passwords {
     static final int CHARS_MAX = 1_024;
 
     private static final int MEBIBYTES_MAX = 1;
+    private static final int LINE_BYTES_MAX = MEBIBYTES_MAX << 20;
 
     private Passwords() {}
 
@@ -21,9 +25,19 @@ final class Passwords {
         if (file == null) {
             return prompt();
         }
-        TextFile content = file.toString().equals("-")
-                ? TextFile.read(System.in, Path.of("standard input"), MEBIBYTES_MAX)
-                : TextFile.read(file, MEBIBYTES_MAX);
+        return file.toString().equals("-") ? readLine(System.in) : firstLine(TextFile.read(file, MEBIBYTES_MAX));
+    }
+
+    /** Returns at the end of the line, because a terminal or a pipe may stay open. */
+    static String readLine(InputStream in) throws IOException, CommandFailure {
+        var line = new ByteArrayOutputStream();
+        for (int next = in.read(); next >= 0 && next != '\n' && line.size() < LINE_BYTES_MAX; next = in.read()) {
+            line.write(next);
+        }
+        return firstLine(TextFile.read(new ByteArrayInputStream(line.toByteArray()), Path.of("standard input"), MEBIBYTES_MAX));
+    }
+
+    private static String firstLine(TextFile content) throws IOException, CommandFailure {
         return checked(content.verbatimText().lines().findFirst().orElse(""));
     }
 

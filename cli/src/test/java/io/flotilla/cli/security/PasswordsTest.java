@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.cli.common.CommandFailure;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.nio.file.Files;
@@ -33,6 +34,14 @@ class PasswordsTest {
         assertThat(read("x".repeat(1_024) + "\r\n")).hasSize(1_024);
         assertThatThrownBy(() -> read("x".repeat(1_025))).hasMessageContaining("too long");
         assertThatThrownBy(() -> read("\nsecond")).hasMessageContaining("empty");
+    }
+
+    @Test
+    void standardInputIsReadOnlyToTheEndOfTheLine() throws Exception {
+        var in = new ByteArrayInputStream("\uFEFFp\u00e4ss\r\nnext".getBytes(UTF_8));
+
+        assertThat(Passwords.readLine(in)).isEqualTo("p\u00e4ss");
+        assertThat(in).hasContent("next");
     }
 
     @Test
