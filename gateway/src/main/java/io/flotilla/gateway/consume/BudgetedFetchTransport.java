@@ -373,9 +373,6 @@ final class BudgetedFetchTransport implements FetchTransport {
                     .min()
                     .orElseGet(clock::nanos);
             close();
-            if (error.code() == ErrorCode.UNSUPPORTED_VERSION) {
-                throw error.exception();
-            }
             checkOutage(broker, sentNanos, error);
             listener.broken(error);
         }

@@ -111,13 +111,8 @@ final class LeaderStreams {
 
         @Override
         public void broken(FlotillaError error) {
-            // The outcome of in-flight requests is unknown, unless the leader is too old to serve this method.
-            close(
-                    error.code() == ErrorCode.UNSUPPORTED_VERSION
-                            ? error
-                            : FlotillaError.unknown(
-                                    ErrorCode.LEADER_NOT_AVAILABLE,
-                                    "the stream to the leader failed: " + error.message()));
+            close(FlotillaError.unknown(
+                    ErrorCode.LEADER_NOT_AVAILABLE, "the stream to the leader failed: " + error.message()));
         }
 
         private void check() {

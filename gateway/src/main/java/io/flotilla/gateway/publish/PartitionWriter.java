@@ -344,7 +344,7 @@ final class PartitionWriter {
             batches.forEach(batch -> batch.onAttemptFailed(error.outcome(), !retriable && !pipelined));
             long nowNanos = context.clock().nanos();
             boolean isFinal = !retriable && !pipelined && (batches.size() == 1 || resendsSharedBatch);
-            if (error.code() == ErrorCode.UNSUPPORTED_VERSION || (isFinal && !tryRegroup(error.code()))) {
+            if (isFinal && !tryRegroup(error.code())) {
                 batches.forEach(batch -> batch.fail(error));
             } else if (retriable && nowNanos - retryAtNanos >= 0) {
                 retryAtNanos = nowNanos + backoff.nextNanos(error);

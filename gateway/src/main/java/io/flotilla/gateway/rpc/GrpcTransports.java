@@ -91,7 +91,7 @@ public record GrpcTransports(
         Endpoint target = coordinator(request.getGroup());
         var result = new CompletableFuture<CommitOffsetsResponse>();
         CallTimeout.set(GroupsServiceGrpc.newStub(channels.to(target)), COMMIT_TIMEOUT_MS)
-                .withInterceptors(new ForwardingInterceptor(caller, target))
+                .withInterceptors(new ForwardingInterceptor(caller))
                 .commitOffsets(request, new StreamObserver<>() {
                     @Override
                     public void onNext(CommitOffsetsResponse response) {
@@ -124,7 +124,7 @@ public record GrpcTransports(
         @Override
         public Channel to(Endpoint broker) {
             Channel channel = shared.relayedTo(broker).orElseGet(() -> shared.to(broker));
-            return ClientInterceptors.intercept(channel, new ForwardingInterceptor(caller, broker));
+            return ClientInterceptors.intercept(channel, new ForwardingInterceptor(caller));
         }
 
         @Override
@@ -139,7 +139,7 @@ public record GrpcTransports(
         @Override
         public Channel to(Endpoint broker) {
             Endpoint target = route.apply(broker);
-            return ClientInterceptors.intercept(shared.to(target), new ForwardingInterceptor(caller, target));
+            return ClientInterceptors.intercept(shared.to(target), new ForwardingInterceptor(caller));
         }
 
         @Override

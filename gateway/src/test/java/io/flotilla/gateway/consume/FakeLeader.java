@@ -43,10 +43,6 @@ final class FakeLeader {
     @Nullable
     FlotillaError fetchError;
 
-    /** Breaks every stream. */
-    @Nullable
-    FlotillaError streamError;
-
     private final ControlLoop timers;
     private final MessagePool pool = new MessagePool(4 << 20, 1);
 
@@ -185,11 +181,7 @@ final class FakeLeader {
             if (closed || frozen || fetch.where().leader().endpoint().equals(partitioned)) {
                 return;
             }
-            if (streamError == null) {
-                listener.onResponse(read(fetch));
-            } else {
-                listener.broken(streamError);
-            }
+            listener.onResponse(read(fetch));
         }
 
         @Override

@@ -300,13 +300,6 @@ class ReadSessionTest {
     }
 
     @Test
-    void aLeaderOfAnOlderReleaseFailsTheRead() {
-        leader.append(0, 1, 1);
-        leader.streamError = FlotillaError.notApplied(ErrorCode.UNSUPPORTED_VERSION, "upgrade it");
-        assertThat(gateway.read(toEnd(), ALWAYS_READY).status).isEqualTo("UNSUPPORTED_VERSION: upgrade it");
-    }
-
-    @Test
     void idleStreamsWokenByOneLargeBatchStayWithinTheFetchPool() {
         var sinks = IntStream.range(0, 1_000)
                 .mapToObj(i -> gateway.read(ReadRequest.newBuilder(), ALWAYS_READY))

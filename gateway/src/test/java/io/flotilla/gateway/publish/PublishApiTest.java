@@ -210,13 +210,6 @@ class PublishApiTest {
     }
 
     @Test
-    void requestsFailAtOnceIfTheLeaderIsTooOldToAcceptForwardedRequests() {
-        IntStream.range(0, 2).forEach(i -> publish(request(1, 1)));
-        sent.get(0).stream().broken(FlotillaError.notApplied(ErrorCode.UNSUPPORTED_VERSION, "upgrade"));
-        assertFailed(1, ErrorCode.UNSUPPORTED_VERSION, Outcome.NOT_APPLIED);
-    }
-
-    @Test
     void failedTokenRequestStopsLaterOnesButNotEarlierOnes() {
         gateway.elect(-1);
         publish(withToken(0));

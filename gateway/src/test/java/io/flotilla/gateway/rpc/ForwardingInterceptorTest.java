@@ -1,13 +1,10 @@
 package io.flotilla.gateway.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.broker.request.rpc.ServiceBuilder;
 import io.flotilla.model.call.CallContext;
-import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.SystemClock;
-import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.InitProducerRequest;
 import io.flotilla.proto.v1.InitProducerResponse;
 import io.flotilla.proto.v1.LogServiceGrpc;
@@ -27,7 +24,7 @@ class ForwardingInterceptorTest {
 
     @Test
     void theInternalListenerSeesTheOriginalCaller() {
-        forward(CALLER, List.of(service("INTERNAL")));
+        forward(CALLER, "INTERNAL");
 
         assertThat(seen)
                 .containsExactly(new CallContext("Zoë", "billing", "192.0.2.7", "INTERNAL", Long.MAX_VALUE, "trace"));
@@ -35,7 +32,7 @@ class ForwardingInterceptorTest {
 
     @Test
     void theClientListenerIgnoresAForwardedIdentity() {
-        forward(CALLER, List.of(service("CLIENT")));
+        forward(CALLER, "CLIENT");
 
         assertThat(seen.get(0).principal()).isEqualTo(CallContext.ANONYMOUS);
         assertThat(seen.get(0).host()).isNotEqualTo(CALLER.host());
@@ -43,19 +40,9 @@ class ForwardingInterceptorTest {
 
     @Test
     void aClientIdKeepsItsCharactersAndIsTruncated() {
-        forward(
-                new CallContext("a", "é\r\n" + "x".repeat(20_000), "", "CLIENT", Long.MAX_VALUE, ""),
-                List.of(service("INTERNAL")));
+        forward(new CallContext("a", "é\r\n" + "x".repeat(20_000), "", "CLIENT", Long.MAX_VALUE, ""), "INTERNAL");
 
         assertThat(seen.get(0).clientId()).isEqualTo("é\r\n" + "x".repeat(1_021));
-    }
-
-    @Test
-    void aBrokerWithoutTheServiceIsReportedAsTooOld() {
-        assertThatThrownBy(() -> forward(CALLER, List.of()))
-                .extracting(StatusErrors::ofFailure)
-                .asString()
-                .contains("UNSUPPORTED_VERSION (NOT_APPLIED)", "node-2:9093", "upgrade");
     }
 
     private ServerServiceDefinition service(String listener) {
@@ -69,11 +56,11 @@ class ForwardingInterceptorTest {
                 .build();
     }
 
-    private static void forward(CallContext caller, List<ServerServiceDefinition> services) {
-        ManagedChannel channel = InProcessChannels.open(services);
+    private void forward(CallContext caller, String listener) {
+        ManagedChannel channel = InProcessChannels.open(List.of(service(listener)));
         try {
             LogServiceGrpc.newBlockingStub(channel)
-                    .withInterceptors(new ForwardingInterceptor(caller, Endpoint.parse("node-2:9093")))
+                    .withInterceptors(new ForwardingInterceptor(caller))
                     .initProducer(InitProducerRequest.getDefaultInstance());
         } finally {
             channel.shutdownNow();
