@@ -32,9 +32,6 @@ public final class QuorumChanges {
     private static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(5);
     private static final long RESPONSE_TIMEOUT_MS = 1_500;
 
-    /** The highest level of the versions that do not report theirs. */
-    private static final int UNREPORTED_LEVEL_MAX = 15;
-
     private final MetadataRaft raft;
     private final ControllerHints hints;
     private final IntroduceClient introduceClient;
@@ -121,7 +118,7 @@ public final class QuorumChanges {
                     + ": it bootstrapped its own quorum, or was removed and kept its log. Stop it, empty its"
                     + " metadata directory, and restart it without controller.quorum.voters");
         }
-        if (featureLevel.getAsInt() > Math.max(UNREPORTED_LEVEL_MAX, identity.getFeatureLevelMax())) {
+        if (featureLevel.getAsInt() > identity.getFeatureLevelMax()) {
             throw refused("node " + node + " does not support the cluster's feature level, " + featureLevel.getAsInt()
                     + "; upgrade it first");
         }

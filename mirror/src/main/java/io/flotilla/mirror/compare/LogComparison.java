@@ -186,7 +186,7 @@ public record LogComparison(Progress here, Findings findings) {
                     Difference.RETENTION.of(topic.name()),
                     "partition " + partition,
                     "its leader has not reported what retention deletes",
-                    "repeat the promotion; a leader before version 1.0.0 must be upgraded first");
+                    "repeat the promotion");
         } else if (log.getStartOffset() < Math.min(earlierStart, end)) {
             records(
                     partition,

@@ -4,7 +4,7 @@ package io.flotilla.model.id;
  * One of this broker's client listeners. A client gets the addresses of the listener that it is connected to.
  *
  * @param name in upper case
- * @param isDefault whether the broker also registers this listener as CLIENT, the only name that 0.2.0 knows
+ * @param isDefault whether the broker also registers this listener as CLIENT
  * @param isOnly whether the broker has no other client listener
  */
 public record ClientListener(String name, boolean isDefault, boolean isOnly) {

@@ -70,7 +70,7 @@ public record BrokerRegistration(
     /**
      * Where a client of another broker's listener reaches this broker: at its listener of the same name. Without one,
      * its default listener serves if the other broker has a single listener, or if the client uses the other's default
-     * and this broker registered no names, as 0.2.0 does.
+     * and this broker registered only the built-in names.
      */
     public Optional<Endpoint> clientEndpoint(ClientListener listener) {
         return listener(listener.name())

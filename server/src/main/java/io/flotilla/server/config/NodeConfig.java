@@ -79,7 +79,7 @@ public record NodeConfig(
             return ListenerList.clients(bound);
         }
 
-        /** What a broker registers. Controllers require CLIENT, and brokers of 0.2.0 look up no other name. */
+        /** What a broker registers. Controllers require CLIENT, so the default listener has that name too. */
         public Map<String, Endpoint> registered() {
             Map<String, Endpoint> registered = new TreeMap<>(advertised);
             registered.put(

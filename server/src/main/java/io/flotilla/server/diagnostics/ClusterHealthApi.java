@@ -16,7 +16,6 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.time.Clock;
-import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.NodeReportServiceGrpc;
 import io.flotilla.proto.internal.v1.ReportNodeRequest;
 import io.flotilla.proto.internal.v1.ReportNodeResponse;
@@ -252,9 +251,7 @@ public final class ClusterHealthApi {
     }
 
     private static String reason(Endpoint endpoint, Throwable failure) {
-        if (StatusErrors.isUnimplemented(failure)) {
-            return "is older than version 1.1.0, and cannot report";
-        } else if (Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED) {
+        if (Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED) {
             return "did not respond at " + endpoint + " in time";
         }
         return "did not respond at " + endpoint + ": "

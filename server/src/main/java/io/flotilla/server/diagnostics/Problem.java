@@ -208,7 +208,7 @@ public enum Problem {
             Check.NODES,
             HEALTH_STATUS_UNKNOWN,
             "# node(s) not checked",
-            "Start the node, make its INTERNAL listener reachable, or finish the upgrade",
+            "Start the node, or make its INTERNAL listener reachable",
             "monitoring.md#node-down"),
     METADATA_STALE(
             Check.REPLICAS,

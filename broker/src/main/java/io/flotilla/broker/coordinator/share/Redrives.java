@@ -149,6 +149,13 @@ public final class Redrives {
      */
     public static CompletableFuture<ReopenedRecords> reopen(
             SharePartitionManager partitions, String group, ReopenRecords request) {
+        if (request.getSourcesCount() < request.getOffsetsCount()) { // the caller would skip its dead letters
+            return CompletableFuture.failedFuture(FlotillaError.notApplied(
+                            ErrorCode.UNSUPPORTED_VERSION,
+                            "the redrive came through a broker older than 1.1.0; roll the cluster to 1.1.0 first,"
+                                    + " or stop all nodes and start the new version")
+                    .exception());
+        }
         PartitionId id = ShareGroups.partitionId(request.getPartition());
         Set<DeadLetterSource> present = new LinkedHashSet<>();
         return partitions
@@ -173,16 +180,6 @@ public final class Redrives {
                         .exception()));
     }
 
-    /** A broker of version 0.3.0 sends only the offsets. */
-    private static List<DeadLetterSource> sources(ReopenRecords request) {
-        return request.getSourcesCount() > 0
-                ? request.getSourcesList()
-                : request.getOffsetsList().stream()
-                        .map(offset ->
-                                DeadLetterSource.newBuilder().setOffset(offset).build())
-                        .toList();
-    }
-
     /** Adds the request's sources that match these records to {@code present}, and returns the records. */
     private static List<ScannedRecord> find(
             ShareLogReader reader,
@@ -194,7 +191,7 @@ public final class Redrives {
                 reader, id.topic(), records.stream().map(ScannedRecord::offset).toList());
         Map<Long, Long> hashes = valueHashes(
                 reader,
-                sources(request).stream()
+                request.getSourcesList().stream()
                         .filter(DeadLetterSource::hasValueHash)
                         .map(DeadLetterSource::getOffset)
                         .filter(batches::containsKey)
@@ -202,7 +199,7 @@ public final class Redrives {
                         .sorted()
                         .toList());
 
-        for (DeadLetterSource source : sources(request)) {
+        for (DeadLetterSource source : request.getSourcesList()) {
             SourceBatch batch = batches.get(source.getOffset());
             if (batch != null
                     && (!source.hasSourceId() || batch.matches(source.getSourceId(), id.topic()))
@@ -249,7 +246,7 @@ public final class Redrives {
         ReopenedRecords.Builder result = ReopenedRecords.newBuilder();
         Set<Long> failed = new TreeSet<>();
         TopicId topic = ShareGroups.partitionId(request.getPartition()).topic();
-        for (DeadLetterSource source : sources(request)) {
+        for (DeadLetterSource source : request.getSourcesList()) {
             boolean foreign = source.hasSourceId() && SourceBatch.isForeign(source.getSourceId(), topic);
             if (!found.present().contains(source)
                     || (foreign && !state.loadedHead().hasOrigin())) {

@@ -161,12 +161,6 @@ public final class BrokerClock implements Clock {
         check();
     }
 
-    /** The peer runs a version that does not report its time, so waiting for it would be futile. */
-    synchronized void onPeerWithoutTime() {
-        trustAloneAtMs = Math.min(trustAloneAtMs, monotonicMs());
-        check();
-    }
-
     private synchronized Reading check() {
         long localMs = system.wallMs();
         long nowMs = monotonicMs();

@@ -89,13 +89,8 @@ public final class PeerClockPoller implements MetadataListener {
     /** Any thread. */
     private void onResponse(int peer, long sentAtNanos, WhoAreYouResponse response) {
         long roundTripNanos = clock.nanos() - sentAtNanos;
-        if (response.getBrokerId() != peer || roundTripNanos > INTERVAL_NANOS) {
-            return;
-        }
-        if (response.hasWallClockMs()) {
+        if (response.getBrokerId() == peer && response.hasWallClockMs() && roundTripNanos <= INTERVAL_NANOS) {
             clock.onPeerTime(peer, response.getWallClockMs(), sentAtNanos);
-        } else {
-            clock.onPeerWithoutTime();
         }
     }
 }

@@ -120,8 +120,9 @@ public record GrpcFeatureCheck(
             return Optional.of("controller " + id + " responds at none of " + voters.withBootstrap()
                     + "; start it, remove it from the quorum, or add it to controller.quorum.bootstrap.servers");
         }
-        String version = max == 0 ? " is older than 1.0.0" : " supports levels up to " + max;
-        return max >= level ? Optional.empty() : Optional.of("controller " + id + version + "; upgrade it first");
+        return max >= level
+                ? Optional.empty()
+                : Optional.of("controller " + id + " supports levels up to " + max + "; upgrade it first");
     }
 
     private CompletionStage<List<IntroduceResponse>> introduce(List<Endpoint> nodes) {

@@ -40,8 +40,8 @@ public final class KnownVoters {
     }
 
     /**
-     * Takes the voters that an up-to-date voter has named. If that is not among them, it is too old to name any, or
-     * this broker reaches it at another address than it advertises.
+     * Takes the voters that an up-to-date voter has named. If that is not among them, it has named none, or this broker
+     * reaches it at another address than it advertises.
      */
     synchronized void update(Endpoint source, Map<Integer, Optional<Endpoint>> named) {
         if (!named.isEmpty()) {

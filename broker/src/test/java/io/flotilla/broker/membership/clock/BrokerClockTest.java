@@ -290,15 +290,6 @@ class BrokerClockTest implements Clock {
     }
 
     @Test
-    void aStartingBrokerDoesNotWaitForPeersOfAnOlderVersion() {
-        clock.updatePeers(Set.of(2, 3), false);
-
-        clock.onPeerWithoutTime();
-
-        assertThat(clock.isExpiryPaused()).isFalse();
-    }
-
-    @Test
     void anExpiryPauseIsLoggedOnceWithTheLocalAndThePeersTimes() {
         peersAreOffBy(0, 0);
         errorMs = YEAR_MS;

@@ -70,15 +70,6 @@ class PeerClockPollerTest {
         assertThat(clock.maxSkewMs()).isBetween(30_000L, 30_001L);
     }
 
-    @Test
-    void aResponseWithoutATimeDoesNotPauseExpiry() {
-        register(SELF, 6);
-
-        requests.get(6).complete(WhoAreYouResponse.newBuilder().setBrokerId(6).build());
-
-        assertThat(clock.isExpiryPaused()).isFalse();
-    }
-
     private void register(int first, int last) {
         poller.onChange(Cluster.change(
                 MetadataImage.EMPTY,

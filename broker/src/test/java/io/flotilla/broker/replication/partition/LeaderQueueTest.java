@@ -42,6 +42,7 @@ import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.internal.v1.ShareState;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -474,6 +475,18 @@ class LeaderQueueTest {
                 .filter(entry -> entry.letter().offset() == refusedOffset)
                 .forEach(entry -> entry.onFailure().accept(new DeadLetterSink.Failure("too large", true)));
         return deadLetterAck;
+    }
+
+    @Test
+    void redriveThatNamesOnlyOffsetsIsRefused() {
+        var request = ReopenRecords.newBuilder()
+                .setPartition(ShareGroups.message(ORDERS_0))
+                .addOffsets(0);
+
+        assertThat(Redrives.reopen(queues, GROUP, request.build()))
+                .failsWithin(Duration.ZERO)
+                .withThrowableThat()
+                .withMessageContaining("roll the cluster to 1.1.0 first, or stop all nodes");
     }
 
     private static DeadLetterSource.Builder source() {

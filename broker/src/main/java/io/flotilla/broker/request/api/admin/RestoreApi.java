@@ -140,7 +140,6 @@ public final class RestoreApi {
     public CompletableFuture<CompleteTopicRestoreResponse> complete(
             CompleteTopicRestoreRequest request, CallContext caller) {
         return authorized(caller, image -> {
-            // A controller of an earlier release does not know the operation.
             reject(FeatureRange.check("restoring a topic needs", FeatureRange.TOPIC_RESTORE, image.featureLevel()));
             var step = TopicRestoreOperation.newBuilder().setTopicId(Ids.bytes(topicId(request.getTopicId())));
             return administer(step.setComplete(true), request, caller)
