@@ -10,7 +10,6 @@ import io.flotilla.client.internal.rpc.AdminCalls;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.wire.Errors;
-import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.AdoptRemoteStorageRequest;
 import io.flotilla.proto.v1.AlterConfigsRequest;
@@ -386,7 +385,7 @@ public final class Admin implements AutoCloseable {
                 .getGenerationsList());
     }
 
-    /** A broker of version 0.4.0 reports no generation and no hold. */
+    /** Describes the cluster's generation in the object store, and whether a restore holds expiry. */
     public RemoteStorageDescription describeRemoteStorage() {
         var response = remoteStorage(false);
         return new RemoteStorageDescription(
@@ -405,18 +404,11 @@ public final class Admin implements AutoCloseable {
     }
 
     private DescribeRemoteStorageResponse remoteStorage(boolean includePins) {
-        try {
-            return calls.call(
-                    AdminServiceGrpc.getDescribeRemoteStorageMethod(),
-                    DescribeRemoteStorageRequest.newBuilder()
-                            .setIncludePins(includePins)
-                            .build());
-        } catch (FlotillaException e) {
-            if (StatusErrors.isUnimplemented(e)) {
-                return DescribeRemoteStorageResponse.getDefaultInstance();
-            }
-            throw e;
-        }
+        return calls.call(
+                AdminServiceGrpc.getDescribeRemoteStorageMethod(),
+                DescribeRemoteStorageRequest.newBuilder()
+                        .setIncludePins(includePins)
+                        .build());
     }
 
     /** Ends a restore's expiry hold without adopting the original's objects. */

@@ -49,8 +49,7 @@ public record ProducerRecord(
     }
 
     /**
-     * Returns a copy that queues and other share groups deliver no earlier than this long after its append. Brokers
-     * before version 0.4.0 ignore the delay.
+     * Returns a copy that queues and other share groups deliver no earlier than this long after its append.
      *
      * @throws IllegalArgumentException if the delay is negative, or longer than 10 years
      */

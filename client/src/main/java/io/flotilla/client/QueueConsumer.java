@@ -123,7 +123,6 @@ public final class QueueConsumer implements AutoCloseable {
             subscription = subscription.toBuilder().addAllQueues(topics).build();
             return;
         }
-        // A broker of version 0.4.0 does not know the field for queues.
         String group = subscription.getGroup().isEmpty() ? topics.iterator().next() : subscription.getGroup();
         subscription =
                 subscription.toBuilder().setGroup(group).addAllTopics(topics).build();

@@ -9,7 +9,7 @@ import java.util.List;
  * @param highWatermark the Raft commit index
  * @param maxFollowerLag the lag of the slowest voter, in entries
  * @param metadataRevision the leader's metadata revision
- * @param liveVoters the ids of the voters that respond to the leader; all voters if it is older than version 0.4.0
+ * @param liveVoters the ids of the voters that respond to the leader
  */
 public record QuorumDescription(
         String clusterId,

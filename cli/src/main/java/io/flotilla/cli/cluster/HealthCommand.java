@@ -133,8 +133,8 @@ final class HealthCommand implements Callable<Integer> {
                     .setCount(Math.max(1, failures.size()))
                     .addAllDetails(failures.isEmpty() ? List.of(ErrorMessages.describe(e)) : failures.values())
                     .setRemedy("List several brokers in --bootstrap-server. Each address, or the proxy at it, must lead"
-                            + " to the client listener of a running broker, not to its INTERNAL or HTTP port. One must"
-                            + " run version 1.1.0 or later, and the user needs Describe on the cluster."
+                            + " to the client listener of a running broker, not to its INTERNAL or HTTP port."
+                            + " The user needs Describe on the cluster."
                             + " See docs/operate/monitoring.md#node-down");
             return new Verdict(health.build(), Optional.empty());
         }

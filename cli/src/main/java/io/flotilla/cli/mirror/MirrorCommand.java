@@ -9,7 +9,6 @@ import io.flotilla.cli.common.Progress;
 import io.flotilla.client.Admin;
 import io.flotilla.client.MirrorAdmin;
 import io.flotilla.model.error.FlotillaException;
-import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MirrorRules;
 import io.flotilla.proto.v1.AlterMirrorRequest;
 import io.flotilla.proto.v1.DeleteMirrorRequest;
@@ -143,15 +142,6 @@ public final class MirrorCommand implements Callable<Integer> {
         MirrorReport report;
         try (Admin admin = new Admin(cluster.config(Map.of()));
                 Progress unused = new Progress(spec.commandLine().getErr()::println, "waiting for the cluster")) {
-            if (registry != null && !registry.isEmpty()) { // an older broker would ignore it
-                FeatureRange.check(
-                                "--source-registry needs",
-                                FeatureRange.SCHEMAS,
-                                admin.describeFeatures().level())
-                        .ifPresent(error -> {
-                            throw error.exception();
-                        });
-            }
             report = run(admin.mirrors());
         } catch (FlotillaException e) {
             throw new CommandFailure(ErrorMessages.escape(ErrorMessages.describe(e))); // it may quote the source

@@ -140,7 +140,7 @@ public final class BrokersCommand implements Callable<Integer> {
                     .filter(finding -> finding.getCode().equals(Problem.TOO_FEW_REPLICAS.code()))
                     .forEach(finding -> HealthText.lines("warning", finding).forEach(err::println));
             err.flush();
-        } catch (FlotillaException e) { // an older broker, or a user who may describe only topics
+        } catch (FlotillaException e) { // the user may be allowed to describe only topics
             LoggerFactory.getLogger(BrokersCommand.class).debug("could not check the replication factors", e);
         }
     }

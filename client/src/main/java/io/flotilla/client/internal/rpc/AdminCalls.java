@@ -92,7 +92,6 @@ public final class AdminCalls {
             Endpoint broker = only.orElseGet(() -> brokers.get(0));
             long leftMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(retry.remainingNanos(clock.nanos())));
             FlotillaError error;
-            StatusRuntimeException failure = null;
             try {
                 A response = attempt(method, request, broker, Math.min(leftMs, timeouts.attemptMs()));
                 Optional<FlotillaError> embedded = errorIn.apply(response);
@@ -101,13 +100,12 @@ public final class AdminCalls {
                 }
                 error = embedded.get();
             } catch (StatusRuntimeException e) {
-                failure = e;
                 error = StatusErrors.ofFailure(e);
                 channels.discardUnlessReady(broker);
             }
             retry.onFailure(error);
             if (!error.code().retriable()) {
-                throw StatusErrors.toException(retry.finalError(error), failure);
+                throw retry.finalError(error).exception();
             }
             if (only.isEmpty()) {
                 putLast(broker);
