@@ -145,7 +145,6 @@ class MemberStream extends Stream<Request, Delivery> {
     private readonly tooSlow: string,
   ) {
     super(connection, streams.Consume, { subscribe }, metadata, isForLoop);
-    this.send({ ack: 0 }); // Tells a broker of version 1.0.0 that every delivery is acknowledged.
     // With fixed limits, keepalives are harmless from the start, and a first batch can take long to fill.
     if (subscribe.maxBatchRecords) this.deliveredAt = 0;
   }

@@ -89,7 +89,7 @@ function parse(record: ConsumedRecord, part: "key" | "value"): unknown {
   try {
     return JSON.parse(record[part]?.toString() ?? "null");
   } catch {
-    const cause = record.decodeError ?? "if it has a schema, read with decode from brokers of version 1.1";
+    const cause = record.decodeError ?? "if it has a schema, read with decode";
     const where = `${record.topic}-${record.partition}@${record.offset}`;
     throw new FlotillaError("INVALID_RECORD", `the ${part} of ${where} is not JSON: ${cause}`);
   }

@@ -40,7 +40,6 @@ async function lookUp(connection: Connection, schema: number | string, retry: Re
     return id;
   } catch (error) {
     const { reason, message, retriable } = known(error);
-    if (reason !== "UNIMPLEMENTED") throw new FlotillaError(reason, message, retriable);
-    throw new FlotillaError("UNSUPPORTED_VERSION", "JSON needs brokers of version 1.1; upgrade them");
+    throw new FlotillaError(reason, message, retriable);
   }
 }

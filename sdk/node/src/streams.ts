@@ -23,7 +23,6 @@ export interface Source<T> extends AsyncIterable<T> {
 /** One call. It reads ahead, so that a failure is noticed while the application is busy. */
 export class Stream<Q, R> {
   established = false;
-  timedOut = false;
   error?: FlotillaError;
   /** Set while the received records must not be started. */
   stale = false;
@@ -115,7 +114,7 @@ export class Stream<Q, R> {
     this.connection.streamPatience.double();
     const message = `${this.#broker.target.label}: a stream was silent for ${Math.round(this.#silentMs / 1_000)} s`;
     this.fail(new FlotillaError(CONNECTION_FAILED, message, true));
-    this.timedOut = this.#cancelled = true;
+    this.#cancelled = true;
     this.#call.cancel();
   }
 
@@ -220,10 +219,8 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
 
   async #recover(error: FlotillaError, retry: Retry): Promise<void> {
     const tokenExpired = this.stream?.established && error.reason === "SASL_AUTHENTICATION_FAILED";
-    const mayBeIdle = this.stream?.timedOut && !this.stream.isDelivery; // A Read of version 1.0.0 has no keepalives.
     await this.stream?.close();
     this.stream = undefined;
-    if (mayBeIdle) return;
     error.retriable ||= Boolean(tokenExpired || this.canResume?.(error));
     if (!error.retriable) throw error;
     await retry.backOff(error).catch(known);

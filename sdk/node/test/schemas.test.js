@@ -128,7 +128,7 @@ test("a broker without a registry gets no JSON", async (context) => {
   const old = await connect(`127.0.0.1:${port}`);
   context.after(() => old.close().finally(() => server.forceShutdown()));
 
-  const refused = { reason: "UNSUPPORTED_VERSION", maybeApplied: false };
+  const refused = { reason: "UNIMPLEMENTED", maybeApplied: false };
   await rejects(old.publish("orders", null, { json: 1, schemaId: 7 }), refused);
   await rejects(old.transaction((transaction) => transaction.publish("orders", "paid", { keyJson: 1 })), refused);
 

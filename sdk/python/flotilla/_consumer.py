@@ -113,7 +113,6 @@ class _MemberStream(Stream):
         self.recalled = False
         self.partitions: set[tuple[str, int]] = set()
         super().__init__(connection, "Consume", ConsumeRequest(subscribe=subscribe), bidirectional=True)
-        self.send(ConsumeRequest(ack=0))  # Tells a broker of version 1.0.0 that every delivery is acknowledged.
         # With fixed limits, keepalives are harmless from the start, and a first batch can take long to fill.
         if subscribe.max_batch_records:
             self._delivered_at = 0

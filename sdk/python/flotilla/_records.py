@@ -120,7 +120,7 @@ class Record:
         try:
             return None if data is None else json.loads(data.decode())
         except ValueError:
-            cause = self.decode_error or "if it has a schema, read with decode=True from brokers of version 1.1"
+            cause = self.decode_error or "if it has a schema, read with decode=True"
             where = f"{self.topic}-{self.partition}@{self.offset}"
             raise Error("INVALID_RECORD", f"the {part} of {where} is not JSON: {cause}") from None
 

@@ -32,8 +32,6 @@ def _look_up(connection: Connection, schema: int | str, retry: Retry) -> int:
             else:
                 found = connection.call("GetSchema", GetSchemaRequest(id=schema), retry)
         except Error as error:
-            if error.reason == "UNIMPLEMENTED":
-                raise Error("UNSUPPORTED_VERSION", "JSON needs brokers of version 1.1; upgrade them") from error
             raise Error(error.reason, error.message, error.retriable) from None
         connection.schema_ids.setdefault(schema, found.id)
     return connection.schema_ids[schema]

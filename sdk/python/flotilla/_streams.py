@@ -40,7 +40,6 @@ class Stream:
         self._silent_seconds = 0.0
         # Of the last response that `receive` does not get.
         self._heard_at = -math.inf
-        self.timed_out = False
         self._requests: queue.SimpleQueue[object] = queue.SimpleQueue()  # gevent may replace it after the import.
         self._responses: deque[Any] = deque()
         self._changed = threading.Condition()
@@ -124,7 +123,7 @@ class Stream:
             self._connection.stream_patience.double()
             message = f"{self._broker.target.label}: a stream was silent for {self._silent_seconds:.0f} s"
             self._fail(Error(CONNECTION_FAILED, message, retriable=True))
-            self.timed_out = self._cancelled = self._ended = True
+            self._cancelled = self._ended = True
             self._call.cancel()
 
     def interrupt(self) -> None:
@@ -246,8 +245,6 @@ class Source(ABC, Generic[T]):
         stream, self._stream = self._stream, None
         if stream:
             stream.close()
-            if stream.timed_out and not stream._bidirectional:  # A Read of version 1.0.0 has no keepalives.
-                return
             token_expired = stream.established and error.reason == "SASL_AUTHENTICATION_FAILED"
             error.retriable = error.retriable or token_expired or self._can_resume(error)
         try:

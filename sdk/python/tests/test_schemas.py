@@ -182,9 +182,9 @@ class StandInBrokerTest(unittest.TestCase):
         return grpc.unary_unary_rpc_method_handler(respond) if method in self.responses else None
 
     def test_broker_without_a_registry_gets_no_json(self) -> None:
-        with self.assertLogs("flotilla"), self.assertRaisesRegex(flotilla.Error, "UNSUPPORTED_VERSION"):
+        with self.assertLogs("flotilla"), self.assertRaisesRegex(flotilla.Error, "UNIMPLEMENTED"):
             self.client.publish("orders", json={"id": 1}, schema_id=7)
-        with self.assertRaisesRegex(flotilla.Error, "UNSUPPORTED_VERSION"), self.client.transaction() as transaction:
+        with self.assertRaisesRegex(flotilla.Error, "UNIMPLEMENTED"), self.client.transaction() as transaction:
             transaction.publish("orders", "paid", key_json=1)
 
         self.assertFalse({"Publish", "Transact"} & {method for method, _ in self.requests})

@@ -28,7 +28,7 @@ class ReleasedLibraryProgramsTest {
     static final TestCluster CURRENT = TestCluster.ofNodes(1, SETTINGS);
 
     @RegisterExtension
-    static final TestCluster RELEASED = TestCluster.ofNodes(1, SETTINGS).running(Release.FIFTH);
+    static final TestCluster RELEASED = TestCluster.ofNodes(1, SETTINGS).running(Release.SIXTH);
 
     @TempDir
     private Path folder;
@@ -46,7 +46,7 @@ class ReleasedLibraryProgramsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"DEBIAN_PYTHON", "NODE"})
-    void onTheReleasesBroker(Interpreter interpreter) throws Exception {
+    void onTheOldestSupportedBroker(Interpreter interpreter) throws Exception {
         assertPass(interpreter, RELEASED);
     }
 
