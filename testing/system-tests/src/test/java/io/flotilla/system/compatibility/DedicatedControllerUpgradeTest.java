@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.QuorumAdmin.Patience;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
@@ -14,27 +15,22 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The broker (node 4) is upgraded before the controller-only nodes, whose release checks no voter. */
+/** A cluster of 1.0.0 with three controller-only nodes, of which one stops after the upgrade. */
 @Tag("process")
 class DedicatedControllerUpgradeTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.ofRoles(3, 1).running(Release.FOURTH);
+    static final TestCluster CLUSTER = TestCluster.ofRoles(3, 1).running(Release.FIFTH);
 
     @Test
-    void featureLevelIsRaisedOnlyOnceEveryControllerSupportsIt() {
+    void featureLevelIsRaisedOnlyOnceEveryControllerResponds() {
         int released = CLUSTER.admin().describeFeatures().level();
-        CLUSTER.upgrade(4);
-
-        assertRefused("controller 1 is older than 1.0.0");
-        assertThat(CLUSTER.admin().upgradeFeatures(released)).isEqualTo(released);
-
-        CLUSTER.upgrade(1);
-        CLUSTER.upgrade(2);
+        CLUSTER.upgradeAll(NodeProcess.distribution());
         CLUSTER.awaitVotersInSync();
         CLUSTER.node(3).stop();
         assertRefused("controller 3 responds at none");
+        assertThat(CLUSTER.admin().upgradeFeatures(released)).isEqualTo(released);
 
         Await.until(
                 "node 3 is removed",

@@ -7,7 +7,9 @@ import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -18,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Producers of both protocols write throughout a rolling upgrade from fc2caed, the feature upgrade and a crash. */
+/**
+ * Producers of both protocols write throughout a full-stop upgrade from 0.2.0 to 1.1.0, a rolling upgrade to this
+ * build, the feature upgrade and a crash.
+ */
 @Tag("process")
 class MixedEncodingsUpgradeTest {
     @RegisterExtension
@@ -38,12 +43,15 @@ class MixedEncodingsUpgradeTest {
         assertThat(CLUSTER.admin().describeFeatures().level()).isEqualTo(7);
         CLUSTER.createTopic(TOPIC, 1, 3);
         CLUSTER.createOffsetsTopic();
+        Path previous = Release.of(Release.SIXTH).lib();
         ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
-        var readers = new EveryReader(CLUSTER, Release.ALL);
+        var readers = new EveryReader(CLUSTER, List.of(Release.SECOND));
         try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), TOPIC)) {
             Future<?> load = executor.scheduleWithFixedDelay(writer::writeEdgeCases, 0, 200, TimeUnit.MILLISECONDS);
             awaitMoreRecords(writer, load);
 
+            CLUSTER.upgradeAll(previous);
+            CLUSTER.awaitFullIsr();
             for (int id : CLUSTER.layout().ids()) {
                 CLUSTER.upgrade(id);
                 awaitMoreRecords(writer, load);

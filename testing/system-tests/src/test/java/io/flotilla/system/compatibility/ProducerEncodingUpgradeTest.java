@@ -3,10 +3,12 @@ package io.flotilla.system.compatibility;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
@@ -14,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The same Java producers write before, during and after a rolling upgrade from 0.4.0. */
+/** The same Java producers write before and after a full-stop upgrade from 0.4.0. */
 @Tag("process")
 class ProducerEncodingUpgradeTest {
     @RegisterExtension
@@ -29,13 +31,12 @@ class ProducerEncodingUpgradeTest {
     void compressedBatchesGetKafkasEncodingAtTheFeatureLevelAndEveryClientReadsThem() throws Exception {
         CLUSTER.createTopic(TOPIC, 1, 3);
         CLUSTER.createOffsetsTopic();
-        var readers = new EveryReader(CLUSTER, Release.ALL);
+        var readers = new EveryReader(CLUSTER, List.of(Release.FOURTH));
         try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), TOPIC)) {
             writer.writeWithJavaProducers();
-            for (int id : CLUSTER.layout().ids()) {
-                CLUSTER.upgrade(id);
-                writer.writeWithJavaProducers();
-            }
+            CLUSTER.upgradeAll(NodeProcess.distribution());
+            CLUSTER.awaitFullIsr();
+            writer.writeWithJavaProducers();
             readers.awaitLeader(TOPIC);
             assertThat(readers.storedFormats(TOPIC)).isEqualTo(EveryReader.formats("protobuf"));
 

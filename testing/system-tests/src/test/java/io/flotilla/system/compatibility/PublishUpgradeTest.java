@@ -1,7 +1,6 @@
 package io.flotilla.system.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import com.google.protobuf.ByteString;
 import io.flotilla.model.image.FeatureRange;
@@ -29,21 +28,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class PublishUpgradeTest {
     @RegisterExtension
-    static final TestCluster CLUSTER = releasedCluster();
+    static final TestCluster CLUSTER = TestCluster.ofNodes(1, Map.of("transaction.state.log.num.partitions", "1"))
+            .running(Release.THIRD);
 
     private static final String TOPIC = "orders";
     private static final int RECORDS = 3_000;
 
     private final ManagedChannel channel =
             ManagedChannelBuilder.forTarget(CLUSTER.client(1)).usePlaintext().build();
-
-    private static TestCluster releasedCluster() {
-        var cluster = TestCluster.ofNodes(1, Map.of("transaction.state.log.num.partitions", "1"));
-        cluster.node(1)
-                .useDistribution(
-                        assertDoesNotThrow(() -> Release.of(Release.THIRD)).lib());
-        return cluster;
-    }
 
     @AfterEach
     void closeChannel() {
@@ -71,10 +63,7 @@ class PublishUpgradeTest {
                 .toList();
         assertThat(stub.transact(transaction).getDuplicate()).isFalse();
 
-        CLUSTER.node(1).stop();
-        CLUSTER.node(1).useDistribution(NodeProcess.distribution());
-        CLUSTER.node(1).start();
-        CLUSTER.awaitNodeReady(1);
+        CLUSTER.upgradeAll(NodeProcess.distribution());
         channel.resetConnectBackoff();
         assertThat(stub.publish(request).getResultsList()).isEqualTo(duplicates);
 

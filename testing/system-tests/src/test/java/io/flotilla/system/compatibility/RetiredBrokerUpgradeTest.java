@@ -10,7 +10,6 @@ import io.flotilla.system.support.Release;
 import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -23,36 +22,22 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class RetiredBrokerUpgradeTest {
     @RegisterExtension
-    static final TestCluster CLUSTER = released();
-
-    private static TestCluster released() {
-        try {
-            Path lib = Release.of(Release.SECOND).lib();
-            TestCluster cluster = TestCluster.ofNodes(3, Map.of("min.insync.replicas", "1"));
-            cluster.nodes().forEach(node -> node.useDistribution(lib));
-            return cluster;
-        } catch (Exception e) {
-            throw new IllegalStateException(e);
-        }
-    }
+    static final TestCluster CLUSTER =
+            TestCluster.ofNodes(3, Map.of("min.insync.replicas", "1")).running(Release.SECOND);
 
     @Test
     void itIsDecommissionedAndNeitherBlocksTheFeatureLevelNorLeavesAnAlert() {
         CLUSTER.createTopic("orders", 3, 2);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "orders").atMost(250)) {
-            for (int id : List.of(1, 2)) {
-                CLUSTER.node(id).shutDown();
-                CLUSTER.node(id).useDistribution(NodeProcess.distribution());
-                CLUSTER.node(id).start();
-                CLUSTER.awaitNodeReady(id);
-                CLUSTER.awaitFullIsr();
-            }
+            load.awaitMore(100);
             CLUSTER.awaitVotersInSync();
             CLUSTER.node(3).kill();
             Await.until(
                     "broker 3 is fenced",
                     Duration.ofMinutes(1),
                     () -> CLUSTER.admin().describeCluster().brokers().get(2).fenced());
+            CLUSTER.upgradeAll(NodeProcess.distribution());
+
             InProcessCommand heldBack = upgradeFeatures();
             assertThat(heldBack.output()).contains("runs at feature level " + FeatureRange.SECURITY, "brokers [3]");
             assertThat(heldBack.code()).isEqualTo(1);

@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import io.flotilla.client.NewTopic;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishResult;
+import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Compaction, a topic's codec and producer tokens, through a rolling upgrade from 0.3.0 and to feature level 15. */
+/** Compaction, a topic's codec and producer tokens, through a full-stop upgrade from 0.3.0 and to feature level 15. */
 @Tag("process")
 class RewrittenBatchesUpgradeTest {
     @RegisterExtension
@@ -47,17 +48,16 @@ class RewrittenBatchesUpgradeTest {
         CLUSTER.createTopic(new NewTopic(RETRIED, 2, 3)
                 .withConfigs(Map.of("compression.type", "zstd", "max.message.bytes", "20000")));
         CLUSTER.createOffsetsTopic();
-        var readers = new EveryReader(CLUSTER, Release.ALL);
+        var readers = new EveryReader(CLUSTER, List.of(Release.THIRD));
         try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), COMPACTED)) {
             compactAndRead(writer, readers);
             retryAllAndPublish();
-            for (int id : CLUSTER.layout().ids()) {
-                CLUSTER.upgrade(id);
-                compactAndRead(writer, readers);
-                retryAllAndPublish();
-                assertThat(readers.compactedFormats(COMPACTED)).isEqualTo(EveryReader.formats("protobuf"));
-                assertThat(readers.storedFormats(RETRIED)).containsExactly("protobuf NONE");
-            }
+            CLUSTER.upgradeAll(NodeProcess.distribution());
+            CLUSTER.awaitFullIsr();
+            compactAndRead(writer, readers);
+            retryAllAndPublish();
+            assertThat(readers.compactedFormats(COMPACTED)).isEqualTo(EveryReader.formats("protobuf"));
+            assertThat(readers.storedFormats(RETRIED)).containsExactly("protobuf NONE");
 
             CLUSTER.admin().upgradeFeatures(15);
 

@@ -6,6 +6,7 @@ import io.flotilla.client.ConfigEntry;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.system.support.Command;
+import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.TestCluster;
 import java.util.List;
@@ -36,7 +37,7 @@ class SettingsUpgradeTest {
         CLUSTER.createTopic("orders", 1, 2);
         Map<String, String> released = effectiveSettings();
         CLUSTER.node(3).setProperty("log.retention.hours", "1");
-        List.of(1, 2, 3).forEach(CLUSTER::upgrade);
+        CLUSTER.upgradeAll(NodeProcess.distribution());
 
         Command refused = upgrade();
         assertThat(refused.code()).isEqualTo(1);

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -138,7 +139,7 @@ public final class TestCluster extends LocalCluster<NodeProcess>
         return this;
     }
 
-    /** Restarts a node with this build, as one step of a rolling upgrade. */
+    /** Restarts a node with this build, as one step of a rolling upgrade from 1.1.0 or later. */
     public void upgrade(int id) {
         awaitVotersInSync();
         node(id).stop();
@@ -146,6 +147,19 @@ public final class TestCluster extends LocalCluster<NodeProcess>
         node(id).start();
         awaitNodeReady(id);
         awaitFullIsr();
+    }
+
+    /** Stops all running nodes, and starts them with the distribution in {@code lib}: a full-stop upgrade. */
+    public void upgradeAll(Path lib) {
+        List<Integer> running =
+                layout.ids().stream().filter(id -> node(id).isRunning()).toList();
+        running.stream()
+                .map(id -> CompletableFuture.runAsync(node(id)::stop, task -> new Thread(task, "stop-node").start()))
+                .toList()
+                .forEach(CompletableFuture::join);
+        running.forEach(id -> node(id).useDistribution(lib));
+        running.forEach(id -> node(id).start());
+        running.forEach(this::awaitNodeReady);
     }
 
     /** Reconfigures a stopped controller to join the quorum instead of being an initial voter. Does not start it. */
