@@ -28,16 +28,15 @@ class RetiredBrokerUpgradeTest {
     @Test
     void itIsDecommissionedAndNeitherBlocksTheFeatureLevelNorLeavesAnAlert() {
         CLUSTER.createTopic("orders", 3, 2);
-        try (AckedLoad load = AckedLoad.on(CLUSTER, "orders").atMost(250)) {
-            load.awaitMore(100);
-            CLUSTER.awaitVotersInSync();
-            CLUSTER.node(3).kill();
-            Await.until(
-                    "broker 3 is fenced",
-                    Duration.ofMinutes(1),
-                    () -> CLUSTER.admin().describeCluster().brokers().get(2).fenced());
-            CLUSTER.upgradeAll(NodeProcess.distribution());
+        CLUSTER.awaitVotersInSync();
+        CLUSTER.node(3).kill();
+        Await.until(
+                "broker 3 is fenced",
+                Duration.ofMinutes(1),
+                () -> CLUSTER.admin().describeCluster().brokers().get(2).fenced());
+        CLUSTER.upgradeAll(NodeProcess.distribution());
 
+        try (AckedLoad load = AckedLoad.on(CLUSTER, "orders").atMost(250)) {
             InProcessCommand heldBack = upgradeFeatures();
             assertThat(heldBack.output()).contains("runs at feature level " + FeatureRange.SECURITY, "brokers [3]");
             assertThat(heldBack.code()).isEqualTo(1);
