@@ -34,7 +34,8 @@ final class Passwords {
         for (int next = in.read(); next >= 0 && next != '\n' && line.size() < LINE_BYTES_MAX; next = in.read()) {
             line.write(next);
         }
-        return firstLine(TextFile.read(new ByteArrayInputStream(line.toByteArray()), Path.of("standard input"), MEBIBYTES_MAX));
+        return firstLine(
+                TextFile.read(new ByteArrayInputStream(line.toByteArray()), Path.of("standard input"), MEBIBYTES_MAX));
     }
 
     private static String firstLine(TextFile content) throws IOException, CommandFailure {

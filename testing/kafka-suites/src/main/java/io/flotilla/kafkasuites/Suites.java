@@ -15,7 +15,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** Runs the selected cases that lack their listed result, and reports all. Exits with 1 if a result is not the listed one. */
+/**
+ * Runs the selected cases that lack their listed result, and reports all. Exits with 1 if a result is not the listed
+ * one.
+ */
 public final class Suites {
     private final Options options = Options.ofSystemProperties();
     private final Map<String, Outcome> outcomes = new ConcurrentHashMap<>();
@@ -32,7 +35,9 @@ public final class Suites {
                     .filter(line -> !line.startsWith("#"))
                     .map(Outcome::parse)
                     .forEach(outcome -> outcomes.put(outcome.name(), outcome));
-            outcomes.values().removeIf(outcome -> new Report(expectedFailures).surprise(outcome).isPresent());
+            outcomes.values()
+                    .removeIf(outcome ->
+                            new Report(expectedFailures).surprise(outcome).isPresent());
         }
     }
 

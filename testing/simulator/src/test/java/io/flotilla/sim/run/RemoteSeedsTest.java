@@ -23,7 +23,8 @@ class RemoteSeedsTest {
                         .isEmpty());
         assertThat(outcomes).anyMatch(Outcome::isNonVacuous);
         assertThat(outcomes)
-                .allSatisfy(outcome -> assertThat(outcome.faults().keySet()).isNotEmpty().isSubsetOf(PlannedFaults.of(outcome.seed())))
+                .allSatisfy(outcome ->
+                        assertThat(outcome.faults().keySet()).isNotEmpty().isSubsetOf(PlannedFaults.of(outcome.seed())))
                 .extracting(outcome -> outcome.extent().traceHash())
                 .doesNotHaveDuplicates();
         assertThat(outcomes.stream().flatMap(outcome -> outcome.counts().keySet().stream()))

@@ -33,9 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Kafka Streams' word count with exactly_once_v2, through kill -9 of brokers and of the application.
- */
+/** Kafka Streams' word count with exactly_once_v2, through kill -9 of brokers and of the application. */
 @Tag("process")
 class StreamsExactlyOnceTest {
     private static final String INPUT = "streams-plaintext-input";

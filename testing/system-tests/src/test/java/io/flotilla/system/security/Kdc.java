@@ -46,8 +46,7 @@ final class Kdc implements AutoCloseable {
     private final ClientProcess process;
 
     Kdc(Path folder) throws Exception {
-        assumeTrue(
-                Files.isDirectory(HOME) || System.getenv("CI") != null, "scripts/test.sh --all fetches it");
+        assumeTrue(Files.isDirectory(HOME) || System.getenv("CI") != null, "scripts/test.sh --all fetches it");
         this.folder = folder;
         String modules = run("ls -d " + HOME + "/usr/lib/*/krb5/plugins/kdb").strip();
         Files.writeString(

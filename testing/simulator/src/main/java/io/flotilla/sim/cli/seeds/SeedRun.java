@@ -13,7 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Runs seeds in parallel, each on one thread. It repeats some to check that they are deterministic. */
 final class SeedRun {
-    /** The third seed runs twice, and then one in this many. A run of one seed reproduces a failure, and repeats none. */
+    /**
+     * The third seed runs twice, and then one in this many. A run of one seed reproduces a failure, and repeats none.
+     */
     private static final int TWICE_ONE_IN = 100;
 
     private final AtomicLong finished = new AtomicLong();

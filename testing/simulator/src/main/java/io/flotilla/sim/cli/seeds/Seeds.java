@@ -10,9 +10,9 @@ import java.util.TreeSet;
 import java.util.function.LongPredicate;
 
 /**
- * Hands out the seeds of a run: previously failing seeds, then consecutive ones until enough were non-vacuous and
- * each required count was raised, or until the limit is reached. A seed is vacuous if too little happened in it for a pass to be meaningful. The consecutive seeds
- * wrap around within the family of the first. Thread-safe.
+ * Hands out the seeds of a run: previously failing seeds, then consecutive ones until enough were non-vacuous and each
+ * required count was raised, or until the limit is reached. A seed is vacuous if too little happened in it for a pass
+ * to be meaningful. The consecutive seeds wrap around within the family of the first. Thread-safe.
  */
 final class Seeds {
     /** At most {@code TIMES_MAX * wanted + SPARE} consecutive seeds are handed out. */

@@ -184,8 +184,12 @@ public final class SimulateCommand implements Callable<Integer> {
             out.println("fewer than " + queue.wanted()
                     + " seeds were non-vacuous (\"telling\" in the summary): this run proves nothing");
         }
-        queue.missingCounts().forEach(name -> out.println("  a feature did nothing: \"" + name + "\" is 0 in every seed"));
-        return report.failed().isEmpty() && report.holds() && queue.enough() && queue.missingCounts().isEmpty();
+        queue.missingCounts()
+                .forEach(name -> out.println("  a feature did nothing: \"" + name + "\" is 0 in every seed"));
+        return report.failed().isEmpty()
+                && report.holds()
+                && queue.enough()
+                && queue.missingCounts().isEmpty();
     }
 
     private LongSupplier limit() {
