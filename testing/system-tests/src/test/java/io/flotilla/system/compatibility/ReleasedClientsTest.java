@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * unchanged. The programs need scripts/dev/check-examples.sh.
  */
 @Tag("process")
-class ReleasedClientsTest extends MixedEncodingsTest {
+class ReleasedClientsTest extends MixedEncodingsCases {
     private static final String PYTHON = "/usr/bin/python3";
     private static final String PRINT =
             "def process(records):\n    for record in records: print(record.value.decode(), flush=True)\n";
