@@ -45,6 +45,8 @@ $all || [ -z "$results" ] || die "--results needs --all"
 if $ci; then
   ! $fast || die "--fast excludes --ci and --all"
   checks=true compatibility=true system=true
+  # With this set, a test or check that lacks its tools fails.
+  export CI=true
 fi
 
 # Three modules run at once, so that the broker does not wait for the quorum's or the client's tests.

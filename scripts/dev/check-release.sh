@@ -18,7 +18,7 @@ log=$work/log baseline=testing/system-tests/src/test/resources/released/interfac
 # Only the files that name the version or that release.sh needs, committed or not.
 number=$(sed -n 's#^  <version>\([0-9.]*\).*#\1#p' pom.xml)
 mkdir "$work/a copy"
-git grep --untracked -lIF "$number" | sort -u - <(printf '%s\n' .gitignore CHANGELOG.md scripts/{lib,dev/release}.sh $baseline) |
+git grep --untracked -lIF "$number" | sort -u - <(printf '%s\n' .gitignore CHANGELOG.md scripts/{lib,dev/release,dev/check-patches}.sh $baseline) |
   tar -cf - -T - | tar -xf - -C "$work/a copy"
 cd "$work/a copy"
 export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
@@ -53,10 +53,25 @@ has_versions() {
 }
 
 stand_in build.sh </dev/null
-stand_in dev/check-patches.sh <<<'! printenv PATCH'
+cat >mvnw <<'END'
+#!/usr/bin/env bash
+for argument; do
+  case $argument in
+    dependency:collect) mkdir -p cli/target && echo '   org.a:lib:jar:linux:1.2.9.Final:runtime' >cli/target/runtime-jars.txt ;;
+    -Dmaven.repo.local=*)
+      mkdir -p "${argument#*=}/org/a/lib"
+      printf '<version>%s</version>\n' $VERSIONS >"${argument#*=}/org/a/lib/maven-metadata-central.xml" ;;
+  esac
+done
+END
+chmod +x mvnw
+export VERSIONS='1.2.9.Final 1.2.10.Final 1.2.11.CR1 1.3.0.Final'
+mkdir -p .ci
+printf '%s\n' '# A comment.' 'org.a:* 1.2.10.Final It needs Java 21.' >.ci/excused-patches
 stand_in test.sh <<'END'
-[ "$CI $1 $2 $3" = 'true --all --keep-going --results' ] || exit 2
+[ "$1 $2 $3" = '--all --keep-going --results' ] || exit 2
 for item in ${PASS:-}; do echo "$(git rev-parse --short=10 HEAD) class $item"; done >>"$4"
+[ -z "${COMMIT:-}" ] || git commit --quiet --allow-empty --message "$COMMIT"
 ! printenv TESTS
 END
 stand_in kafka-suites.sh <<'END'
@@ -75,7 +90,7 @@ END
 save copy
 
 planned=90.0.0 version=100.0.0 next=100.1.0
-TESTS=failing PATCH=library release "$planned-SNAPSHOT"
+TESTS=failing VERSIONS='' release "$planned-SNAPSHOT"
 refused "is not a version" "v$version"
 refused "is lower than" 9.0.0
 say "image: flotilla:$planned" >new.yaml
@@ -84,7 +99,14 @@ save "name the version in a new file"
 refused "new.yaml:1:" --version-only "$version"
 git reset --quiet --hard HEAD~
 FAIL=interrupted refused interrupted "$version"
-PATCH='netty: NOT TAKEN' refused 'netty: NOT TAKEN' "$version"
+VERSIONS+=' 1.2.11.Final' refused 'org.a:lib 1.2.9.Final -> 1.2.11.Final: NOT TAKEN' "$version"
+VERSIONS='' refused 'the look-up failed' "$version"
+say 'org.a:* 1.2.10.Final' >.ci/excused-patches
+save "give no reason"
+refused 'expected GROUP:ARTIFACT VERSION REASON' "$version"
+git reset --quiet --hard HEAD~
+! COMMIT=untested scripts/dev/release.sh "$version" >"$log" 2>&1 || die "release.sh released a commit that was made during the tests"
+has "$log" 'the checkout changed during the tests'
 SUITES='FAILED FetchRequestTest' PASS=Forgotten refused 'FAILED FetchRequestTest' "$version"
 TESTS='FAILED KvLogTest' PASS='A B' CASES='C D' refused "release.sh --resume $version" "$version"
 first=$(git rev-parse --short=10 HEAD)
@@ -103,7 +125,7 @@ has $baseline recorded
 [ -f "dist/flotilla-$version.tar.gz" ] || die "the packages are not in dist/"
 [ ! -e cli/target/flotilla/lib ] || die "the jars of the old version are still there"
 git tag "v$version"
-TESTS=failing PATCH=library release "$version"
+TESTS=failing VERSIONS='' release "$version"
 [ "$(git describe --tags --dirty)" = "v$version" ] || die "repeating the release changed the checkout"
 refused "is lower than" "$version-SNAPSHOT"
 refused "first start the next one" "$next"
@@ -112,7 +134,7 @@ refused "already released" "$version"
 
 release "$next-SNAPSHOT"
 has_versions "$next-SNAPSHOT" "$next-dev" "$next.dev0"
-TESTS=failing PATCH=library release --version-only "$next"
+TESTS=failing VERSIONS='' release --version-only "$next"
 for number in "$version" "$next"; do
   has CHANGELOG.md "## $number ("
   has docs/operate/upgrading.md "## Version $number"
