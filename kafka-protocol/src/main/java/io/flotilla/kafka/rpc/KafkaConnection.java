@@ -127,6 +127,9 @@ final class KafkaConnection extends ChannelDuplexHandler {
     /** No further request starts, and the connection closes after the last response. */
     private boolean draining;
 
+    /** The client has disconnected and its requests had to wait, so it may have committed on a new connection. */
+    private boolean commitsAreStale;
+
     private boolean closed;
     private String clientId = "";
 
@@ -334,7 +337,7 @@ final class KafkaConnection extends ChannelDuplexHandler {
             if (!produce && !channel.isActive()) {
                 cancelInFlight(); // no response is sent, so nothing else would remove them
             }
-            if (!produce && !channel.isActive() && !COMMIT_AND_LEAVE.contains(apiKey)) {
+            if (!produce && !channel.isActive() && !runsAfterDisconnect(apiKey)) {
                 next = null;
                 frame.release();
             } else if (produce || inFlight.isEmpty()) {
@@ -345,6 +348,11 @@ final class KafkaConnection extends ChannelDuplexHandler {
                 return;
             }
         }
+        commitsAreStale |= !channel.isActive() && isCommittingOrLeaving();
+    }
+
+    private boolean runsAfterDisconnect(short apiKey) {
+        return apiKey == ApiKeys.OFFSET_COMMIT.id ? !commitsAreStale : COMMIT_AND_LEAVE.contains(apiKey);
     }
 
     /** Reads ahead only after produce requests: a frame queued behind a long poll could hold memory indefinitely. */

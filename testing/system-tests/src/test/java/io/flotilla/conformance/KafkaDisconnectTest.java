@@ -76,7 +76,8 @@ class KafkaDisconnectTest {
         assertThat(call(sync, 3, SyncGroupResponseData.class).errorCode()).isZero();
         var leave = new LeaveGroupRequestData().setGroupId("classic").setMemberId(joined.memberId());
 
-        sendAndDisconnect(commit("classic", joined.memberId(), joined.generationId()), KafkaSocket.frame(leave, 2, 3));
+        // The second commit would start late, and could overwrite one from the client's next connection.
+        sendAndDisconnect(commit("classic", joined.memberId(), joined.generationId(), 7), commit("classic", joined.memberId(), joined.generationId(), 8), KafkaSocket.frame(leave, 2, 3));
 
         Awaitility.await()
                 .atMost(TIMEOUT)
@@ -101,7 +102,7 @@ class KafkaDisconnectTest {
         assertThat(joined.errorCode()).isZero();
 
         sendAndDisconnect(
-                commit("consumer", joined.memberId(), joined.memberEpoch()),
+                commit("consumer", joined.memberId(), joined.memberEpoch(), 7),
                 KafkaSocket.frame(heartbeat.setMemberEpoch(-1), 1, 3));
 
         Awaitility.await()
@@ -147,8 +148,8 @@ class KafkaDisconnectTest {
         }
     }
 
-    private static byte[] commit(String group, String memberId, int epoch) {
-        OffsetCommitRequestData commit = KafkaRequests.commit(group, TOPIC, 7);
+    private static byte[] commit(String group, String memberId, int epoch, long offset) {
+        OffsetCommitRequestData commit = KafkaRequests.commit(group, TOPIC, offset);
         return KafkaSocket.frame(commit.setMemberId(memberId).setGenerationIdOrMemberEpoch(epoch), 9, 2);
     }
 
