@@ -55,7 +55,7 @@ say ""
 live=$(sed -n 's/^LiveVoters://p' "$work/quorum" | tr -c 0-9 ' ')
 voters=$(sed -n 's/^CurrentVoters://p' "$work/quorum" | tr -c 0-9 ' ')
 for id in $voters; do
-  if [ -z "${node_at[$id]:-}" ] && [[ ${live:-$voters} != *" $id "* ]]; then
+  if [ -z "${node_at[$id]:-}" ] && [[ $live != *" $id "* ]]; then
     say "voter $id does not respond, and has no directory here; if it is lost, see replace-node.sh --help"
     healthy=false
   fi

@@ -154,15 +154,13 @@ if [ -n "$restore" ]; then
   describe_checkpoint
   checkpoint=$(<"$work/checkpoint")
 fi
-gateway_jar=("$FLOTILLA_LIB"/flotilla-gateway-*.jar) gateway=false
-if [ -f "${gateway_jar[0]}" ]; then gateway=true; fi
 # What the planner sets. By node id; only a new node has a file, which is short without the cluster's settings:
 plan_host=() plan_client=() plan_internal=() plan_ports=() plan_file=() plan_short_file=()
 # Node ids: those on reachable hosts that may run, those of them to start, the new ones, those that join the quorum, the skipped ones.
 active=() down=() added=() joining=() left_out=()
 down_hosts=() cluster_id='' endpoints='' serving=0 shape='' http=- api=- new_api=false adds_broker=false settings_level=0
 plan start "nodes=$nodes" "controllers=$controllers" "brokers=$brokers" "base-port=$base_port" "combined=$combined" "secure=$secure" \
-  "dry-run=$dry_run" "gateway=$gateway" "restore=$restore" "fewer-brokers=$fewer_brokers" "restore-options=${restore_options[*]:-}" \
+  "dry-run=$dry_run" "restore=$restore" "fewer-brokers=$fewer_brokers" "restore-options=${restore_options[*]:-}" \
   "checkpoint=$checkpoint" ${set_keys[@]+"${set_keys[@]/#/set=}"}
 if [ ${#added[@]} -gt 0 ] && $has_units; then systemd=true; fi
 
@@ -262,7 +260,7 @@ wait_ready() {
   esac
 }
 
-# report_drift: the findings of flotilla cluster health about settings, each a paragraph. Older nodes report none.
+# report_drift: the findings of flotilla cluster health about settings, each a paragraph.
 report_drift() {
   { tool cluster health --bootstrap-server "$endpoints" 2>/dev/null || true; } |
     awk -v RS= '/^[a-z]+: [^\n]*(unlike the cluster|the files disagree)/ { sub(/^[a-z]+/, "warning"); print }' >&2

@@ -104,7 +104,7 @@ guard_quorum() {
     status=$(tool metadata-quorum describe --status --bootstrap-server "$(running_endpoints -)") ||
       die "nothing was stopped: the quorum does not respond; see $bin_dir/cluster-status.sh$(again)"
     voters=$(sed -n 's/^CurrentVoters://p' <<<"$status" | tr -c 0-9 ' ') live=$(sed -n 's/^LiveVoters://p' <<<"$status" | tr -c 0-9 ' ')
-    loss=$(quorum_loss "$voters" "${live:-$voters}")
+    loss=$(quorum_loss "$voters" "$live")
   fi
   [ -n "$loss" ] || return 0
   if $keep_quorum; then die "nothing was stopped: $loss. Start the other voters first, or omit --keep-quorum"; fi

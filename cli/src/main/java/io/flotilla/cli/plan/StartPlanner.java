@@ -41,10 +41,9 @@ final class StartPlanner {
         plan.print(out);
         plan.retired.forEach(id -> out.set("forgotten", id, "yes"));
         // Without --secure the HTTP API has no authentication, so only a new cluster on loopback gets it, and the
-        // brokers that are added to one that has it. A build without a gateway would reject the key.
+        // brokers that are added to one that has it.
         boolean openApi = !secure
                 && !hosts.remote()
-                && arguments.flag("gateway")
                 && (found.nodes.isEmpty()
                         || (!placement.added.isEmpty() && found.console().isPresent()));
         for (PlannedNode node : plan.select(node -> !found.nodes.containsKey(node.id()))) {
