@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Starts a Flotilla cluster: three combined nodes (broker and controller) on this host by default, or on several hosts over
 # ssh. A new cluster is verified by producing a record to a temporary topic. Rerunning it starts the nodes that are down, each
-# from its own server.properties. With a higher count it also adds nodes; the others keep running.
+# from its own server.properties. With a higher count it then adds nodes, which needs feature level 17; the others keep running.
 # For a node that lost its disk or its host, see replace-node.sh.
 # Reported times are measured from the start of this script.
 #
@@ -67,7 +67,7 @@ add_setting() {
   set_keys[index]=$1
 }
 
-set_keys=()
+arguments=("$@") set_keys=()
 nodes='' controllers='' brokers='' base_port='' clean=false timeout=60 install_java=false systemd=false combined=false
 while [ $# -gt 0 ]; do
   case "$1" in
@@ -154,11 +154,12 @@ if [ -n "$restore" ]; then
   describe_checkpoint
   checkpoint=$(<"$work/checkpoint")
 fi
-# What the planner sets. By node id; only a new node has a file, which is short without the cluster's settings:
-plan_host=() plan_client=() plan_internal=() plan_ports=() plan_file=() plan_short_file=()
+# What the planner sets. By node id; only a new node has a file:
+plan_host=() plan_client=() plan_internal=() plan_ports=() plan_file=()
 # Node ids: those on reachable hosts that may run, those of them to start, the new ones, those that join the quorum, the skipped ones.
 active=() down=() added=() joining=() left_out=()
 down_hosts=() cluster_id='' endpoints='' serving=0 shape='' http=- api=- new_api=false adds_broker=false settings_level=0
+add_later=false
 plan start "nodes=$nodes" "controllers=$controllers" "brokers=$brokers" "base-port=$base_port" "combined=$combined" "secure=$secure" \
   "dry-run=$dry_run" "restore=$restore" "fewer-brokers=$fewer_brokers" "restore-options=${restore_options[*]:-}" \
   "checkpoint=$checkpoint" ${set_keys[@]+"${set_keys[@]/#/set=}"}
@@ -182,20 +183,26 @@ check() {
 # require_unused_ids: exits if an added node would take the id of a broker on a host that is not listed.
 require_unused_ids() {
   local id endpoint
-  registered_brokers "$(running_endpoints -)" >"$work/registered" || die "nothing was started: cannot list the cluster's brokers"
+  registered_brokers "$(running_endpoints -)" >"$work/registered" || die "no node was added: cannot list the cluster's brokers"
   while read -r id endpoint; do
     if [[ " ${added[*]} " == *" $id "* ]] && [ "$endpoint" != "${plan_client[$id]}" ]; then
-      die "nothing was started: broker $id is registered at $endpoint; list its host, or run: flotilla brokers --decommission $id"
+      die "no node was added: broker $id is registered at $endpoint; list its host, or run: flotilla brokers --decommission $id"
     fi
   done <"$work/registered"
 }
 
-# follow_stored_settings: added nodes need no copy of the settings if the quorum holds them.
-follow_stored_settings() {
-  local id level
-  level=$(tool features --describe --bootstrap-server "$(running_endpoints -)" | awk 'NR == 2 { print $4 }') || return 0
-  [ "${level:-0}" -ge "$settings_level" ] || return 0
-  for id in "${added[@]}"; do plan_file[id]=${plan_short_file[$id]}; done
+# require_stored_settings: exits unless the quorum holds the cluster's settings, which the file of an added node omits.
+require_stored_settings() {
+  local running level
+  running=$(running_endpoints -)
+  level=$(tool features --describe --bootstrap-server "$running" | awk 'NR == 2 { print $4 }') ||
+    die "no node was added: cannot read the cluster's feature level"
+  [ "${level:-0}" -lt "$settings_level" ] || return 0
+  die "no node was added: the cluster is at feature level $level, and an added node gets its settings only from level $settings_level." \
+    "Raise the level (docs/operate/upgrading.md), and run this again:
+  $bin_dir/flotilla features --bootstrap-server ${running%%,*}$(shell_words ${command_config[@]+"${command_config[@]}"}) --upgrade
+That needs every node. If one is lost, first replace it, which works at any level:
+  $bin_dir/replace-node.sh$(again) --node ID"
 }
 
 install_units() {
@@ -269,7 +276,7 @@ report_drift() {
 each_host check "${reachable[@]}" || die "nothing was started"
 if [ ${#added[@]} -gt 0 ] && [ -n "$(running_endpoints -)" ]; then
   require_unused_ids
-  follow_stored_settings
+  require_stored_settings
 fi
 if [ ${#down[@]} -gt 0 ]; then
   if $secure; then
@@ -294,6 +301,11 @@ if $systemd; then each_host install_units "${reachable[@]}" || die "nothing was 
 each_host start ${down_hosts[@]+"${down_hosts[@]}"} || die "not every node was started; fix the errors above and run this again"
 wait_ready
 if $dry_run; then exit 0; fi
+if $add_later; then
+  say "the existing nodes are running; adding the new ones"
+  close_hosts
+  exec "$BASH" "$0" ${arguments[@]+"${arguments[@]}"}
+fi
 
 if [ ${#down[@]} = 0 ]; then
   say "all nodes of $shape $(if [ ${#unreachable[@]} -gt 0 ]; then echo "on reachable hosts "; fi)are already running"

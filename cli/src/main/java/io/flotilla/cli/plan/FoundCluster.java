@@ -114,6 +114,11 @@ final class FoundCluster {
         return first(condition).isPresent();
     }
 
+    /** False for a new cluster, also if an interrupted start has written some of its files. */
+    boolean hasRun() {
+        return any(node -> node.running() || node.used() || node.hasMetadata());
+    }
+
     boolean isRunning(int id) {
         return any(node -> node.id() == id && node.running());
     }

@@ -20,7 +20,7 @@ final class NodePlacement {
 
     /** The nodes that this run adds to an existing cluster. */
     final List<PlannedNode> added = new ArrayList<>();
-    /** The voters that must not start, or cannot. */
+    /** The nodes that must not start in this run, or cannot. */
     final SortedSet<Integer> leftOut = new TreeSet<>();
 
     boolean allHostsListed = true;

@@ -54,12 +54,12 @@ final class Settings {
     }
 
     /**
-     * Adds the settings to the file of a new node, where they replace the script's defaults.
-     *
-     * @param stored whether the quorum holds the cluster's settings. They are then not copied, because a second file
-     *     with a mistaken value could make all files agree on it
+     * Adds the settings to the file of a new node, where they replace the script's defaults. Once the cluster has run,
+     * the quorum holds its settings. They are then not copied, because a second file with a mistaken value could make
+     * all files agree on it.
      */
-    void applyTo(Map<String, String> file, Roles roles, boolean stored) {
+    void applyTo(Map<String, String> file, Roles roles) {
+        boolean stored = found.hasRun();
         SortedMap<String, String> settings = copied(roles);
         settings.keySet().removeIf(key -> stored && isClusterKey(key) && !file.containsKey(key));
         settings.putAll(given);

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /** Plans start-cluster.sh: which nodes it creates and starts, their files, and what it then waits for. */
 final class StartPlanner {
@@ -37,6 +38,7 @@ final class StartPlanner {
         settings.warn(out);
         if (!placement.added.isEmpty()) {
             requireSafeGrowth();
+            startExistingNodesFirst();
         }
         plan.print(out);
         plan.retired.forEach(id -> out.set("forgotten", id, "yes"));
@@ -47,8 +49,7 @@ final class StartPlanner {
                 && (found.nodes.isEmpty()
                         || (!placement.added.isEmpty() && found.console().isPresent()));
         for (PlannedNode node : plan.select(node -> !found.nodes.containsKey(node.id()))) {
-            out.set("plan_file", node.id(), file(node, openApi || secure, false));
-            out.set("plan_short_file", node.id(), file(node, openApi || secure, true));
+            out.set("plan_file", node.id(), file(node, openApi || secure));
         }
         out.set("settings_level", FeatureRange.CLUSTER_SETTINGS);
         out.set("new_api", openApi || (secure && found.nodes.isEmpty()));
@@ -107,7 +108,26 @@ final class StartPlanner {
         }
     }
 
-    private String file(PlannedNode node, boolean httpApi, boolean settingsStored) {
+    /** The script asks a broker for the feature level before it adds a node, so stopped nodes start in a run before. */
+    private void startExistingNodesFirst() throws Refusal {
+        if (!found.hasRun()) {
+            return;
+        }
+        Predicate<FoundNode> startable = node -> !placement.leftOut.contains(node.id());
+        if (!found.any(startable.and(node -> node.endpoint("CLIENT").isPresent()))) {
+            PlannedNode first = placement.added.get(0);
+            throw new Refusal("nothing was started: adding node " + first.id() + " needs a broker, and " + hosts.dir()
+                    + " has none; list all hosts. If the brokers are lost, run: " + hosts.command("replace-node.sh")
+                    + " --node " + first.id() + (hosts.remote() ? "@" + first.host() : ""));
+        }
+        if (found.any(startable.and(node -> !node.running()))) {
+            placement.leftOut.addAll(ids(placement.added));
+            placement.added.clear();
+            out.set("add_later", true);
+        }
+    }
+
+    private String file(PlannedNode node, boolean httpApi) {
         Map<String, String> file = NodeFile.identity(plan, node);
         if (secure) {
             file.putAll(NodeFile.security(found.home(node.host(), node.id())));
@@ -115,7 +135,7 @@ final class StartPlanner {
         if (httpApi && node.roles().broker()) {
             file.put("http.api.enable", "true");
         }
-        settings.applyTo(file, node.roles(), settingsStored);
+        settings.applyTo(file, node.roles());
         return NodeFile.format(file);
     }
 

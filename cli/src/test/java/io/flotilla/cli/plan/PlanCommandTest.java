@@ -24,10 +24,14 @@ class PlanCommandTest {
     private static final String VOTERS =
             "controller.quorum.voters=1@127.0.0.1:31002,2@127.0.0.1:31012,3@127.0.0.1:31022";
     private static final String SUMMARY = "$shape: start ${down[*]}; add ${added[*]}";
+    private static final String RUNNING = "running 7 yes";
     private static final String[] THREE_HOSTS = {"remote=true", "hosts=a root@b c"};
 
     @TempDir
     Path work;
+
+    /** The STATE, PID and USED with which {@link #node} reports a node. */
+    private String state = "down - yes";
 
     @ParameterizedTest
     @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "GBK"})
@@ -132,19 +136,47 @@ class PlanCommandTest {
 
     @Test
     void higherCountAddsBrokersOnTheNextPorts() throws Exception {
+        state = RUNNING;
         threeVoters("");
 
         assertThat(plan("start", "${plan_file[5]} " + SUMMARY, "nodes=5"))
                 .contains("process.roles=broker\nnode.id=5\n", "listeners=CLIENT://127.0.0.1:31040,")
                 .doesNotContain("controller.quorum.voters")
-                .endsWith("start 1 2 3 4 5; add 4 5");
+                .endsWith("start 4 5; add 4 5");
         assertThat(plan("start", SUMMARY, "nodes=2"))
                 .contains("a cluster of 3 combined nodes, which does not match --nodes 2");
         assertThat(plan("start", SUMMARY, "base-port=9092")).contains("uses base port 31000, not 9092");
     }
 
     @Test
+    void stoppedNodesStartBeforeAnyIsAdded() throws Exception {
+        threeVoters("");
+
+        assertThat(plan("start", "$add_later $serving " + SUMMARY, "nodes=5"))
+                .startsWith("true 3 ")
+                .endsWith("start 1 2 3; add ");
+    }
+
+    @Test
+    void clusterThatLostAllBrokersIsReferredToReplaceNode() throws Exception {
+        node(1, "process.roles=controller\nlisteners=INTERNAL://127.0.0.1:31001");
+
+        assertThat(plan("start", SUMMARY)).startsWith("refused:").contains("bin/replace-node.sh --dir /c --node 2");
+    }
+
+    @Test
+    void interruptedFirstStartGivesTheRemainingNodesTheSameSettings() throws Exception {
+        state = "down - no";
+        node(1, VOTERS + "\nlog.retention.ms=-1");
+
+        assertThat(plan("start", "${plan_file[2]} " + SUMMARY, "nodes=4"))
+                .contains("log.retention.ms=-1")
+                .endsWith("start 1 2 3 4; add 4");
+    }
+
+    @Test
     void addedCombinedNodeJoinsTheQuorumUpToFiveVoters() throws Exception {
+        state = RUNNING;
         threeVoters("");
 
         assertThat(plan("start", "${joining[*]} ${plan_file[4]}", "nodes=4", "combined=true"))
@@ -154,11 +186,11 @@ class PlanCommandTest {
     }
 
     @Test
-    void addedNodeGetsTheSettingsOfTheClusterButNotThoseOfANode() throws Exception {
+    void addedNodeGetsTheRemoteStorageButNeitherStoredSettingsNorThoseOfANode() throws Exception {
+        state = RUNNING;
         threeVoters("""
                 log.retention.ms=-1
-                ssl.principal.mapping.rules=RULE:^CN=(\\\\w+'\\\\d)$(x)`x`/$1/,DEFAULT
-                remote.storage.uri=s3://bucket
+                remote.storage.uri=file:///(\\\\w+'\\\\d)$(x)`x`/$1/,bucket
                 num.io.threads=64
                 """);
 
@@ -166,20 +198,16 @@ class PlanCommandTest {
         file.load(new StringReader(plan("start", "${plan_file[4]}", "nodes=4")));
 
         assertThat(file)
-                .containsEntry("log.retention.ms", "-1")
-                .containsEntry("ssl.principal.mapping.rules", "RULE:^CN=(\\w+'\\d)$(x)`x`/$1/,DEFAULT")
-                .containsEntry("remote.storage.uri", "s3://bucket")
-                .doesNotContainKey("num.io.threads");
-        assertThat(plan("start", "${plan_short_file[4]}", "nodes=4"))
-                .contains("remote.storage.uri=s3://bucket")
-                .doesNotContain("log.retention.ms");
+                .containsEntry("remote.storage.uri", "file:///(\\w+'\\d)$(x)`x`/$1/,bucket")
+                .doesNotContainKeys("log.retention.ms", "num.io.threads");
     }
 
     @Test
     void addedNodeOfASecureClusterGetsItsPermissionsAndNotTheDefaults() throws Exception {
+        state = RUNNING;
         threeVoters("super.users=User:CN=root");
 
-        assertThat(plan("start", "${plan_short_file[4]}", "nodes=4", "secure=true"))
+        assertThat(plan("start", "${plan_file[4]}", "nodes=4", "secure=true"))
                 .contains("super.users=User:CN=root", "ssl.keystore.location=/c/node-4/node.pem")
                 .doesNotContain("CN=admin", "authorizer.class.name");
     }
@@ -216,9 +244,13 @@ class PlanCommandTest {
         threeVoters("");
 
         assertThat(plan("start", SUMMARY, "base-port=31000")).isEqualTo("2 combined nodes: start 2 3; add ");
+
+        state = RUNNING;
+        node(2, VOTERS);
+        node(3, VOTERS);
         assertThat(plan("start", "${plan_client[4]} " + SUMMARY, "nodes=3"))
                 .startsWith("127.0.0.1:31030 ")
-                .endsWith("start 2 3 4; add 4");
+                .endsWith("start 4; add 4");
     }
 
     @Test
@@ -317,7 +349,7 @@ class PlanCommandTest {
         }
     }
 
-    /** Reports a stopped combined node with data. The ports of node n start at 31000 + 10(n-1). */
+    /** Reports a combined node. The ports of node n start at 31000 + 10(n-1). */
     private void node(int id, String lines) throws IOException {
         int port = 31_000 + 10 * (id - 1);
         String file = """
@@ -329,7 +361,7 @@ class PlanCommandTest {
                 log.dirs=/c/node-%d/data
                 %s
                 """.formatted(id, port, port + 1, id, lines);
-        report("node " + id + " down - yes /c/node-" + id, "file " + hex(file, UTF_8));
+        report("node " + id + " " + state + " /c/node-" + id, "file " + hex(file, UTF_8));
     }
 
     private static String hex(String text, Charset charset) {

@@ -35,13 +35,13 @@ class GrowthScriptTest {
     @TempDir
     Path folder;
 
-    /** A first node of the last release keeps the cluster below the feature level of cluster settings. */
+    /** The first node runs either 1.1.0 or this build. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void monthOldRecordsStayOnTheAddedNode(boolean released) throws Exception {
         int port = FreePorts.takeConsecutive(14);
         Map<String, String> client = Map.of("bootstrap.servers", "127.0.0.1:" + port);
-        Path creator = released ? Release.of(Release.FIFTH).directory().resolve("scripts") : Shell.SCRIPTS;
+        Path creator = released ? Release.of(Release.SIXTH).directory().resolve("scripts") : Shell.SCRIPTS;
         String start = "/start-cluster.sh --timeout 240 --set log.retention.check.interval.ms=200 --dir " + folder;
         try {
             run(creator + start + " --nodes 1 --set log.retention.ms=-1 --base-port " + port);
@@ -54,8 +54,7 @@ class GrowthScriptTest {
                         run(Shell.SCRIPTS + start + " --nodes 2").lines().toList();
                 run("cd " + Shell.SCRIPTS.getParent() + "; " + grown.get(grown.size() - 1));
 
-                String added = Files.readString(folder.resolve("node-2/server.properties"));
-                assertThat(added.contains("log.retention.ms")).as(added).isEqualTo(released);
+                assertThat(folder.resolve("node-2/server.properties")).content().doesNotContain("log.retention.ms");
                 assertThat(leaders(admin, "kept")).containsExactlyInAnyOrder(1, 2);
                 awaitRetentionOnBothNodes(admin, producer);
                 assertThat(startOffsets(admin, "kept")).containsExactly(0L, 0L);
@@ -63,6 +62,38 @@ class GrowthScriptTest {
         } finally {
             run(Shell.SCRIPTS + "/stop-cluster.sh --kill --dir " + folder);
         }
+    }
+
+    /** The first release creates the cluster, and this build restarts it at that feature level. */
+    @Test
+    void belowLevel17ALostNodeCanBeReplacedButNoneIsAdded() throws Exception {
+        String start = "/start-cluster.sh --timeout 240 --dir " + folder + " --controllers 1 --brokers ";
+        String inCheckout = "cd " + Shell.SCRIPTS.getParent() + "; ";
+        Path released = Release.of(Release.FIRST).directory().resolve("scripts");
+        try {
+            run(released + start + "2 --base-port " + FreePorts.takeConsecutive(34));
+            run(Shell.SCRIPTS + "/stop-cluster.sh --dir " + folder);
+            run("cd " + folder + "; echo log.retention.ms=-1 | tee -a node-*/server.properties");
+            Files.move(folder.resolve("node-2"), folder.resolve("lost"));
+
+            Shell.Run refused = Shell.run(SMALL_NODES, Shell.SCRIPTS + start + 3);
+            assertThat(refused.code()).as(refused.output()).isEqualTo(1);
+            assertThat(refused.output()).contains("no node was added: the cluster is at feature level 2");
+            assertThat(folder.resolve("node-2")).doesNotExist();
+            assertThat(folder.resolve("node-4")).doesNotExist();
+
+            run(inCheckout + line(refused.output(), "replace-node.sh").replace("--node ID", "--node 2"));
+            assertThat(folder.resolve("node-2/server.properties")).content().contains("log.retention.ms=-1");
+            run(inCheckout + line(refused.output(), "flotilla features"));
+
+            assertThat(run(Shell.SCRIPTS + start + 3)).contains("added node 4");
+        } finally {
+            run(Shell.SCRIPTS + "/stop-cluster.sh --kill --dir " + folder);
+        }
+    }
+
+    private static String line(String output, String words) {
+        return output.lines().filter(line -> line.contains(words)).findFirst().orElseThrow();
     }
 
     @Test
