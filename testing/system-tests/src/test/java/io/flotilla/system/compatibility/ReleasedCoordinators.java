@@ -83,7 +83,7 @@ final class ReleasedCoordinators {
                 AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT);
         try (var producer = new Producer(data.config(Map.of()))) {
             outcomes.forEach(outcome -> send(producer, JOBS.topic(), outcome.name()));
-            work(outcomes);
+            work(WORKERS, JOBS.topic(), outcomes);
             send(producer, JOBS.topic(), "waiting");
         }
         Await.until("the dead letter is written", ReleasedData.TIMEOUT, () -> queue().contains("deadLettered=1"));
@@ -139,7 +139,8 @@ final class ReleasedCoordinators {
                         .offset())
                 .isEqualTo(5);
 
-        assertThat(work(List.of(AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT)))
+        var accept = AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT;
+        assertThat(work(WORKERS, JOBS.topic(), List.of(accept, accept)))
                 .extracting(job -> "job " + job.getRecord().getOffset() + ", delivery " + job.getDeliveryCount())
                 .containsExactlyInAnyOrder("job 1, delivery 2", "job 4, delivery 1");
 
@@ -151,18 +152,18 @@ final class ReleasedCoordinators {
     }
 
     /** Receives one job per outcome, and then acknowledges them in order. */
-    private List<ReceivedRecord> work(List<AcknowledgeType> outcomes) {
+    List<ReceivedRecord> work(String group, String topic, List<AcknowledgeType> outcomes) {
         var jobs = new ArrayList<ReceivedRecord>();
         try (var stub = new StubClient(data.config(Map.of()).get("bootstrap.servers"))) {
             var receive = ReceiveRequest.newBuilder()
-                    .setGroup(WORKERS)
-                    .addTopics(JOBS.topic())
+                    .setGroup(group)
+                    .addTopics(topic)
                     .build();
             Await.until("the jobs are delivered", ReleasedData.TIMEOUT, () -> {
                 jobs.addAll(stub.streams().receive(receive).getRecordsList());
                 return jobs.size() >= outcomes.size();
             });
-            var request = AcknowledgeRequest.newBuilder().setGroup(WORKERS);
+            var request = AcknowledgeRequest.newBuilder().setGroup(group);
             for (int i = 0; i < outcomes.size(); i++) {
                 request.addAcknowledgements(Acknowledgement.newBuilder()
                         .setReceipt(jobs.get(i).getReceipt())

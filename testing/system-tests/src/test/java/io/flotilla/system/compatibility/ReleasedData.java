@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
@@ -23,6 +24,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -74,6 +76,7 @@ final class ReleasedData implements AutoCloseable {
         properties.put("log.retention.ms", "-1");
         properties.put("log.cleaner.backoff.ms", Integer.toString(Integer.MAX_VALUE));
         properties.put("offsets.retention.minutes", Integer.toString(Integer.MAX_VALUE));
+        properties.put("producer.id.expiration.ms", Long.toString(Long.MAX_VALUE));
         properties.put("offsets.topic.num.partitions", "2");
         properties.put("transaction.state.log.num.partitions", "2");
         properties.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
@@ -127,6 +130,12 @@ final class ReleasedData implements AutoCloseable {
                 .orThrow();
     }
 
+    void set(ConfigResource resource, String key, String value) {
+        admin.alterConfigs(Map.of(resource, List.of(ConfigChange.set(key, value))))
+                .get(0)
+                .orThrow();
+    }
+
     /** Returns the offset of the new record. */
     long send(String topic, String value) {
         try (var producer = new Producer(config(Map.of()))) {
@@ -160,7 +169,7 @@ final class ReleasedData implements AutoCloseable {
         var lines = new ArrayList<String>();
         admin.security().describeAcls(AclFilter.ANY).forEach(acl -> lines.add("acl " + acl));
         admin.security().describeUsers().forEach((user, iterations) -> lines.add("user " + user + " " + iterations));
-        admin.security().describeQuotas().forEach((key, limit) -> lines.add("quota " + key + " " + limit));
+        admin.security().describeQuotaValues().forEach((key, limit) -> lines.add("quota " + key + " " + limit));
         return lines;
     }
 
@@ -220,8 +229,12 @@ final class ReleasedData implements AutoCloseable {
                         headers);
     }
 
+    /** A value in a schema's wire format begins with a zero, and is printed in hex. */
     private static String text(byte[] bytes) {
-        return bytes == null ? "null" : '"' + new String(bytes, UTF_8) + '"';
+        if (bytes == null) {
+            return "null";
+        }
+        return bytes.length > 0 && bytes[0] == 0 ? HexFormat.of().formatHex(bytes) : '"' + new String(bytes, UTF_8) + '"';
     }
 
     static void tar(String... arguments) throws IOException {

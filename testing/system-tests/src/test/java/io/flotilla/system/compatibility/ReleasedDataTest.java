@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts this build on the data of an earlier release that was killed with SIGKILL; see {@link ReleasedDataWriter}. */
 @Tag("process")
@@ -34,13 +35,13 @@ class ReleasedDataTest {
     Path home;
 
     @ParameterizedTest
-    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1", "4f9dc50, 14, 1", "4f48bef, 15, 1", "6c0e920, 16, 1"})
+    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1", "4f9dc50, 14, 1", "4f48bef, 15, 1", "6c0e920, 16, 1", "f97fbff, 17, 1"})
     void releasedDataIsIntactAcceptsWritesAndSurvivesAFeatureUpgrade(String release, int level, long producerId)
             throws IOException {
         Path fixture = unpack(release);
         List<String> security = level < 7 ? List.of() : Files.readAllLines(fixture.resolve(ReleasedData.SECURITY));
         var configs = Files.readAllLines(fixture.resolve(ReleasedData.CONFIGS));
-        try (var data = new ReleasedData(home, Map.of("producer.id.expiration.ms", Long.toString(Long.MAX_VALUE)))) {
+        try (var data = new ReleasedData(home, Map.of())) {
             data.awaitReady();
             assertThat(data.content())
                     .containsExactlyElementsOf(Files.readAllLines(fixture.resolve(ReleasedData.CONTENT)));
@@ -91,9 +92,33 @@ class ReleasedDataTest {
         }
     }
 
+    /** The restart shows that this build can also read them from its own snapshot. */
     @ParameterizedTest
-    @CsvSource({"4f48bef", "6c0e920"})
-    void releasedCheckpointIsRestored(String release) throws IOException {
+    @ValueSource(booleans = {false, true})
+    void settingsSchemasFilterAndTrashOfVersion110AreInForce(boolean restart) throws IOException {
+        Path fixture = unpack("f97fbff");
+        try (var data = new ReleasedData(home, Map.of())) {
+            data.awaitReady();
+            if (restart) {
+                data.node().stop();
+                data.node().start();
+                data.awaitReady();
+            }
+            assertSettingsSchemasAndFilter(data, fixture);
+            ReleasedTrash.assertRestores(data);
+        }
+    }
+
+    private static void assertSettingsSchemasAndFilter(ReleasedData data, Path fixture) throws IOException {
+        ReleasedSettings.assertInForce(data, "new");
+        assertThat(ReleasedSchemas.state(data)).isEqualTo(Files.readAllLines(fixture.resolve(ReleasedSchemas.STATE)));
+        ReleasedSchemas.assertEnforced(data);
+        ReleasedFilter.assertResumes(data);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"4f48bef, 15", "6c0e920, 16", "f97fbff, 17"})
+    void releasedCheckpointIsRestored(String release, int level) throws IOException {
         Path fixture = unpack(release);
         try (var data = ReleasedBucket.restore(home)) {
             data.awaitReady();
@@ -103,12 +128,15 @@ class ReleasedDataTest {
             assertThat(new ReleasedCoordinators(data).state())
                     .isEqualTo(Files.readAllLines(fixture.resolve(ReleasedCoordinators.STATE)));
             ReleasedMirror.assertPaused(data);
+            if (level >= FeatureRange.CLUSTER_SETTINGS) {
+                assertSettingsSchemasAndFilter(data, fixture);
+            }
         }
     }
 
     /** This build stops the node cleanly, as a backup requires, and leaves its feature level alone. */
     @ParameterizedTest
-    @CsvSource({"c89dc94, 2", "4f9dc50, 14", "6c0e920, 16"})
+    @CsvSource({"c89dc94, 2", "4f9dc50, 14", "6c0e920, 16", "f97fbff, 17"})
     void offlineRestoreIsHeldAndAdoptedAtTheReleasedLevel(String release, int level) throws IOException {
         Path fixture = unpack(release);
         try (var data = new ReleasedData(home, Map.of())) {
@@ -176,6 +204,9 @@ class ReleasedDataTest {
         try (var producer = new Producer(data.config(Map.of()));
                 var consumer = new Consumer(data.config(Map.of()))) {
             for (String topic : data.topics()) {
+                if (topic.equals(ReleasedSchemas.VALIDATED)) {
+                    continue; // ReleasedSchemas writes to it
+                }
                 var partition = new TopicPartition(topic, 0);
                 long end = consumer.endOffsets(List.of(partition)).get(partition);
                 byte[] bytes = {'n', 'e', 'w'};

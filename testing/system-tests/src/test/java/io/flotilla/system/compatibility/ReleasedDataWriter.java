@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Futures;
-import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.NewPartitions;
@@ -27,7 +26,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
@@ -37,8 +36,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
 
 /**
  * Writes the fixture of {@link ReleasedDataTest} with a release's node and client; the command is in
- * src/test/resources/released/README.md. The first run ends cleanly and leaves a Raft snapshot. The second adds Raft
- * entries and records after it, and is killed.
+ * src/test/resources/released/README.md. One run ends cleanly and leaves a Raft snapshot. The last adds Raft entries
+ * and records after it, and is killed.
  */
 public final class ReleasedDataWriter {
     private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");
@@ -51,6 +50,7 @@ public final class ReleasedDataWriter {
     public static void main(String[] args) throws IOException {
         Path home = Path.of(args[0]).toAbsolutePath();
         Path fixture = Files.createDirectories(Path.of(args[1]));
+        ReleasedSettings.createCluster(home);
         Files.createDirectory(home.resolve(ReleasedData.BUCKET));
         try (var data = new ReleasedData(
                 home,
@@ -89,6 +89,10 @@ public final class ReleasedDataWriter {
             afterSnapshot(data);
             var coordinators = new ReleasedCoordinators(data);
             coordinators.write();
+            ReleasedSchemas.write(data);
+            ReleasedFilter.write(data);
+            ReleasedTrash.write(data);
+            ReleasedSettings.write(data);
             try (var member = new Consumer(data.config(Map.of(
                             "group.id", "live", "auto.offset.reset", "earliest", "enable.auto.commit", "false")));
                     var classic = new KafkaConsumer<>(
@@ -113,6 +117,7 @@ public final class ReleasedDataWriter {
                 Files.write(fixture.resolve(ReleasedData.CONFIGS), data.configs());
                 Files.write(fixture.resolve(ReleasedData.SECURITY), data.security());
                 Files.write(fixture.resolve(ReleasedCoordinators.STATE), coordinators.state());
+                Files.write(fixture.resolve(ReleasedSchemas.STATE), ReleasedSchemas.state(data));
                 ReleasedBucket.awaitCheckpoint(home);
                 data.node().kill();
             }
@@ -134,7 +139,7 @@ public final class ReleasedDataWriter {
         }
         produce(data, "recreated", "none", 0);
         data.produceSequence(FIRST_PRODUCER_ID, 0);
-        secure(data, "alice");
+        secure(data, "alice", "192.0.2.0/24", "192.0.2.1");
         commit(data, "assigned", new TopicPartition("codecs", 0), 4);
         commit(data, "deleted", new TopicPartition("codecs", 0), 1);
         Await.until(
@@ -146,9 +151,9 @@ public final class ReleasedDataWriter {
     private static void afterSnapshot(ReleasedData data) {
         var admin = data.admin();
         data.createTopic("file-default", Map.of("message.timestamp.type", "LogAppendTime"));
-        set(data, ConfigResource.allBrokers(), "message.max.bytes", "3145728");
+        data.set(ConfigResource.allBrokers(), "message.max.bytes", "3145728");
         data.createTopic("dynamic-default", Map.of());
-        set(data, ConfigResource.topic("trimmed"), "max.message.bytes", "65536");
+        data.set(ConfigResource.topic("trimmed"), "max.message.bytes", "65536");
         assertThat(admin.createPartitions(List.of(new NewPartitions("trimmed", 2))))
                 .allMatch(OperationResult::succeeded);
         assertThat(admin.deleteTopics(List.of("recreated"))).allMatch(TopicResult::succeeded);
@@ -160,24 +165,26 @@ public final class ReleasedDataWriter {
         produce(data, "file-default", "zstd", 0);
         admin.deleteRecords(Map.of(new TopicPartition("trimmed", 0), 10L));
         data.produceSequence(FIRST_PRODUCER_ID, 1);
-        secure(data, "bob");
+        secure(data, "bob", "2001:db8::/32", "192.0.2.2");
         data.createTopic("kafka", Map.of());
         CODECS.forEach(codec -> produceAsKafka(data, codec));
         commit(data, "assigned", new TopicPartition("compacted", 0), 9);
         assertThat(admin.groups().deleteConsumerGroups(List.of("deleted"))).allMatch(OperationResult::succeeded);
     }
 
-    private static void secure(ReleasedData data, String user) {
+    private static void secure(ReleasedData data, String user, String hostRange, String ip) {
         var security = data.admin().security();
         security.setPassword(user, user + "-secret", 4096);
-        security.createAcls(List.of(new Acl(
-                new ResourcePattern(Resource.Type.TOPIC, false, "codecs"),
-                Acl.USER + user,
-                Acl.ANY_HOST,
-                AclOperation.READ,
-                true)));
-        security.alterQuotas(
-                Map.of(new QuotaKey(user, "", QuotaKey.Type.PRODUCER_BYTE_RATE), OptionalLong.of(1 << 20)));
+        var topic = new ResourcePattern(Resource.Type.TOPIC, false, "codecs");
+        security.createAcls(List.of(
+                new Acl(topic, Acl.USER + user, Acl.ANY_HOST, AclOperation.READ, true),
+                new Acl(topic, Acl.USER + user, hostRange, AclOperation.WRITE, true)));
+        security.alterQuotaValues(Map.of(
+                new QuotaKey(user, "", QuotaKey.Type.PRODUCER_BYTE_RATE), Optional.of(1 << 20),
+                new QuotaKey(user, "", QuotaKey.Type.REQUEST_PERCENTAGE), Optional.of(12.5),
+                new QuotaKey(user, "", QuotaKey.Type.CONTROLLER_MUTATION_RATE), Optional.of(0.5),
+                new QuotaKey(user, QuotaKey.NAMED_DEFAULT, QuotaKey.Type.CONSUMER_BYTE_RATE), Optional.of(1 << 21),
+                QuotaKey.ofIp(ip), Optional.of(20)));
     }
 
     private static void produceAsKafka(ReleasedData data, String codec) {
@@ -186,11 +193,6 @@ public final class ReleasedDataWriter {
             Futures.getUnchecked(producer.send(new org.apache.kafka.clients.producer.ProducerRecord<>(
                     "kafka", 0, BASE_TIMESTAMP_MS, codec, codec.repeat(40))));
         }
-    }
-
-    private static void set(ReleasedData data, ConfigResource resource, String key, String value) {
-        assertThat(data.admin().alterConfigs(Map.of(resource, List.of(ConfigChange.set(key, value)))))
-                .allMatch(OperationResult::succeeded);
     }
 
     /** One batch of three records from a new idempotent producer. Keys repeat, and record 10 is a tombstone. */

@@ -21,7 +21,7 @@ class ReleasedTopicRestoreTest {
     private static final Path FIXTURES = Path.of("src", "test", "resources", "released");
 
     @ParameterizedTest
-    @ValueSource(strings = {"4f48bef", "6c0e920"})
+    @ValueSource(strings = {"4f48bef", "6c0e920", "f97fbff"})
     void everyTopicHasTheRecordsAndOffsetsThatTheReleaseServed(
             String release, @TempDir Path released, @TempDir Path home) throws IOException {
         Path fixture = FIXTURES.resolve(release);
