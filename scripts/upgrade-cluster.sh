@@ -2,6 +2,7 @@
 # Upgrades a cluster of start-cluster.sh --hosts to this version, one node at a time. After each restart it waits until every
 # replica is in sync. A node that exits or does not catch up gets its previous version back, and the upgrade stops.
 # If it is interrupted, run it again: it resumes at the node that it was restarting, and skips those that run this version.
+# Every node must run 1.1.0 or later. An older cluster rolls to 1.1.0 first, or stops all nodes and starts this version.
 #
 # Usage: upgrade-cluster.sh --hosts HOST,HOST,... [--package PATH] [--timeout SECONDS] [--dir DIR]
 #                           [--user USER] [--identity FILE] [--ssh-option OPTION]...
@@ -144,6 +145,29 @@ require_in_sync() {
     die "$unchanged: every replica must be in sync before an upgrade"
 }
 
+# predates_1_1 TEXT: whether this is what flotilla --version printed before 1.1.0.
+predates_1_1() { grep -Eq '^flotilla (0|1\.0)\.' <<<"$1"; }
+
+# require_supported ID: asks the node's package, since the cluster reports neither a controller's version nor a stopped node's.
+require_supported() {
+  local version jvm=''
+  version=$(on_host "${node_at[$1]}" tool "${old_launcher[$1]}" --version) ||
+    die "nothing was changed: cannot read the version of node $1 on ${node_at[$1]}"
+  predates_1_1 "$version" || return 0
+  [ -z "${old_heap[$1]}" ] || jvm+=" FLOTILLA_HEAP=$(quoted "${old_heap[$1]}")"
+  [ -z "${old_options[$1]}" ] || jvm+=" FLOTILLA_OPTS=$(quoted "${old_options[$1]}")"
+  die "nothing was changed: node $1 on ${node_at[$1]} runs a version before 1.1.0, and a rolling upgrade starts at 1.1.0.
+Either roll to 1.1.0 first, and then run this again. In the directory of version 1.1.0:
+  $bin_dir/upgrade-cluster.sh$(again) --timeout $timeout
+Or stop all nodes and start this version; the cluster is unavailable in between:
+  $bin_dir/stop-cluster.sh$(again) &&$jvm $bin_dir/start-cluster.sh$(again) --timeout $timeout
+See docs/operate/upgrading.md."
+}
+
+# A package that cannot print its version fails on the first node, which is rolled back.
+if [ -n "$package" ] && predates_1_1 "$(FLOTILLA_LIB=$package_lib FLOTILLA_OPTS='' "$package_scripts/flotilla" --version 2>/dev/null)"; then
+  die "nothing was changed: --package $package is older than 1.1.0; use the upgrade-cluster.sh of version 1.1.0 to install it"
+fi
 name_package
 # By node id; restarted has the nodes that run this package.
 old_launcher=() old_heap=() old_options=() restarted=()
@@ -172,6 +196,7 @@ for id in $(found_ids); do
 done
 
 if [ $((${#interrupted[@]} + ${#pending[@]})) -gt 0 ]; then
+  for id in "${interrupted[@]}" "${pending[@]}"; do require_supported "$id"; done
   [ ${#interrupted[@]} -gt 0 ] || require_in_sync
   make_package
   each_host copy_package "${reachable[@]}" || die "no node was restarted"

@@ -32,7 +32,7 @@ class InterruptedUpgradeTest {
             ssh() {
               command ssh "$@" || return
               local step="${*: -2}"
-              if [[ $step =~ " -- '"(inspect|settings|alive|upgrade_record)"'" || $step == exit* ]]; then return; fi
+              if [[ $step =~ " -- '"(inspect|settings|alive|tool|upgrade_record)"'" || $step == exit* ]]; then return; fi
               if grep -qxF "$step" "$STEPS"; then return; fi
               echo "$step" >>"$STEPS"
               kill -KILL 0
@@ -47,7 +47,7 @@ class InterruptedUpgradeTest {
     @Test
     @Timeout(value = 20, unit = TimeUnit.MINUTES)
     void upgradeThatIsKilledAfterEachStepRunsToItsEnd(@TempDir Path folder) throws Exception {
-        Path start = Release.of(Release.FIFTH).directory().resolve("scripts/start-cluster.sh");
+        Path start = Release.of(Release.SIXTH).directory().resolve("scripts/start-cluster.sh");
         succeeded(HOSTS.script(
                 start.toString(),
                 "--hosts",

@@ -27,10 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Upgrades three hosts over ssh from the first release, under load from that release's clients. The rolling-upgrade
- * chaos scenario covers the latest release.
- */
+/** Upgrades three hosts over ssh from 1.1.0, under load from that release's clients. */
 @Tag("process")
 class UpgradeHostsTest {
     @RegisterExtension
@@ -45,7 +42,7 @@ class UpgradeHostsTest {
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)
     void aBrokenPackageIsRolledBackAndAGoodOneCausesNoClientError() throws Exception {
-        Path release = Release.of(Release.FIRST).directory();
+        Path release = Release.of(Release.SIXTH).directory();
         succeeded(HOSTS.script(release + "/scripts/start-cluster.sh", "--hosts", HOSTS.names(), "--timeout", "180"));
         succeeded(HOSTS.flotilla("", "topics", BOOTSTRAP, "--create", "--topic=t", "--partitions=3"));
         String released = packageOn(1);
