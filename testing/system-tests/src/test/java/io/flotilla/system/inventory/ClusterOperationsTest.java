@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.chaos.fault.ReplicaAgreement;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ElectionKind;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.RemoteFixture;
-import io.flotilla.system.support.Repository;
 import io.flotilla.testkit.internal.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -31,6 +31,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("ci")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterOperationsTest {
+    /** The config keys whose default has changed since that release. Each needs a note in upgrading.md. */
+    private static final List<String> CHANGED_DEFAULTS = List.of();
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     static Path folder;
 
@@ -40,7 +43,7 @@ class ClusterOperationsTest {
     @BeforeAll
     static void createCluster() throws Exception {
         KcatApplication.assumeInstalled();
-        cluster = new ScriptedCluster(folder, Release.of(Release.FOURTH));
+        cluster = new ScriptedCluster(folder, Release.of(Release.SIXTH));
         cluster.create(LivedInCluster.serverProperties(Files.createDirectory(folder.resolve("bucket"))));
         livedIn = new LivedInCluster(cluster.bootstrap());
         livedIn.fill();
@@ -64,32 +67,17 @@ class ClusterOperationsTest {
     @Order(1)
     void upgradeChangesOnlyTheFeatureLevel() throws Exception {
         try (var check = InventoryCheck.begin(cluster.bootstrap(), folder)) {
-            String page = Files.readString(Repository.ROOT.resolve("docs/operate/upgrading.md"));
-            Pattern.compile("`([a-z.]+)[`=]")
-                    .matcher(page.substring(0, page.indexOf("## Version 0.4.0")))
-                    .results()
-                    .forEach(key -> check.defaultMayChange(key.group(1)));
-            // As in "Described configs" of that page.
-            check.sourceMayChange("durability");
-            check.printed("config group " + FlotillaHistory.IDLE_QUEUE + " share.filter", "null from DEFAULT_CONFIG");
-            for (int id : ScriptedCluster.NODES) {
-                String broker = "config broker " + id;
-                check.printed(broker + " broker.id", id + " from STATIC_BROKER_CONFIG");
-                check.printed(broker + " follower.replication.throttled.rate", Inventory.ABSENT);
-                check.printed(broker + " replica.alter.log.dirs.io.max.bytes.per.second", Inventory.ABSENT);
-            }
+            CHANGED_DEFAULTS.forEach(check::defaultMayChange);
 
             cluster.run(cluster.command("operations.md#rolling-restart", "stop-cluster.sh"));
             check.awaitProgress();
             String output = cluster.run(cluster.command("upgrading.md", "--upgrade --bootstrap-server"));
             String level = find("runs at feature level (\\d+)", output);
-            assertThat(Integer.parseInt(level)).as("a level that 0.4.0 lacks").isGreaterThan(15);
+            assertThat(Integer.parseInt(level)).isEqualTo(FeatureRange.CURRENT.max());
             check.printed("feature level", level);
 
             assertNoDifferences(check);
         }
-        SchemaHistory.write(cluster.bootstrap()); // the release had no registry
-        FilterHistory.write(cluster.bootstrap());
     }
 
     @Test

@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import io.flotilla.client.Admin;
 import io.flotilla.client.ConfigChange;
 import io.flotilla.client.ConfigResource;
-import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishResult;
@@ -25,13 +24,9 @@ final class FilterHistory {
 
     private FilterHistory() {}
 
-    /** Does nothing below the feature level of filters. */
     static void write(Bootstrap cluster) {
         try (Admin admin = new Admin(cluster.config(Map.of()));
                 StubCalls stub = new StubCalls(cluster)) {
-            if (admin.describeFeatures().level() < FeatureRange.FILTERS) {
-                return;
-            }
             admin.alterConfigs(Map.of(
                             ConfigResource.group(GROUP),
                             List.of(

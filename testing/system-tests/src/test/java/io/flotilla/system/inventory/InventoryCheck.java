@@ -122,11 +122,6 @@ public final class InventoryCheck implements AutoCloseable {
         journal.defaultMayChange(key);
     }
 
-    /** The notes of the new version say that this config key, with the same value, may now count as a default. */
-    public void sourceMayChange(String key) {
-        journal.sourceMayChange(key);
-    }
-
     /** Lets retention and the cleaner pass, stops the clients, and returns what is unexplained. Call it once. */
     public List<String> differences() throws Exception {
         Canaries.awaitRetentionAndCleaner(cluster);

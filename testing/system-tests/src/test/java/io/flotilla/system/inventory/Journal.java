@@ -27,7 +27,6 @@ final class Journal {
     private final Map<String, Write> writes = new HashMap<>();
     private final Map<String, String> printed = new HashMap<>();
     private final Set<String> changedDefaults = new HashSet<>();
-    private final Set<String> changedSources = new HashSet<>();
     private final List<Pattern> notCopied = new ArrayList<>();
 
     /** These are keyed by a record's fact. Each record has one reader. */
@@ -96,10 +95,6 @@ final class Journal {
         changedDefaults.add(configKey);
     }
 
-    synchronized void sourceMayChange(String configKey) {
-        changedSources.add(configKey);
-    }
-
     /** What was acknowledged between then and now may be undone. */
     synchronized void lostSince(Instant backup) {
         lostFrom = backup;
@@ -147,11 +142,8 @@ final class Journal {
     /** A new version may add config keys, and change the defaults that its notes name. */
     private boolean isNewDefault(String fact, String was, String is) {
         String key = fact.substring(fact.lastIndexOf(' ') + 1);
-        boolean sameValue = is.equals(was.replaceFirst(" from [A-Z_]+$", DEFAULT)) && changedSources.contains(key);
         return is.endsWith(DEFAULT)
-                && (was.equals(Inventory.ABSENT)
-                        || sameValue
-                        || (was.endsWith(DEFAULT) && changedDefaults.contains(key)));
+                && (was.equals(Inventory.ABSENT) || (was.endsWith(DEFAULT) && changedDefaults.contains(key)));
     }
 
     private boolean isRepeat(Write write, String is) {

@@ -5,7 +5,6 @@ import static io.flotilla.system.support.Subjects.reference;
 import static io.flotilla.system.support.Subjects.schema;
 
 import io.flotilla.client.Admin;
-import io.flotilla.model.image.FeatureRange;
 import io.flotilla.proto.v1.Compatibility;
 import io.flotilla.proto.v1.ConfigureSubjectRequest;
 import io.flotilla.proto.v1.Schema;
@@ -23,13 +22,9 @@ final class SchemaHistory {
 
     private SchemaHistory() {}
 
-    /** Does nothing at a feature level without a registry. */
     static void write(Bootstrap cluster) {
         try (Admin admin = new Admin(cluster.config(Map.of()));
                 var kafka = cluster.admin()) {
-            if (admin.describeFeatures().level() < FeatureRange.SCHEMAS) {
-                return;
-            }
             var subjects = new Subjects(admin.schemas());
             subjects.setLevel("", Compatibility.COMPATIBILITY_FULL);
             subjects.setLevel(SUBJECT, Compatibility.COMPATIBILITY_BACKWARD_TRANSITIVE);
