@@ -330,8 +330,8 @@ class PlanCommandTest {
 
     /** The plan's messages, followed by the text with the plan's variables expanded. */
     private String plan(String step, String text, String... options) throws Exception {
-        List<String> args = new ArrayList<>(
-                List.of(step, "work=" + work, "hosts=here", "dir=/c", "bin=bin", "options= --dir /c"));
+        List<String> args =
+                new ArrayList<>(List.of(step, "work=" + work, "hosts=here", "dir=/c", "bin=bin", "options= --dir /c"));
         args.addAll(List.of(options));
         assertThat(PlanCommand.run(args, System.out, System.err)).isZero();
         String script =

@@ -155,10 +155,8 @@ final class ReleasedCoordinators {
     List<ReceivedRecord> work(String group, String topic, List<AcknowledgeType> outcomes) {
         var jobs = new ArrayList<ReceivedRecord>();
         try (var stub = new StubClient(data.config(Map.of()).get("bootstrap.servers"))) {
-            var receive = ReceiveRequest.newBuilder()
-                    .setGroup(group)
-                    .addTopics(topic)
-                    .build();
+            var receive =
+                    ReceiveRequest.newBuilder().setGroup(group).addTopics(topic).build();
             Await.until("the jobs are delivered", ReleasedData.TIMEOUT, () -> {
                 jobs.addAll(stub.streams().receive(receive).getRecordsList());
                 return jobs.size() >= outcomes.size();

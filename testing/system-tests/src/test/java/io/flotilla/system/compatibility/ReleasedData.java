@@ -234,7 +234,9 @@ final class ReleasedData implements AutoCloseable {
         if (bytes == null) {
             return "null";
         }
-        return bytes.length > 0 && bytes[0] == 0 ? HexFormat.of().formatHex(bytes) : '"' + new String(bytes, UTF_8) + '"';
+        return bytes.length > 0 && bytes[0] == 0
+                ? HexFormat.of().formatHex(bytes)
+                : '"' + new String(bytes, UTF_8) + '"';
     }
 
     static void tar(String... arguments) throws IOException {

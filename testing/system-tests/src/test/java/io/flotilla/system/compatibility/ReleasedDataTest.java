@@ -35,7 +35,8 @@ class ReleasedDataTest {
     Path home;
 
     @ParameterizedTest
-    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1", "4f9dc50, 14, 1", "4f48bef, 15, 1", "6c0e920, 16, 1", "f97fbff, 17, 1"})
+    @CsvSource({"c89dc94, 2, 0", "fc2caed, 7, 1", "4f9dc50, 14, 1", "4f48bef, 15, 1", "6c0e920, 16, 1", "f97fbff, 17, 1"
+    })
     void releasedDataIsIntactAcceptsWritesAndSurvivesAFeatureUpgrade(String release, int level, long producerId)
             throws IOException {
         Path fixture = unpack(release);

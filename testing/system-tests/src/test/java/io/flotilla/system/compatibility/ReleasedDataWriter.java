@@ -180,11 +180,16 @@ public final class ReleasedDataWriter {
                 new Acl(topic, Acl.USER + user, Acl.ANY_HOST, AclOperation.READ, true),
                 new Acl(topic, Acl.USER + user, hostRange, AclOperation.WRITE, true)));
         security.alterQuotaValues(Map.of(
-                new QuotaKey(user, "", QuotaKey.Type.PRODUCER_BYTE_RATE), Optional.of(1 << 20),
-                new QuotaKey(user, "", QuotaKey.Type.REQUEST_PERCENTAGE), Optional.of(12.5),
-                new QuotaKey(user, "", QuotaKey.Type.CONTROLLER_MUTATION_RATE), Optional.of(0.5),
-                new QuotaKey(user, QuotaKey.NAMED_DEFAULT, QuotaKey.Type.CONSUMER_BYTE_RATE), Optional.of(1 << 21),
-                QuotaKey.ofIp(ip), Optional.of(20)));
+                new QuotaKey(user, "", QuotaKey.Type.PRODUCER_BYTE_RATE),
+                Optional.of(1 << 20),
+                new QuotaKey(user, "", QuotaKey.Type.REQUEST_PERCENTAGE),
+                Optional.of(12.5),
+                new QuotaKey(user, "", QuotaKey.Type.CONTROLLER_MUTATION_RATE),
+                Optional.of(0.5),
+                new QuotaKey(user, QuotaKey.NAMED_DEFAULT, QuotaKey.Type.CONSUMER_BYTE_RATE),
+                Optional.of(1 << 21),
+                QuotaKey.ofIp(ip),
+                Optional.of(20)));
     }
 
     private static void produceAsKafka(ReleasedData data, String codec) {

@@ -30,8 +30,7 @@ final class ReleasedSettings {
             var properties = ReleasedData.properties(folder, Map.of(KEY, VALUE, "node.id", "2"));
             properties.put("process.roles", "broker");
             properties.put(
-                    "listeners",
-                    "CLIENT://127.0.0.1:%d,INTERNAL://127.0.0.1:%d".formatted(ports.get(0), ports.get(1)));
+                    "listeners", "CLIENT://127.0.0.1:%d,INTERNAL://127.0.0.1:%d".formatted(ports.get(0), ports.get(1)));
             properties.put(
                     "controller.quorum.bootstrap.servers", data.node().property("controller.quorum.bootstrap.servers"));
             properties.remove("controller.quorum.voters");

@@ -80,8 +80,8 @@ class OlderHostsTest {
         String command =
                 refusal.lines().filter(line -> line.contains(words)).findFirst().orElseThrow();
         Path errors = folder.resolve("errors");
-        Process process = HOSTS.start(
-                folder.resolve("output"), errors, "bash", "-c", "cd '" + directory + "' && " + command);
+        Process process =
+                HOSTS.start(folder.resolve("output"), errors, "bash", "-c", "cd '" + directory + "' && " + command);
         assertThat(process.waitFor())
                 .as(command + "\n" + Files.readString(errors))
                 .isZero();
