@@ -31,8 +31,8 @@ class InterruptedUpgradeTest {
             #!/bin/bash
             ssh() {
               command ssh "$@" || return
-              local step="${*: -2}"
-              if [[ $step =~ " -- '"(inspect|settings|alive|tool|upgrade_record)"'" || $step == exit* ]]; then return; fi
+              local step="${*: -2}" reads='inspect|settings|alive|tool|upgrade_record'
+              if [[ $step =~ " -- '"($reads)"'" || $step == exit* ]]; then return; fi
               if grep -qxF "$step" "$STEPS"; then return; fi
               echo "$step" >>"$STEPS"
               kill -KILL 0
