@@ -60,11 +60,12 @@ public final class TextFile {
         }
         Charset charset = Charsets.toCharset(content.getBOMCharsetName(), StandardCharsets.UTF_8);
         String text = new String(bytes, charset);
-        if (text.indexOf('\0') >= 0) {
+        boolean malformed = text.indexOf(REPLACEMENT) >= 0 && !Arrays.equals(text.getBytes(charset), bytes);
+        int nul = text.indexOf('\0');
+        if (nul >= 0 && (malformed || nul < Character.BYTES)) {
             throw new InputFileException(
                     path, "not a text file, or UTF-16 without a byte order mark; save it as plain text in UTF-8");
         }
-        boolean malformed = text.indexOf(REPLACEMENT) >= 0 && !Arrays.equals(text.getBytes(charset), bytes);
         return new TextFile(path, text, malformed);
     }
 

@@ -70,6 +70,11 @@ class PropertiesFileTest {
         assertThatThrownBy(() -> PropertiesFile.read(binary)).hasMessageContaining("not a text file");
     }
 
+    @Test
+    void validUtf8MayHoldANul() throws IOException {
+        assertThat(read("a=b\0c").values()).containsEntry("a", "b\0c");
+    }
+
     private PropertiesFile read(String text) throws IOException {
         return PropertiesFile.read(Files.writeString(Files.createTempFile(folder, "test", ".properties"), text));
     }
