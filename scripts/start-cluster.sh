@@ -300,7 +300,10 @@ fi
 if $systemd; then each_host install_units "${reachable[@]}" || die "nothing was started"; fi
 each_host start ${down_hosts[@]+"${down_hosts[@]}"} || die "not every node was started; fix the errors above and run this again"
 wait_ready
-if $dry_run; then exit 0; fi
+if $dry_run; then
+  ! $add_later || say "once these nodes run, the new ones are added; repeat --dry-run then to see those steps"
+  exit 0
+fi
 if $add_later; then
   say "the existing nodes are running; adding the new ones"
   close_hosts
