@@ -77,7 +77,10 @@ class KafkaDisconnectTest {
         var leave = new LeaveGroupRequestData().setGroupId("classic").setMemberId(joined.memberId());
 
         // The second commit would start late, and could overwrite one from the client's next connection.
-        sendAndDisconnect(commit("classic", joined.memberId(), joined.generationId(), 7), commit("classic", joined.memberId(), joined.generationId(), 8), KafkaSocket.frame(leave, 2, 3));
+        sendAndDisconnect(
+                commit("classic", joined.memberId(), joined.generationId(), 7),
+                commit("classic", joined.memberId(), joined.generationId(), 8),
+                KafkaSocket.frame(leave, 2, 3));
 
         Awaitility.await()
                 .atMost(TIMEOUT)
