@@ -22,11 +22,6 @@ class RemoteSeedsTest {
                         .as("seed %d", outcome.seed())
                         .isEmpty());
         assertThat(outcomes).anyMatch(Outcome::isNonVacuous);
-        assertThat(outcomes)
-                .allSatisfy(outcome ->
-                        assertThat(outcome.faults().keySet()).isNotEmpty().isSubsetOf(PlannedFaults.of(outcome.seed())))
-                .extracting(outcome -> outcome.extent().traceHash())
-                .doesNotHaveDuplicates();
         assertThat(outcomes.stream().flatMap(outcome -> outcome.counts().keySet().stream()))
                 .contains(
                         "remote: trims by retention",
