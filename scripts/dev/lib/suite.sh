@@ -56,6 +56,13 @@ check_format() {
   maven -q -T 2 spotless:check || { say "run: mvn spotless:apply" && false; }
 }
 
+# The harness is outside the main build. Only a release runs it.
+check_kafka_suites() {
+  local output=target/kafka-suites.log
+  scripts/kafka-suites.sh --build >$output 2>&1 || { tail -n 40 $output && return 1; }
+  scripts/dev/check-warnings.sh $output
+}
+
 # maven_tests ARGUMENT...: runs Maven with the selection of tests.
 maven_tests() { maven "${selection[@]}" "$@"; }
 
@@ -112,6 +119,7 @@ tools_lane() {
   step "format" check_format
   if $ci; then
     step "Kafka's jars" fetch_peers
+    step "harness of Kafka's suites" check_kafka_suites
     step "releases" build_releases
   fi
 }

@@ -34,7 +34,7 @@ fetch_jars() {
 }
 
 fetch_peers() {
-  fetch_kafka && logged scripts/kafka-suites.sh --build || return
+  fetch_kafka || return
   $all || return 0
   fetch_jars apache-kafka-zookeeper kafka/2.1 -Dkafka.version=2.1.1 &&
     fetch_jars apache-kafka-zookeeper kafka/2.8 -Dkafka.version=2.8.2 &&
