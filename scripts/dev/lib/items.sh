@@ -33,12 +33,7 @@ selected_items() {
 
 # Prints "SECONDS ITEM" for all that passed in this run. A class did not if any of its tests was skipped.
 passed_items() {
-  local report
-  for report in {.,testing}/*/target/surefire-reports/TEST-*.xml; do
-    if grep -qs '<testcase ' "$report" && [ "$(count failures "$report")$(count errors "$report")$(count skipped "$report")" = 000 ]; then
-      say "$(count time "$report") class $(basename "${report#*/TEST-io.flotilla.}" .xml)"
-    fi
-  done
+  reports | awk '$3 > 0 && $4 + $5 + $6 == 0 { sub(/^io[.]flotilla[.]/, ""); print $2, "class", $1 }'
   sed -nE 's/^took +([0-9]+) s: (scenario [a-z0-9-]+)$/\1 \2/p' "$log"
   sed -nE '/: FAILED$/d; s/^ *([0-9]+) s  /\1 step /p' "$timings"
 }

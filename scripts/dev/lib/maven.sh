@@ -40,21 +40,17 @@ progress() {
   done
 }
 
-# count ATTRIBUTE REPORT: a number in the head of a report of surefire.
-count() {
-  sed -n "/<testsuite /{s/.* $1=\"\([0-9]*\)[.\"].*/\1/p;q;}" "$2"
+# Prints "CLASS SECONDS TESTS FAILURES ERRORS SKIPPED" for each report of Surefire.
+reports() {
+  { grep -shm 1 '<testsuite ' {.,testing}/*/target/surefire-reports/TEST-*.xml || true; } | awk '
+    function value(name,    rest) { rest = substr($0, index($0, " " name "=") + length(name) + 3); return substr(rest, 1, index(rest, "\"") - 1) }
+    { print value("name"), int(value("time")), value("tests"), value("failures"), value("errors"), value("skipped") }'
 }
 
 # Adds up the reports of all modules; fails when a test failed or when there was none.
 summary() {
-  local report tests=0 failures=0 errors=0 skipped=0
-  for report in {.,testing}/*/target/surefire-reports/TEST-*.xml; do
-    [ -f "$report" ] || continue
-    tests=$((tests + $(count tests "$report")))
-    failures=$((failures + $(count failures "$report")))
-    errors=$((errors + $(count errors "$report")))
-    skipped=$((skipped + $(count skipped "$report")))
-  done
+  local tests failures errors skipped
+  read -r tests failures errors skipped <<<"$(reports | awk '{ t += $3; f += $4; e += $5; s += $6 } END { print t + 0, f + 0, e + 0, s + 0 }')"
   # A truncated CI log keeps its end.
   grep -E -A3 '^.ERROR.*(<<< (FAILURE|ERROR)!)$' "$log" | awk 'NR <= 40' || true
   say "Tests run: $tests, Failures: $failures, Errors: $errors, Skipped: $skipped"
