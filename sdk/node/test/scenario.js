@@ -16,7 +16,7 @@ async function* orders() {
   for (let number = 0; running(); number++) {
     yield `${name}-${number}`;
     show(`${name}-${number}`);
-    if (!(name.endsWith("sender") && isSet("flood"))) await sleep(200);
+    if (!(name.endsWith("sender") && isSet("flood"))) await sleep(600);
   }
 }
 

@@ -35,7 +35,7 @@ def orders() -> Iterator[str]:
         yield f"{name}-{number}"
         show(f"{name}-{number}")
         if not (name.endswith("sender") and is_set("flood")):
-            time.sleep(0.2)
+            time.sleep(0.6)
 
 
 def lines() -> Iterator[str]:

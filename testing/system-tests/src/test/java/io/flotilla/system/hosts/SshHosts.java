@@ -162,6 +162,8 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
             ProcessBuilder builder =
                     new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
             builder.environment().put("FLOTILLA_HEAP", "384m");
+            // The hosts share this machine's cores, and their nodes end before C2 pays off.
+            builder.environment().put("FLOTILLA_OPTS", "-XX:TieredStopAtLevel=1");
             Process process = builder.start();
             try (var stdin = process.outputWriter()) {
                 stdin.write(input);
