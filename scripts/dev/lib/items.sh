@@ -3,7 +3,7 @@
 # shellcheck shell=bash disable=SC2154
 
 ci_scenarios=(kill-leader kill-controller power-loss random-mix)
-long_steps=('more seeds' mutants 'web console' packages)
+long_steps=('more seeds' 'simulated mutants' 'mutants with a test' 'web console' packages)
 
 # classes_tagged REGEX: as items, without the prefix io.flotilla.
 classes_tagged() {

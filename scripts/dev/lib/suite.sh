@@ -124,18 +124,24 @@ tools_lane() {
   fi
 }
 
+# run_mutants GREP_OPTION: those that name a test (-l), or the others (-L).
+run_mutants() {
+  # shellcheck disable=SC2046  # a list of names
+  logged scripts/dev/mutants.sh $(grep "$1" '^test:' testing/simulator/src/main/mutants/* | xargs basename -s .mutant)
+}
+
 tests_lane() {
   if $checks; then step "tests" run_other_tests; fi
-  together scripts_lane mutants_lane
+  together console_lane packages_lane
 }
 
-scripts_lane() {
+console_lane() {
   long_step "web console" logged scripts/dev/check-console.sh
-  long_step "packages" logged scripts/dev/check-packages.sh
+  # Not in idle_lane, because a mutant's test has a deadline.
+  long_step "mutants with a test" run_mutants -l
 }
 
-# Not in idle_lane, because a mutant's test has a deadline.
-mutants_lane() { long_step "mutants" logged scripts/dev/mutants.sh; }
+packages_lane() { long_step "packages" logged scripts/dev/check-packages.sh; }
 
 # These only compute, so they use the CPU time that the tests leave while they wait.
 idle_lane() {
@@ -144,6 +150,7 @@ idle_lane() {
   if $compatibility; then step "compatibility with the releases" logged scripts/dev/check-compatibility.sh; fi
   if $ci; then step "simulator" simulate 20 0; fi
   long_step "more seeds" simulate 40 1000
+  long_step "simulated mutants" run_mutants -L
 }
 
 run_suite() {
