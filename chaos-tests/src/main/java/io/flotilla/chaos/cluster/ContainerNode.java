@@ -2,6 +2,7 @@ package io.flotilla.chaos.cluster;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.command.InspectContainerResponse.ContainerState;
+import com.github.dockerjava.api.model.HealthCheck;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,6 +24,9 @@ public final class ContainerNode {
 
     /** Nodes run for seconds, too briefly for the C2 compiler to pay off. */
     static final String SHORT_LIVED_JVM = "-XX:TieredStopAtLevel=1";
+
+    /** The harness asks the nodes itself, and each of the image's checks starts several processes. */
+    static final HealthCheck NO_HEALTH_CHECK = new HealthCheck().withTest(List.of("NONE"));
 
     private static final int EXIT_CODE_OF_SIGKILL = 137;
     private static final int EXIT_CODE_OF_SIGTERM = 143;
@@ -69,8 +73,9 @@ public final class ContainerNode {
                 .withEnv(environment(id, size, address()))
                 .withEnv(overrides)
                 .withLabel(LABEL, "node")
-                .withCreateContainerCmdModifier(
-                        command -> command.withHostName(name(id)).withIpv4Address(address()));
+                .withCreateContainerCmdModifier(command -> command.withHostName(name(id))
+                        .withIpv4Address(address())
+                        .withHealthcheck(NO_HEALTH_CHECK));
         addHostNames(container, size, network);
         setup.apply(this, container);
         if (!containers.isEmpty()) {

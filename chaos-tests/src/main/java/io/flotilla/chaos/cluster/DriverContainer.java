@@ -41,6 +41,7 @@ public final class DriverContainer implements AutoCloseable {
 
     private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
     private static final int END_SECONDS_MAX = 300;
+    private static final int POLL_INTERVAL_MS = 100;
     private static final int THREAD_DUMP_SECONDS_MAX = 10;
     private static final String END_OF_THREAD_DUMP = "JNI global refs";
 
@@ -56,7 +57,8 @@ public final class DriverContainer implements AutoCloseable {
                 .withImagePullPolicy(Engine.NEVER_PULL)
                 .withNetwork(network.network())
                 .withLabel(ContainerNode.LABEL, "driver")
-                .withCreateContainerCmdModifier(create -> create.withEntrypoint(JAVA))
+                .withCreateContainerCmdModifier(
+                        create -> create.withEntrypoint(JAVA).withHealthcheck(ContainerNode.NO_HEALTH_CHECK))
                 .withCopyFileToContainer(MountableFile.forHostPath(jar("flotilla-chaos-tests"), 0644), JAR)
                 .withCopyFileToContainer(MountableFile.forHostPath(jar("flotilla-simulator"), 0644), SIMULATOR_JAR)
                 .withFileSystemBind(this.history.toString(), HISTORY, BindMode.READ_WRITE)
@@ -107,8 +109,8 @@ public final class DriverContainer implements AutoCloseable {
         if (touched.getExitCode() != 0) {
             throw new IOException("cannot signal the driver to stop: " + touched.getStderr());
         }
-        for (int seconds = 0; container.isRunning() && seconds < END_SECONDS_MAX; seconds++) {
-            TimeUnit.SECONDS.sleep(1);
+        for (int ms = 0; container.isRunning() && ms < END_SECONDS_MAX * 1_000; ms += POLL_INTERVAL_MS) {
+            TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
         }
         if (container.isRunning()) {
             throw new IOException("the driver did not exit within " + END_SECONDS_MAX + " s; its output:\n"

@@ -10,20 +10,26 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Builds the image of the current build and runs commands for the container tests. Stateless. */
+/** Builds the image of the current build and runs commands for the container tests. Thread-safe. */
 final class ImageUnderTest {
     static final String NAME = "flotilla:chaos-test";
 
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
 
+    private static boolean built;
+
     private ImageUnderTest() {}
 
-    /** Fast if the base image exists and nothing has changed. */
-    static void build() throws IOException, InterruptedException {
+    /** Builds once per JVM, because the script takes seconds even if nothing has changed. */
+    static synchronized void build() throws IOException, InterruptedException {
+        if (built) {
+            return;
+        }
         Path script = ROOT.resolve("scripts/build-image.sh");
         Process build =
                 new ProcessBuilder(script.toString(), "--tag", NAME).inheritIO().start();
         assertThat(build.waitFor()).as("exit code of " + script).isZero();
+        built = true;
     }
 
     /** Uses the engine's compose plugin if it is installed, otherwise Debian's docker-compose. */
