@@ -226,8 +226,9 @@ final class QueueRules {
                 .flatMap(log -> log.sent().stream())
                 .filter(SentValue::isAcked)
                 .count();
-        if (written < Job.COUNT) {
-            findings.add(AnomalyKind.VACUOUS, written + " jobs were written; at least " + Job.COUNT + " required");
+        int required = Job.required(history.has(Mop.Rule.FEWER_JOBS));
+        if (written < required) {
+            findings.add(AnomalyKind.VACUOUS, written + " jobs were written; at least " + required + " required");
         }
         return String.format(
                 Locale.ROOT,

@@ -31,6 +31,9 @@ public final class Nemesis {
     /** Six times the 10 s failover target, so that only a lasting outage fails a run, not a slow host. */
     private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(60);
 
+    /** Longer than a broker's session timeout of 3 s, so a fault of this age has taken effect. */
+    private static final Duration ONSET = Duration.ofSeconds(5);
+
     private static final int POLL_MS = 100;
 
     /** The checker rejects a run with fewer successful sends during faults. */
@@ -39,6 +42,7 @@ public final class Nemesis {
     private final Scene scene;
     private final Clock clock;
     private final SplittableRandom random;
+    private final boolean shortRun;
     private final PrintWriter out;
     private final Health health;
     private final Progress progress;
@@ -74,10 +78,11 @@ public final class Nemesis {
         String unmet() throws IOException, InterruptedException;
     }
 
-    public Nemesis(Scene scene, Clock clock, long seed, PrintWriter out) {
+    public Nemesis(Scene scene, Clock clock, long seed, boolean shortRun, PrintWriter out) {
         this.scene = scene;
         this.clock = clock;
         this.random = new SplittableRandom(seed);
+        this.shortRun = shortRun;
         this.out = out;
         this.health = new Health(scene.cluster(), clock);
         this.progress = new Progress(partitions().stream()
@@ -168,10 +173,15 @@ public final class Nemesis {
         out.flush();
     }
 
-    /** Waits for progress, pauses, and waits for progress again, because some faults take effect with a delay. */
+    /**
+     * Waits for progress, pauses, and waits for progress again, because some faults take effect with a delay. In a
+     * short run, what the first wait takes beyond {@link #ONSET} counts towards the pause.
+     */
     void awaitFailover() throws IOException, InterruptedException {
+        long onsetNanos = clock.nanos() + ONSET.toNanos();
         awaitProgress();
-        pause(2_000, 4_000);
+        long waitedMs = shortRun ? TimeUnit.NANOSECONDS.toMillis(Math.max(0, clock.nanos() - onsetNanos)) : 0;
+        TimeUnit.MILLISECONDS.sleep(Math.max(0, random.nextInt(2_000, 4_000) - waitedMs));
         awaitProgress();
     }
 

@@ -2,12 +2,16 @@ package io.flotilla.chaos.history;
 
 /** How the queue workloads treat a record. Everything follows from its value, so the history need not repeat it. */
 public final class Job {
-    /** A run with queue workloads writes at least this many jobs. */
-    public static final int COUNT = 100_000;
-
+    private static final int COUNT = 100_000;
+    private static final int COUNT_OF_SHORT_RUN = 40_000;
     private static final int KEYS = 250;
 
     private Job() {}
+
+    /** A run with queue workloads writes at least this many jobs. */
+    public static int required(boolean shortRun) {
+        return shortRun ? COUNT_OF_SHORT_RUN : COUNT;
+    }
 
     /** Neighbours share a key, so that a broker always has a record to hold back. */
     public static long key(long value) {

@@ -1,5 +1,6 @@
 package io.flotilla.chaos.history;
 
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 
@@ -125,7 +126,9 @@ public sealed interface Mop {
         /** No leader epoch may change, even if the same node leads again. */
         NO_ELECTIONS,
         /** The run must lose some records. The loss and its consequences are reported but do not fail the run. */
-        LOSS_EXPECTED
+        LOSS_EXPECTED,
+        /** The queue workloads need only the jobs of a short run; see {@link Job#required}. */
+        FEWER_JOBS
     }
 
     /**
@@ -156,6 +159,21 @@ public sealed interface Mop {
         /** Minimum counts only, with the default checks. */
         public Expectation(int replicas, int kills, int partitionLeaderChanges, int controllerChanges) {
             this(replicas, kills, partitionLeaderChanges, controllerChanges, 0, UNLIMITED, UNLIMITED, Set.of());
+        }
+
+        /** Returns a copy that also has the rule. */
+        public Expectation with(Rule rule) {
+            Set<Rule> more = EnumSet.of(rule);
+            more.addAll(rules);
+            return new Expectation(
+                    replicas,
+                    kills,
+                    partitionLeaderChanges,
+                    controllerChanges,
+                    faults,
+                    maxPartitionLeaderChanges,
+                    maxControllerChanges,
+                    more);
         }
     }
 }

@@ -28,6 +28,11 @@ public record RunSettings(
         }
     }
 
+    /** Whether the run takes the shortcuts that the package's Javadoc lists. */
+    boolean isShort() {
+        return minutes < 1;
+    }
+
     /** The number of faults that a run must inject: 2.5 per minute, but at least 1 and at most 5. */
     int minFaults() {
         return (int) Math.max(1, Math.min(5, Math.floor(minutes * 2.5)));

@@ -92,7 +92,7 @@ public enum Scenario {
                     new Pause(TRANSACTION_COORDINATOR),
                     new PowerLoss())),
     QUEUES(
-            "run 100,000 jobs through kills of workers, their broker, a leader and a coordinator, and a power loss",
+            "run jobs through kills of workers, their broker, a leader and a coordinator, and a power loss",
             new Cycle(
                     new Kill(SERVING_BROKER),
                     new Kill(PARTITION_LEADER),

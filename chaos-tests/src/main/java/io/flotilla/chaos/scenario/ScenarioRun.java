@@ -30,7 +30,9 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 
 /** One run of a scenario, from an empty cluster to the verdict. Not thread-safe. */
 public final class ScenarioRun {
@@ -40,6 +42,10 @@ public final class ScenarioRun {
     private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration DIGEST_TIMEOUT = Duration.ofMinutes(5);
+
+    /** Creating and recovering the default 50 partitions of each takes seconds. */
+    private static final Map<String, String> SMALL_INTERNAL_TOPICS =
+            Map.of("FLOTILLA_OFFSETS_TOPIC_NUM_PARTITIONS", "3", "FLOTILLA_TRANSACTION_STATE_LOG_NUM_PARTITIONS", "3");
 
     private final Scenario scenario;
     private final RunSettings settings;
@@ -113,7 +119,20 @@ public final class ScenarioRun {
     }
 
     Mop.Expectation expectation() {
-        return scenario.expectation(NODES, minFaults());
+        Mop.Expectation expectation = scenario.expectation(NODES, minFaults());
+        return scenario == Scenario.QUEUES && settings.isShort() ? expectation.with(Rule.FEWER_JOBS) : expectation;
+    }
+
+    private int minJobs() {
+        return Job.required(expectation().rules().contains(Rule.FEWER_JOBS));
+    }
+
+    private Map<String, String> nodeEnvironment() {
+        Map<String, String> environment = new TreeMap<>(scenario.nodeEnvironment());
+        if (settings.isShort()) {
+            environment.putAll(SMALL_INTERNAL_TOPICS);
+        }
+        return environment;
     }
 
     /** Returns the outage that ended fault injection, if any. */
@@ -123,7 +142,7 @@ public final class ScenarioRun {
             try (HistoryWriter faults = new HistoryWriter(folder.faults(), clock)) {
                 faults.write(Nemesis.PROCESS, OpType.INFO, Act.EXPECT, List.of(expectation()));
                 int spares = scenario == Scenario.LOST_BROKER ? 1 : 0;
-                cluster.start(initialImage(), NODES + spares, scenario.fault().requires(), scenario.nodeEnvironment());
+                cluster.start(initialImage(), NODES + spares, scenario.fault().requires(), nodeEnvironment());
                 Health health = new Health(cluster, clock);
                 health.await();
                 createTopic(cluster);
@@ -152,6 +171,7 @@ public final class ScenarioRun {
             arguments.add("--workloads=kafka_producer,kafka_group,consumer");
         } else if (scenario == Scenario.QUEUES) {
             arguments.add("--workloads=producer,hasty,queue,ordered_queue,queue_consumer");
+            arguments.add("--jobs=" + minJobs());
         } else if (scenario == Scenario.KV) {
             arguments.add("--workloads=producer,hasty,consumer,kv");
         } else if (scenario == Scenario.TRANSACTIONS) {
@@ -186,7 +206,7 @@ public final class ScenarioRun {
                 HistoryTail tail = new HistoryTail(load);
                 LeaderWatch ignored = new LeaderWatch(watcher, TOPIC, faults)) {
             Nemesis.Scene scene = new Nemesis.Scene(cluster, admin, settings.image(), TOPIC, faults, tail);
-            Nemesis nemesis = new Nemesis(scene, clock, settings.seed(), out);
+            Nemesis nemesis = new Nemesis(scene, clock, settings.seed(), settings.isShort(), out);
             long endNanos = clock.nanos() + (long) (settings.minutes() * 60e9);
             do {
                 nemesis.run(scenario.fault());
@@ -207,7 +227,7 @@ public final class ScenarioRun {
     private boolean needsMore(Nemesis nemesis) {
         boolean hit = nemesis.sawUnknownOutcome() || expectation().rules().contains(Rule.UNKNOWN_OUTCOMES_OPTIONAL);
         return nemesis.injections() < minFaults() + (hit ? 0 : MAX_EXTRA_FAULTS)
-                || (scenario == Scenario.QUEUES && nemesis.acked() < Job.COUNT);
+                || (scenario == Scenario.QUEUES && nemesis.acked() < minJobs());
     }
 
     private void compareReplicas(ContainerCluster cluster, HistoryWriter faults) throws InterruptedException {

@@ -6,6 +6,9 @@
  * unknown outcomes and leader changes that its scenario expects. Histories are checked in memory, which limits a run to
  * 10 minutes.
  *
+ * <p>A run of under a minute is <i>short</i>. Its topics for offsets and transactions have 3 partitions instead of 50,
+ * {@code queues} writes 40,000 jobs instead of 100,000, and a slow failover shortens the pause that follows it.
+ *
  * <p>Three scenarios have workloads of their own, and end each cycle of faults with a power loss on all nodes:
  *
  * <ul>

@@ -88,6 +88,9 @@ public final class WorkloadCommand implements Callable<Integer> {
     @Option(names = "--readers", defaultValue = "2", description = "default: ${DEFAULT-VALUE}")
     private int readers;
 
+    @Option(names = "--jobs", description = "with queues, send large bursts up to this many; default: ${DEFAULT-VALUE}")
+    private int jobs = Job.required(false);
+
     @Option(names = "--acks", defaultValue = "all", description = "all, or 1 (may lose); default: ${DEFAULT-VALUE}")
     private String acks = "all";
 
@@ -129,7 +132,7 @@ public final class WorkloadCommand implements Callable<Integer> {
             Load load = new Load(bootstrapServer, topic, partitions, writer, transactional);
             for (Workload workload : selected) {
                 if (workload.isQueue()) {
-                    load.requireJobs(Job.COUNT);
+                    load.requireJobs(jobs);
                     queues.put(workload, JobQueue.create(load, workload, clock));
                 }
             }

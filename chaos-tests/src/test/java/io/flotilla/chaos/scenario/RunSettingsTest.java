@@ -34,6 +34,15 @@ class RunSettingsTest {
     }
 
     @Test
+    void onlyAShortQueuesRunMayWriteFewerJobs() {
+        var out = new PrintWriter(Writer.nullWriter());
+        var brief = new ScenarioRun(Scenario.QUEUES, settings(0.1, "all"), out);
+        var full = new ScenarioRun(Scenario.QUEUES, settings(1, "all"), out);
+        assertThat(brief.expectation()).isEqualTo(full.expectation().with(Mop.Rule.FEWER_JOBS));
+        assertThat(full.expectation().rules()).isEmpty();
+    }
+
+    @Test
     void invalidSettingsAreRejected() {
         assertThatThrownBy(() -> settings(0, "all")).hasMessageContaining("minutes 0.0");
         assertThatThrownBy(() -> settings(Double.NaN, "all")).hasMessageContaining("minutes NaN");
