@@ -27,4 +27,5 @@ require_build
 command -v chromium >/dev/null || ensure_debian_packages chromium
 command -v protoc >/dev/null || ensure_debian_packages protobuf-compiler
 command -v prometheus >/dev/null || ensure_debian_packages prometheus
-node --test --test-concurrency=1 --test-reporter=spec "$tests"/*.test.js
+# Each file has its own ports, and often waits for a page to poll, so two run at once.
+node --test --test-concurrency=2 --test-reporter=spec "$tests"/*.test.js

@@ -1,7 +1,7 @@
 // Logins and ACLs. The tests share one secure node and run in order.
 import assert from "node:assert/strict";
 import { generateKeyPairSync, sign } from "node:crypto";
-import { appendFileSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { after, before, test } from "node:test";
 import { click, dialogClosed, field, MARKUP, newPage, page, row, rows, see, seeRows, shoot } from "./browser.js";
 import { Cluster, eventually } from "./cluster.js";
@@ -11,7 +11,7 @@ const cluster = new Cluster(23192);
 const base = `https://${cluster.http(1)}/`;
 const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
 const open = (path) => page.goto(`${base}#/${path}`);
-const denials = () => readFileSync(`${cluster.dir}/node-1/server.log`, "utf8").split("event=denied").length - 1;
+const logged = (text) => readFileSync(`${cluster.dir}/node-1/server.log`, "utf8").split("\n").filter((line) => line.includes(text));
 const allow = (user, ...args) => cluster.flotilla("acls", "--add", `--allow-principal=User:${user}`, ...args);
 
 function token(user, seconds = 3600) {
@@ -20,8 +20,8 @@ function token(user, seconds = 3600) {
   return `${signed}.${sign("sha256", Buffer.from(signed), privateKey).toString("base64url")}`;
 }
 
-async function logIn(bearer, path = "") {
-  await newPage({ ignoreHTTPSErrors: true, colorScheme: "dark" });
+async function logIn(bearer, path = "", keepPrevious = false) {
+  await newPage({ ignoreHTTPSErrors: true, colorScheme: "dark" }, keepPrevious);
   await open(path);
   await field("Token").fill(bearer);
   await click("Log in");
@@ -42,12 +42,9 @@ async function refused(button, resource) {
 }
 
 before(async () => {
-  await cluster.start("--nodes", "1", "--secure");
-  await cluster.kill();
   writeFileSync(`${cluster.dir}/jwks.json`, JSON.stringify({ keys: [{ ...publicKey.export({ format: "jwk" }), kid: "1" }] }));
   const oauth = { "jwks.endpoint.url": `file:${cluster.dir}/jwks.json`, "expected.issuer": "tests", "expected.audience": "flotilla", "clock.skew.seconds": 0 };
-  appendFileSync(`${cluster.dir}/node-1/server.properties`, Object.entries(oauth).map(([key, value]) => `sasl.oauthbearer.${key}=${value}\n`).join(""));
-  await cluster.start("--nodes", "1", "--secure");
+  await cluster.start("--nodes", "1", "--secure", ...Object.entries(oauth).flatMap(([key, value]) => ["--set", `sasl.oauthbearer.${key}=${value}`]));
   writeFileSync(`${cluster.dir}/password`, PASSWORD);
   await cluster.flotilla("users", "--create", "--user=alice", `--password-file=${cluster.dir}/password`);
   await allow("alice", "--operation=Read", "--topic=visible");
@@ -117,17 +114,21 @@ test("a token outlasts a reload and serves a tail, and an expired one brings bac
 
 test("a page that is left open causes no more audit lines", async () => {
   const cases = [["alice", "", /\/cluster$/], ["lister", "", /\/share-groups$/], ["alice", "topics", /\/topics$/], ["lister", "groups", /\/groups$/], ["lister", "queues", /\/share-groups$/], ["viewer", "queues/workers", /workers$/]];
+  const tabs = [];
   for (const [user, path, polled] of cases) {
-    await logIn(token(user), path);
-    const polls = async (count) => {
-      for (let i = 0; i < count; i++) await page.waitForResponse(polled);
-    };
-    await polls(2);
-    const before = denials();
-    await polls(2);
-    assert.ok(before > 0);
-    assert.equal(denials(), before, `${user} on ${path}`);
+    await logIn(token(user), path, tabs.length > 0);
+    tabs.push({ tab: page, polled });
   }
+  const twoPolls = async ({ tab, polled }) => {
+    for (let i = 0; i < 2; i++) await tab.waitForResponse(polled);
+  };
+  await Promise.all(tabs.map(twoPolls));
+  const before = logged("event=denied").length;
+  await Promise.all(tabs.map(twoPolls));
+  const later = logged("event=denied").slice(before);
+  await Promise.all(tabs.slice(0, -1).map(({ tab }) => tab.close()));
+  assert.ok(before > 0);
+  assert.deepEqual(later, []);
 });
 
 test("a user without rights gets an empty list or the missing right on each page", async () => {
@@ -222,7 +223,7 @@ test("a user who may only look sees a queue's counts, but cannot read its dead l
 });
 
 test("an abort is audited with its user and transaction, and a refused one only as a denial", async () => {
-  const aborts = () => readFileSync(`${cluster.dir}/node-1/server.log`, "utf8").split("\n").filter((line) => line.includes("action=InitTransactions"));
+  const aborts = () => logged("action=InitTransactions");
   assert.equal((await asAdmin("transactional-ids/payments-1/abort", {})).aborted, true);
   await eventually(async () => assert.match(aborts().at(-1) ?? "", /User:CN=admin.* result=OK .*payments-1/));
   assert.equal(aborts().length, 1);

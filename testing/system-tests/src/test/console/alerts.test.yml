@@ -1,6 +1,20 @@
 # Alerts that take too long to provoke on a live cluster. Run with: promtool test rules alerts.test.yml
 rule_files: [../../../../../monitoring/alerts.yml]
 tests:
+  - name: a node that is down for four minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="flotilla",instance="a"}', values: 1 0x3 1x3}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: FlotillaNodeDown, exp_alerts: []}
+      - eval_time: 2m
+        alertname: FlotillaNodeDown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: flotilla, instance: a}
+            exp_annotations:
+              summary: a is unreachable
+              runbook: docs/operate/monitoring.md#node-down
+      - {eval_time: 6m, alertname: FlotillaNodeDown, exp_alerts: []}
   - name: a voter that is down for 10 minutes, across a controller failover
     interval: 1m
     input_series:

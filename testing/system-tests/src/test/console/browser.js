@@ -17,9 +17,13 @@ const browser = await chromium.launch({ executablePath, args: ["--disable-quic"]
 /** @type {import("playwright-core").Page} */
 export let page;
 
-/** Replaces the page by one that has no stored state. @param {import("playwright-core").BrowserContextOptions} options */
-export async function newPage(options = {}) {
-  await page?.close();
+/**
+ * Replaces the page by one that has no stored state.
+ * @param {import("playwright-core").BrowserContextOptions} options
+ * @param {boolean} keepPrevious leaves the previous page open, for the caller to close
+ */
+export async function newPage(options = {}, keepPrevious = false) {
+  if (!keepPrevious) await page?.close();
   page = await browser.newPage({ viewport: DESKTOP, ...options });
   page.setDefaultTimeout(TIMEOUT_MS / 2);
   page.on("pageerror", (error) => problems.push(error.stack));

@@ -8,6 +8,10 @@ import { promisify } from "node:util";
 export const ROOT = resolve(import.meta.dirname, "../../../../..");
 export const TIMEOUT_MS = 120_000;
 
+// These JVMs end before the C2 compiler would pay off.
+const NO_C2 = "-XX:TieredStopAtLevel=1";
+const env = { ...process.env, FLOTILLA_HEAP: "512m", FLOTILLA_OPTS: `${NO_C2} ${process.env.FLOTILLA_OPTS ?? ""}` };
+
 // No tool holds a transaction open. Arguments: a client config file, the topic, and how long each one stays open.
 const TRANSACTIONS_JAVA = `
   import io.flotilla.client.*;
@@ -58,7 +62,6 @@ export class Cluster {
 
   /** @param {string} name @param {string[]} args */
   async script(name, ...args) {
-    const env = { ...process.env, FLOTILLA_HEAP: "512m" };
     return (await promisify(execFile)(join(ROOT, "scripts", name), args, { env })).stdout;
   }
 
@@ -79,7 +82,7 @@ export class Cluster {
 
   /** Runs a program until the cluster is closed. @param {string} program @param {string[]} args */
   spawn(program, ...args) {
-    const child = spawn(program, args, { stdio: "ignore" });
+    const child = spawn(program, args, { stdio: "ignore", env });
     this.children.push(child);
     return child;
   }
@@ -106,7 +109,7 @@ export class Cluster {
     writeFileSync(program, TRANSACTIONS_JAVA);
     writeFileSync(config, [...this.adminConfigs.map((file) => readFileSync(file, "utf8")), ...lines].join("\n"));
     const java = process.env.JAVA_HOME ? join(process.env.JAVA_HOME, "bin/java") : "java";
-    return this.spawn(java, "-cp", join(ROOT, "cli/target/flotilla/lib/*"), program, config, topic, String(openMs));
+    return this.spawn(java, NO_C2, "-XX:+UseSerialGC", "-cp", join(ROOT, "cli/target/flotilla/lib/*"), program, config, topic, String(openMs));
   }
 
   /**

@@ -5,6 +5,8 @@ import { after, before, test } from "node:test";
 import { click, dialogClosed, field, MARKUP, newPage, page, row, rows, see, seeRows, shoot } from "./browser.js";
 import { Cluster, eventually } from "./cluster.js";
 
+// A cursor of 4,000 partitions exceeds the usual 4 KiB of a request line. WIDE_PARTITIONS=10000 is the largest topic.
+const WIDE_PARTITIONS = Number(process.env.WIDE_PARTITIONS ?? 4000);
 const cluster = new Cluster(23092);
 const open = (path, node = 1) => page.goto(`http://${cluster.http(node)}/#/${path}`);
 
@@ -247,27 +249,28 @@ test("a topic is deleted only after its name is typed", async () => {
   await assert.rejects(cluster.api("topics/single"), /UNKNOWN_TOPIC/);
 });
 
-test("10,000 partitions are paged", async () => {
-  await cluster.flotilla("topics", "--create", "--topic=wide", "--partitions=10000", "--replication-factor=1");
+test("thousands of partitions are paged", async () => {
+  const count = WIDE_PARTITIONS.toLocaleString("en-US");
+  await cluster.flotilla("topics", "--create", "--topic=wide", `--partitions=${WIDE_PARTITIONS}`, "--replication-factor=1");
   await open("topics/wide");
-  await see("1–50 of 10,000");
-  assert.equal(await page.locator(".map span").count(), 10_000);
+  await see(`1–50 of ${count}`);
+  assert.equal(await page.locator(".map span").count(), WIDE_PARTITIONS);
   await click("Next");
-  await see("51–100 of 10,000");
+  await see(`51–100 of ${count}`);
   await page.evaluate("scrollTo(0, 0)");
   await shoot("wide-topic");
   await open("topics");
-  await row(/^widehealthy.*10,0001$/).waitFor();
+  await row(new RegExp(`^widehealthy.*${count}1$`)).waitFor();
   const { offsets } = await eventually(() => cluster.api("topics/wide/offsets"));
-  await cluster.api("topics/wide/records", { records: [{ partition: 9999, value: "in the last partition" }] });
+  await cluster.api("topics/wide/records", { records: [{ partition: WIDE_PARTITIONS - 1, value: "in the last partition" }] });
   await eventually(() => cluster.api("groups/wide/offsets", { topic: "wide", offsets }));
   await open("groups/wide");
-  await see("1–50 of 10,000");
+  await see(`1–50 of ${count}`);
   await open("topics/wide/records");
   await eventually(async () => {
     await click("Read");
     await page.getByText("in the last partition").waitFor({ timeout: 10_000 });
   });
   await open("");
-  await see(/^10,0\d\d$/);
+  await see(new RegExp(`^${count.slice(0, -2)}\\d\\d$`));
 });

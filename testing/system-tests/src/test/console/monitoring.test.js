@@ -1,7 +1,7 @@
 // Runs the files in monitoring/ in a real Prometheus, against a live cluster.
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { copyFileSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { Cluster, eventually, ROOT } from "./cluster.js";
@@ -51,7 +51,9 @@ before(async () => {
     .replaceAll("15s", "2s")
     .replace(/targets: .*/, `targets: ${JSON.stringify([1, 2, 3].map((node) => cluster.http(node)))}`);
   writeFileSync(join(cluster.dir, "prometheus.yml"), config);
-  copyFileSync(join(ROOT, "monitoring/alerts.yml"), join(cluster.dir, "alerts.yml"));
+  // alerts.test.yml checks how long this alert really waits.
+  const alerts = read("monitoring/alerts.yml").replace(/(?<=alert: FlotillaNodeDown\n.*\n +for: )1m/, "15s");
+  writeFileSync(join(cluster.dir, "alerts.yml"), alerts);
   cluster.spawn(
     "prometheus",
     `--config.file=${cluster.dir}/prometheus.yml`,
