@@ -5,6 +5,7 @@ import static org.apache.kafka.common.IsolationLevel.READ_UNCOMMITTED;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.flotilla.system.support.ApacheKafka;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.Repository;
 import io.flotilla.system.support.TestCluster;
@@ -88,7 +89,7 @@ class FlinkExactlyOnceTest {
     }
 
     private ClientProcess start(String snapshot) throws IOException {
-        String command = "java -Xmx512m -XX:+UseSerialGC -Dorg.slf4j.simpleLogger.defaultLogLevel=warn"
+        String command = ApacheKafka.JAVA + " -Xmx512m -Dorg.slf4j.simpleLogger.defaultLogLevel=warn"
                 + " -Djava.io.tmpdir=%1$s -cp '%1$s:target/flink/*' FlinkCopy %2$s file:%1$s %3$s"
                         .formatted(folder, CLUSTER.client(1), snapshot);
         return new ClientProcess(command, Files.createTempFile(folder, "flink", ".out"));

@@ -83,9 +83,9 @@ class KafkaProgramsTest {
     }
 
     private static Map<String, String> commands() {
-        String java =
-                "java -Xmx128m -XX:+UseSerialGC -cp 'testing/system-tests/target/test-classes:%starget/kafka/lib/*' "
-                        + KafkaEcho.class.getName() + " $0 $1 ";
+        String java = ApacheKafka.JAVA
+                + " -Xmx128m -cp 'testing/system-tests/target/test-classes:%starget/kafka/lib/*' "
+                + KafkaEcho.class.getName() + " $0 $1 ";
         String sources = " testing/system-tests/src/test/clients/";
         return new TreeMap<>(Map.of(
                 "aiokafka", "target/aiokafka/bin/python" + sources + "with_aiokafka.py $0 $1",

@@ -27,9 +27,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Kafka's transactional clients and kafka-transactions.sh as separate processes, against three nodes. */
 @Tag("process")
 class KafkaTransactionProgramsTest {
-    private static final String JAVA =
-            "java -Xmx128m -XX:+UseSerialGC -cp 'testing/system-tests/target/test-classes:%starget/kafka/lib/*' "
-                    + KafkaTransactor.class.getName();
+    private static final String JAVA = ApacheKafka.JAVA
+            + " -Xmx128m -cp 'testing/system-tests/target/test-classes:%starget/kafka/lib/*' "
+            + KafkaTransactor.class.getName();
     private static final String SOURCES = " testing/system-tests/src/test/clients/";
 
     @RegisterExtension

@@ -14,6 +14,10 @@ public final class ApacheKafka {
         PREVIOUS
     }
 
+    /** Starts a JVM for released jars. Verifying their bytecode would take a fifth of the CPU time of its start. */
+    public static final String JAVA =
+            "java -XX:+UseSerialGC -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote";
+
     private ApacheKafka() {}
 
     public static void assumeDownloaded() {
@@ -32,7 +36,7 @@ public final class ApacheKafka {
         assumeDownloaded();
         String first = version == Version.PREVIOUS ? "target/kafka/previous/*:" : "";
         return new ClientProcess(
-                "java -Xmx512m -XX:+UseSerialGC -cp '" + first + "target/kafka/lib/*' " + command,
+                JAVA + " -Xmx512m -cp '" + first + "target/kafka/lib/*' " + command,
                 Files.createTempFile(folder, "kafka", ".out"));
     }
 

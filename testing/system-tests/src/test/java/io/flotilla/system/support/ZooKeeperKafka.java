@@ -89,7 +89,7 @@ public final class ZooKeeperKafka implements AutoCloseable {
 
     private ClientProcess start(String command) throws IOException {
         return new ClientProcess(
-                "java -Xmx512m -XX:+UseSerialGC -cp '" + folder + ":" + jars + "/*' " + command,
+                ApacheKafka.JAVA + " -Xmx512m -cp '" + folder + ":" + jars + "/*' " + command,
                 Files.createTempFile(folder, "kafka", ".out"));
     }
 
