@@ -27,8 +27,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 /** Connections that are idle or never send anything neither exhaust descriptors nor lock out probes and nodes. */
 @Tag("slow")
@@ -43,9 +41,11 @@ class ListenerLimitsTest {
     private static final byte[] VOTE_REQUEST = {0x0a, 3, 0x12, 1, '1'};
 
     private final List<Socket> sockets = new ArrayList<>();
+    private final List<ManagedChannel> channels = new ArrayList<>();
 
     @AfterEach
     void disconnect() throws IOException {
+        channels.forEach(ManagedChannel::shutdownNow);
         for (Socket socket : sockets) {
             socket.close();
         }
@@ -62,42 +62,53 @@ class ListenerLimitsTest {
         assertThat(head(sockets.get(0), "/v1/openapi.yaml")).isEqualTo("HTTP/1.1 200 OK");
     }
 
-    @ParameterizedTest
-    @CsvSource({"INTERNAL, flotilla.v1.LogService/ListOffsets", "Raft, ratis.grpc.RaftServerProtocolService/requestVote"
-    })
-    void connectionsWithoutAHandshakeAreClosedAndDoNotBlockNodes(String listener, String method) throws IOException {
-        int port = listener.equals("Raft")
-                ? NODE.layout().raftPort(1)
-                : NODE.layout().internalPort(1);
-        Empty request = listener.equals("Raft") ? Empty.parseFrom(VOTE_REQUEST) : Empty.getDefaultInstance();
-        ManagedChannel early = channel(port);
-        ManagedChannel late = channel(port);
-        try {
-            assertServed(early, method, request);
-            for (int i = 0; i < 2 * SILENT_MAX; i++) {
-                connect(port);
-            }
-            assertServed(late, method, request);
-            Await.until(
-                    "the limit is logged",
-                    Duration.ofSeconds(5),
-                    () -> NODE.log().stream().anyMatch(line -> line.contains(listener + " listener is closing")));
-            for (Socket silent : sockets) {
-                // The oldest ones have already been evicted; the rest are closed after the handshake timeout.
-                silent.setSoTimeout(sockets.indexOf(silent) < SILENT_MAX ? 2_000 : READ_TIMEOUT_MS);
-                silent.getInputStream().readAllBytes();
-            }
-            assertThat(early.getState(false)).isEqualTo(ConnectivityState.READY);
-        } finally {
-            early.shutdownNow();
-            late.shutdownNow();
+    @Test
+    void connectionsWithoutAHandshakeAreClosedAndDoNotBlockNodes() throws IOException {
+        ManagedChannel internal = flood(
+                "INTERNAL",
+                NODE.layout().internalPort(1),
+                "flotilla.v1.LogService/ListOffsets",
+                Empty.getDefaultInstance());
+        ManagedChannel raft = flood(
+                "Raft",
+                NODE.layout().raftPort(1),
+                "ratis.grpc.RaftServerProtocolService/requestVote",
+                Empty.parseFrom(VOTE_REQUEST));
+
+        for (Socket silent : sockets) {
+            silent.getInputStream().readAllBytes(); // until the handshake timeout
         }
+
+        assertThat(internal.getState(false)).isEqualTo(ConnectivityState.READY);
+        assertThat(raft.getState(false)).isEqualTo(ConnectivityState.READY);
     }
 
-    private static ManagedChannel channel(int port) {
-        return ManagedChannelBuilder.forAddress("127.0.0.1", port)
+    /** Opens silent connections until the listener evicts the oldest. Returns a channel from before the flood. */
+    private ManagedChannel flood(String listener, int port, String method, Empty request) throws IOException {
+        ManagedChannel early = channel(port);
+        assertServed(early, method, request);
+        int first = sockets.size();
+        for (int i = 0; i < 2 * SILENT_MAX; i++) {
+            connect(port);
+        }
+        assertServed(channel(port), method, request);
+        Await.until(
+                "the limit is logged",
+                Duration.ofSeconds(5),
+                () -> NODE.log().stream().anyMatch(line -> line.contains(listener + " listener is closing")));
+        for (Socket evicted : sockets.subList(first, first + SILENT_MAX)) {
+            evicted.setSoTimeout(2_000);
+            evicted.getInputStream().readAllBytes();
+        }
+        return early;
+    }
+
+    private ManagedChannel channel(int port) {
+        ManagedChannel channel = ManagedChannelBuilder.forAddress("127.0.0.1", port)
                 .usePlaintext()
                 .build();
+        channels.add(channel);
+        return channel;
     }
 
     /** Sends an incomplete request, which the service may reject. */

@@ -62,8 +62,9 @@ class KafkaClientsTest {
             new Row(2, 9_000, "", "", List.of()));
 
     @RegisterExtension
-    static final TestCluster CLUSTER =
-            TestCluster.ofNodes(3, Map.of("log.scrub.bytes.per.second", "0", "log.retention.ms", "-1"));
+    static final TestCluster CLUSTER = TestCluster.ofNodes(
+            3,
+            Map.of("log.scrub.bytes.per.second", "0", "log.retention.ms", "-1", "offsets.topic.num.partitions", "3"));
 
     /** A record in a form that is independent of the client. Each header is "key=value". */
     private record Row(long offset, long timestampMs, String key, String value, List<String> headers) {}

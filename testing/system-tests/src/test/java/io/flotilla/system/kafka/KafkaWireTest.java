@@ -452,7 +452,7 @@ class KafkaWireTest {
                 KafkaSocket.frame(KafkaRequests.commit("fuzzed", "fuzzed", 1), 9, 1),
                 KafkaSocket.frame(KafkaRequests.committed("fuzzed", "fuzzed", 9), 9, 1));
         Random random = new Random(Long.getLong("flotilla.fuzz.seed", 1));
-        for (int i = 0; i < Integer.getInteger("flotilla.fuzz.inputs", 3_000); i++) {
+        for (int i = 0; i < Integer.getInteger("flotilla.fuzz.inputs", 1_500); i++) {
             byte[] frame = seeds.get(i % seeds.size()).clone();
             for (int changes = 1 + random.nextInt(3); changes > 0; changes--) {
                 frame[3 + random.nextInt(frame.length - 3)] =

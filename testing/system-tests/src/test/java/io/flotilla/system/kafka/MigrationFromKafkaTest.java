@@ -28,6 +28,7 @@ import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.RemoveMembersFromConsumerGroupOptions;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -332,8 +333,10 @@ class MigrationFromKafkaTest {
         streams.terminate();
         streams.awaitExit();
         try (Admin admin = Admin.create(config(kafka.address(), Map.of()))) {
+            // The result is ignored, because it is an error if the session has already expired.
+            admin.removeMembersFromConsumerGroup("streams-wordcount", new RemoveMembersFromConsumerGroupOptions());
             Await.until(
-                    "the sessions expire",
+                    "the groups are empty",
                     TIMEOUT,
                     () -> Futures.getUnchecked(admin.listGroups().all()).stream()
                             .allMatch(group -> group.groupState().orElseThrow() == GroupState.EMPTY));
