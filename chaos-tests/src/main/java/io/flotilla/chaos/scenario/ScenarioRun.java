@@ -129,7 +129,7 @@ public final class ScenarioRun {
 
     private Map<String, String> nodeEnvironment() {
         Map<String, String> environment = new TreeMap<>(scenario.nodeEnvironment());
-        if (settings.isShort()) {
+        if (settings.isShort() && scenario != Scenario.KILL_COORDINATOR) {
             environment.putAll(SMALL_INTERNAL_TOPICS);
         }
         return environment;
