@@ -69,7 +69,7 @@ class GroupFaultsTest {
             awaitMore(readers, 1);
             long beganNanos = CLOCK.nanos();
             while (CLOCK.nanos() - beganNanos < Duration.ofSeconds(SECONDS).toNanos()) {
-                injectFault(readers);
+                injectFault(readers, load);
                 awaitMore(readers, 1 + random.nextInt(RECORDS_BETWEEN_MAX));
             }
             load.end();
@@ -95,7 +95,7 @@ class GroupFaultsTest {
         assertThat(lag(acknowledged)).isEmpty();
     }
 
-    private void injectFault(GroupReaders readers) throws IOException {
+    private void injectFault(GroupReaders readers, AckedLoad load) throws IOException {
         Fault fault = Fault.values()[random.nextInt(Fault.values().length)];
         int slot = random.nextInt(MEMBERS);
         injected.merge(fault, 1, Integer::sum);
@@ -112,7 +112,7 @@ class GroupFaultsTest {
             }
             case KILL_BROKER -> {
                 int id = 1 + random.nextInt(NODES);
-                CLUSTER.node(id).kill();
+                load.during(CLUSTER.node(id)::kill);
                 awaitMore(readers, 1 + random.nextInt(RECORDS_BETWEEN_MAX));
                 CLUSTER.node(id).start();
                 CLUSTER.awaitFullIsr();

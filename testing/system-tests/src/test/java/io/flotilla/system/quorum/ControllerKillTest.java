@@ -37,7 +37,7 @@ class ControllerKillTest {
         assertThat(led.leader()).isEqualTo(victim);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "both")) {
             load.awaitMore(2_000);
-            CLUSTER.node(victim).kill();
+            load.during(CLUSTER.node(victim)::kill);
             load.awaitMore(2_000);
             Await.until("another controller is active", FAILOVER_TIMEOUT, () -> {
                 var now = CLUSTER.admin().describeQuorum();

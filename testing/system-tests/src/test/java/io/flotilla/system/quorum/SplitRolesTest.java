@@ -42,7 +42,7 @@ class SplitRolesTest {
     void theOtherBrokerLeadsWhenTheLeaderIsKilled() {
         assertNoLossDuring("led", load -> {
             PartitionDescription before = CLUSTER.awaitLeader("led", 0);
-            CLUSTER.node(before.leader()).kill();
+            load.during(CLUSTER.node(before.leader())::kill);
             CLUSTER.awaitOtherLeader("led", before);
             load.awaitMore(RECORDS);
             CLUSTER.node(before.leader()).start();
@@ -81,7 +81,7 @@ class SplitRolesTest {
         assertNoLossDuring("handed", load -> {
             PartitionDescription before = CLUSTER.awaitLeader("handed", 0);
             NodeProcess node = CLUSTER.node(before.leader());
-            assertThat(node.stop()).isEqualTo(SIGTERM_EXIT);
+            load.during(() -> assertThat(node.stop()).isEqualTo(SIGTERM_EXIT));
             assertThat(node.output()).containsSubsequence("controlled shutdown succeeded", "stopped");
             CLUSTER.awaitOtherLeader("handed", before);
             load.awaitMore(RECORDS);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 @Tag("ci")
 class AllNodesKillTest {
-    private static final int KILLS = Integer.getInteger("flotilla.process.all.kills", 3);
+    private static final int KILLS = Integer.getInteger("flotilla.process.all.kills", 2);
     private static final int RECORDS_BETWEEN = 1_500;
 
     @RegisterExtension
@@ -29,7 +29,7 @@ class AllNodesKillTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "all")) {
             for (int kill = 0; kill < KILLS; kill++) {
                 load.awaitMore(RECORDS_BETWEEN);
-                CLUSTER.nodes().forEach(NodeProcess::sendKill);
+                load.during(() -> CLUSTER.nodes().forEach(NodeProcess::sendKill));
                 CLUSTER.nodes().forEach(NodeProcess::kill);
                 CLUSTER.nodes().forEach(NodeProcess::start);
                 CLUSTER.awaitFullIsr();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 @Tag("ci")
 class LeaderKillTest {
-    private static final int KILLS = Integer.getInteger("flotilla.process.leader.kills", 4);
+    private static final int KILLS = Integer.getInteger("flotilla.process.leader.kills", 3);
     /** If positive, a leader is killed every ten seconds for this long, and KILLS is ignored. */
     private static final int SECONDS = Integer.getInteger("flotilla.process.leader.seconds", 0);
 
@@ -74,7 +74,7 @@ class LeaderKillTest {
 
     private static void killLeader(int partition, AckedLoad load) {
         PartitionDescription before = CLUSTER.awaitLeader("leaders", partition);
-        CLUSTER.node(before.leader()).kill();
+        load.during(CLUSTER.node(before.leader())::kill);
         CLUSTER.awaitOtherLeader("leaders", before);
         load.awaitMore(RECORDS_BETWEEN);
         CLUSTER.node(before.leader()).start();

@@ -87,7 +87,7 @@ class LeadershipTest {
             CLUSTER.awaitFullIsr();
             PartitionDescription before = CLUSTER.awaitLeader("handed", 0);
             NodeProcess node = CLUSTER.node(before.leader());
-            assertThat(node.stop()).isEqualTo(SIGTERM_EXIT);
+            load.during(() -> assertThat(node.stop()).isEqualTo(SIGTERM_EXIT));
             assertThat(node.output()).containsSubsequence("controlled shutdown succeeded", "stopped");
             CLUSTER.awaitOtherLeader("handed", before);
             load.awaitMore(1_500);

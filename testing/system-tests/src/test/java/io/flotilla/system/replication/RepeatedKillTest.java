@@ -40,7 +40,7 @@ class RepeatedKillTest {
         try (AckedLoad load = AckedLoad.on(CLUSTER, "killed").valuesOf(500)) {
             for (int kill = 0; kill < KILLS; kill++) {
                 load.awaitMore(1 + random.nextInt(RECORDS_BETWEEN_MAX));
-                CLUSTER.node(1).kill();
+                load.during(CLUSTER.node(1)::kill);
                 recoveriesMs.add(msUntilAcknowledged(load));
             }
             load.awaitMore(RECORDS_BETWEEN_MAX);

@@ -19,7 +19,7 @@ class SingleNodeTest {
         CLUSTER.createTopic("single", 2, 1);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "single")) {
             load.awaitMore(2_000);
-            CLUSTER.node(1).kill();
+            load.during(CLUSTER.node(1)::kill);
             CLUSTER.node(1).start();
             load.awaitMore(2_000);
             load.verify().assertNoFailures().assertIntact();

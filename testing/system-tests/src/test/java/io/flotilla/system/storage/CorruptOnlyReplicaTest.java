@@ -57,7 +57,7 @@ class CorruptOnlyReplicaTest {
     void soleReplicaThatIsCorruptRejectsWritesAndServesReadsBelowTheCorruption() throws Exception {
         CLUSTER.createTopic("only", 1, 1);
         NodeProcess node = CLUSTER.node(1);
-        try (AckedLoad load = AckedLoad.on(CLUSTER, "only").valuesOf(1_000)) {
+        try (AckedLoad load = AckedLoad.on(CLUSTER, "only").valuesOf(1_000).continuously()) {
             load.awaitMore(400);
             load.end();
             node.stop(); // empties the commit journal, whose replay would restore the flipped bit

@@ -72,7 +72,7 @@ class LogDirMovesTest {
                             .output())
                     .contains("FutureLogDir", target.toString());
 
-            CLUSTER.node(follower).kill();
+            load.during(CLUSTER.node(follower)::kill);
             load.awaitMore(500);
             CLUSTER.node(follower).start();
             CLUSTER.awaitFullIsr();

@@ -35,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Unlike the chaos workloads it keeps thousands of records in flight, and it needs a few bytes per record where the
  * chaos checker needs several objects, so that long runs of millions of records fit in the test's heap.
+ *
+ * <p>The cost of a load follows its requests, so it sends only 25 bursts a second, and is idle between them. A fault
+ * that must hit requests in flight belongs in {@link #during}.
  */
 public final class AckedLoad implements AutoCloseable {
     /** The number of keys. Record n has the value n and the key "key-" followed by {@code n % KEYS}. */
@@ -42,8 +45,8 @@ public final class AckedLoad implements AutoCloseable {
 
     private static final int IN_FLIGHT_MAX = 2_000;
     private static final int UNCONSUMED_MAX = 5_000;
-    private static final int BURSTS_PER_SECOND = 250;
-    private static final long PAUSE_NANOS = 1_000_000_000 / BURSTS_PER_SECOND;
+    private static final int BURSTS_PER_SECOND = 25;
+    private static final int CONTINUOUS_BURSTS_PER_SECOND = 250;
     private static final Duration PROGRESS_TIMEOUT = Duration.ofSeconds(90);
     /** PROGRESS_TIMEOUT applies to each step of this many acknowledgements. */
     private static final int PROGRESS_RECORDS = 10_000;
@@ -66,7 +69,8 @@ public final class AckedLoad implements AutoCloseable {
     private volatile int sent;
     private volatile int valueChars = 1;
     private volatile int sentAtFormerLength;
-    private volatile int burst = 20;
+    private volatile int recordsPerSecond = 5_000;
+    private volatile int burstsPerSecond = BURSTS_PER_SECOND;
     private volatile LongSupplier consumed = () -> Long.MAX_VALUE;
     private volatile boolean ending;
 
@@ -101,9 +105,9 @@ public final class AckedLoad implements AutoCloseable {
             var unused = producer.send(
                     ProducerRecord.of(topic, key(number), value),
                     (metadata, failure) -> onCompletion(number, metadata, failure));
-            if (number % burst == 0) {
+            if (number % Math.max(1, recordsPerSecond / burstsPerSecond) == 0) {
                 do {
-                    LockSupport.parkNanos(PAUSE_NANOS);
+                    LockSupport.parkNanos(1_000_000_000L / burstsPerSecond);
                 } while (!ending && acked() - consumed.getAsLong() > UNCONSUMED_MAX);
             }
         }
@@ -132,16 +136,33 @@ public final class AckedLoad implements AutoCloseable {
         return this;
     }
 
-    /** Changes the rate limit. The minimum is 250 records per second. */
+    /** Changes the rate limit. The minimum is one record per burst. */
     public AckedLoad atMost(int recordsPerSecond) {
-        burst = Math.max(1, recordsPerSecond / BURSTS_PER_SECOND);
+        this.recordsPerSecond = recordsPerSecond;
         return this;
     }
 
-    /** Sends up to 20,000 records per second, but pauses while {@code consumedRecords} lags by more than 5,000. */
+    /** Spreads the records over 250 bursts a second, which keeps requests in flight but takes most of a core. */
+    public AckedLoad continuously() {
+        burstsPerSecond = CONTINUOUS_BURSTS_PER_SECOND;
+        return this;
+    }
+
+    /** Sends {@link #continuously} from shortly before the fault until it returns. Writes must succeed before it. */
+    public void during(Runnable fault) {
+        int before = burstsPerSecond;
+        try {
+            continuously().awaitMore(recordsPerSecond / 10); // more than two bursts, so the long pause has ended
+            fault.run();
+        } finally {
+            burstsPerSecond = before;
+        }
+    }
+
+    /** Sends up to 10,000 records per second, but pauses while {@code consumedRecords} lags by more than 5,000. */
     public AckedLoad pacedBy(LongSupplier consumedRecords) {
         consumed = consumedRecords;
-        return atMost(20_000);
+        return atMost(10_000);
     }
 
     public synchronized int acked() {
