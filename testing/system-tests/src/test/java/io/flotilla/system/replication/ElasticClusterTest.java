@@ -36,6 +36,7 @@ import org.junit.jupiter.api.Test;
 class ElasticClusterTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
     private static final String TOPIC = "orders";
+    private static final int RECORDS_PER_SECOND = 50;
 
     private final InProcessCluster cluster = InProcessCluster.of(
             new ClusterLayout(List.of(1, 2, 3), List.of(1, 2, 3), List.of(1, 2, 3, 4, 5), false), Map.of());
@@ -53,7 +54,7 @@ class ElasticClusterTest {
 
     @Test
     void growsToFiveAndShrinksToThreeWithoutLossOrClientErrors() {
-        try (AckedLoad load = AckedLoad.on(cluster, TOPIC).atMost(250)) {
+        try (AckedLoad load = AckedLoad.on(cluster, TOPIC).atMost(RECORDS_PER_SECOND)) {
             assertThat(brokers("--decommission", "3").output())
                     .contains("has 3 replicas, but only 2 brokers are eligible");
             assertThat(cluster.admin().describeCluster().brokers()).noneMatch(BrokerDescription::cordoned);
@@ -90,7 +91,7 @@ class ElasticClusterTest {
                         new ConfigResource(ConfigResource.Type.BROKER, ""),
                         List.of(ConfigChange.set("auto.balance.enable", "true"))))
                 .forEach(OperationResult::orThrow);
-        try (AckedLoad load = AckedLoad.on(cluster, TOPIC).atMost(100)) {
+        try (AckedLoad load = AckedLoad.on(cluster, TOPIC).atMost(RECORDS_PER_SECOND)) {
             cluster.startInOrder(4, 5);
             awaitReplicasOn(5);
             cluster.createTopic(new NewTopic("wide", 1, 4));
@@ -138,7 +139,7 @@ class ElasticClusterTest {
                                 ConfigChange.set("auto.balance.enable", "true"),
                                 ConfigChange.set("auto.balance.broker.timeout.ms", "5000"))))
                 .forEach(OperationResult::orThrow);
-        try (AckedLoad load = AckedLoad.on(cluster, TOPIC).atMost(250);
+        try (AckedLoad load = AckedLoad.on(cluster, TOPIC).atMost(RECORDS_PER_SECOND);
                 AdminClient kafka = AdminClient.create(Map.of("bootstrap.servers", cluster.address(1)))) {
             cluster.startInOrder(4, 5);
             awaitBalanced(5, 6, 2);
@@ -150,7 +151,7 @@ class ElasticClusterTest {
 
             awaitExplained(moved, "joined, and auto.balance.enable is true");
 
-            cluster.stop(5);
+            load.during(() -> cluster.stop(5));
             awaitFullyReplicatedWithout(5);
             awaitExplained(moved, "were down for longer than auto.balance.broker.timeout.ms=5000");
 

@@ -9,6 +9,7 @@ import io.flotilla.client.OperationResult;
 import io.flotilla.client.PartitionReassignment;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.system.support.AckedLoad;
@@ -22,6 +23,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ThrowingRunnable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -38,12 +41,17 @@ class ThrottledReassignmentTest {
     private static final int PARTITIONS = 100;
     private static final int FILL_RECORDS = 8_000;
     private static final int FILL_CHARS = 1_500;
+    private static final int LIVE_RECORDS = 20;
+    private static final int LIVE_RECORDS_PER_SECOND = 50;
+    private static final int LIVE_CHARS = 800;
     /** Bytes per second; copying the new replicas takes at least 12 s. */
     private static final long RATE = 1 << 20;
     /** Allows for the throttle's initial burst, and for one large batch beyond the limit. */
     private static final long SLACK_BYTES = 256 << 10;
 
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
+    /** A sample lists the folder of every replica. */
+    private static final Duration SAMPLE_INTERVAL = Duration.ofMillis(200);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(NODES);
@@ -77,22 +85,22 @@ class ThrottledReassignmentTest {
         CLUSTER.awaitVotersInSync();
         try (AckedLoad load = AckedLoad.on(CLUSTER, TOPIC)) {
             load.valuesOf(FILL_CHARS).awaitMore(FILL_RECORDS);
-            load.valuesOf(1).atMost(500).awaitMore(100);
+            load.valuesOf(LIVE_CHARS).atMost(LIVE_RECORDS_PER_SECOND).awaitMore(LIVE_RECORDS);
             limit(RATE);
             begin(RATE);
             CLUSTER.admin().alterPartitionReassignments(targets).forEach(OperationResult::orThrow);
 
             awaitCopied(filledBytes / 4);
-            CLUSTER.node(NEW).kill();
-            load.awaitMore(200);
+            load.during(CLUSTER.node(NEW)::kill);
+            load.awaitMore(LIVE_RECORDS);
             restartNewNode();
             awaitCopied(filledBytes / 2);
             int leader = leaderOfMoving();
-            CLUSTER.node(leader).kill();
-            load.awaitMore(200);
+            load.during(CLUSTER.node(leader)::kill);
+            load.awaitMore(LIVE_RECORDS);
             CLUSTER.node(leader).start();
             awaitMoved();
-            load.awaitMore(200);
+            load.awaitMore(AckedLoad.KEYS);
             load.verify().assertNoFailures().assertIntact();
         }
         assertThat(violations).as("throttle violations in %s samples", samples).isEmpty();
@@ -135,18 +143,25 @@ class ThrottledReassignmentTest {
 
     /** Waits until the new broker holds this many bytes, checking the throttle meanwhile. */
     private void awaitCopied(long wanted) {
-        Await.untilNoneMissing(TIMEOUT, () -> {
-            long copied = checkThrottle();
-            return copied >= wanted ? "" : copied + " bytes on node " + NEW + ", fewer than " + wanted;
-        });
+        sampleUntil(() -> assertThat(checkThrottle()).as("bytes on node %d", NEW).isGreaterThanOrEqualTo(wanted));
     }
 
     private void awaitMoved() {
-        Await.untilNoneMissing(TIMEOUT, () -> {
+        sampleUntil(() -> {
             checkThrottle();
-            List<PartitionReassignment> left = CLUSTER.admin().listPartitionReassignments();
-            return left.isEmpty() ? "" : left.size() + " partitions are being moved, such as " + left.get(0);
+            assertThat(CLUSTER.admin().listPartitionReassignments()).isEmpty();
         });
+    }
+
+    private static void sampleUntil(ThrowingRunnable assertion) {
+        Awaitility.await()
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(SAMPLE_INTERVAL)
+                .atMost(TIMEOUT)
+                .ignoreExceptionsInstanceOf(FlotillaException.class)
+                .untilAsserted(assertion);
     }
 
     /**

@@ -119,7 +119,7 @@ class SecurityRolloutTest {
     private void roll(String phase, Load load) {
         for (int id : IDS) {
             NodeProcess node = cluster.node(id);
-            node.stop();
+            load.during(node::stop);
             settings(id, phase).forEach(node::setProperty);
             restart(id);
             load.awaitMore();
@@ -195,7 +195,7 @@ class SecurityRolloutTest {
     /** The restarted node can rejoin only through new connections, which use the new certificates. */
     private void killALeader(Load load) {
         var before = cluster.awaitLeader(TOPIC, 0);
-        cluster.node(before.leader()).kill();
+        load.during(cluster.node(before.leader())::kill);
         cluster.awaitOtherLeader(TOPIC, before);
         load.awaitMore();
         restart(before.leader());
@@ -268,8 +268,9 @@ class SecurityRolloutTest {
 
     /** Sends numbered records with the current client settings, because {@link AckedLoad} supports only plaintext. */
     private final class Load implements AutoCloseable {
-        private static final int PERIOD_MS = 10;
-        private static final int PROGRESS = 30;
+        private static final int PERIOD_MS = 100;
+        private static final int FAULT_PERIOD_MS = 10;
+        private static final int PROGRESS = 2 * PARTITIONS;
 
         private final Producer producer = new Producer(cluster.config(Map.of("delivery.timeout.ms", "120000")));
         private final ScheduledExecutorService sender = Executors.newSingleThreadScheduledExecutor();
@@ -278,7 +279,8 @@ class SecurityRolloutTest {
 
         private void send() {
             int number = numbers.getAndIncrement();
-            var unused = producer.send(ProducerRecord.of(TOPIC, "key-" + number, "" + number), (done, failure) -> {
+            byte[] value = Integer.toString(number).getBytes(UTF_8);
+            var unused = producer.send(new ProducerRecord(TOPIC, number % PARTITIONS, null, value), (done, failure) -> {
                 if (failure == null) {
                     acked.add(number);
                 } else {
@@ -287,7 +289,18 @@ class SecurityRolloutTest {
             });
         }
 
-        /** Waits until the next 30 records, enough to reach every partition, are sent and acknowledged. */
+        /** Sends more often from shortly before the fault until it returns, so that it hits requests in flight. */
+        void during(Runnable fault) {
+            Future<?> more = sender.scheduleWithFixedDelay(this::send, 0, FAULT_PERIOD_MS, TimeUnit.MILLISECONDS);
+            try {
+                awaitMore();
+                fault.run();
+            } finally {
+                more.cancel(false);
+            }
+        }
+
+        /** Waits until the next two records of every partition are sent and acknowledged. */
         void awaitMore() {
             int first = numbers.get();
             Await.until("records from " + first + " on are acknowledged", TIMEOUT, () -> {

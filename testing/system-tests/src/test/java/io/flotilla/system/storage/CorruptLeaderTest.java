@@ -71,6 +71,7 @@ class CorruptLeaderTest {
         CLUSTER.node(absent).kill();
         try (AckedLoad load = AckedLoad.on(CLUSTER, "needed").valuesOf(1_000)) {
             load.awaitMore(400);
+            load.valuesOf(1).atMost(250);
             PartitionDescription before = CLUSTER.awaitLeader("needed", 0);
             Path segment = segment(before, "needed");
             Segments.flipBit(segment, Segments.size(segment) / 2);

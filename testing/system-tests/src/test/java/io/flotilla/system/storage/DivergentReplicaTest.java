@@ -39,6 +39,7 @@ class DivergentReplicaTest {
         CLUSTER.createTopic("follower", 1, 3);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "follower").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
+            load.valuesOf(1).atMost(250);
             PartitionDescription before = CLUSTER.awaitLeader("follower", 0);
             int divergent = otherThanLeader(before);
             long damaged = scrub(divergent).damagedLogs();
@@ -61,6 +62,7 @@ class DivergentReplicaTest {
         CLUSTER.createTopic("leader", 1, 3);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "leader").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
+            load.valuesOf(1).atMost(250);
             PartitionDescription before = CLUSTER.awaitLeader("leader", 0);
             alterFirstSegment(before.leader(), "leader");
             CLUSTER.awaitRepaired("leader", before);

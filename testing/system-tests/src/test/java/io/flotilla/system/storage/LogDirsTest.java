@@ -36,8 +36,9 @@ class LogDirsTest {
 
     private static final int READ_ONLY = 1;
     /** The number of 8 KB records written before the failure, and again after it; 262,144 write 4 GB in total. */
-    private static final int RECORDS = Integer.getInteger("flotilla.process.dirs.records", 3_000);
+    private static final int RECORDS = Integer.getInteger("flotilla.process.dirs.records", 1_000);
 
+    private static final int RECORDS_PER_SECOND = RECORDS / 2;
     private static final int DISK_MIB = 16_384;
 
     @RegisterExtension
@@ -101,7 +102,7 @@ class LogDirsTest {
         TreeSet<Integer> hit = new TreeSet<>(dirs(name, victim).get(failing).replicas().stream()
                 .map(ReplicaDescription::partition)
                 .toList());
-        try (AckedLoad load = AckedLoad.on(CLUSTER, name).valuesOf(VALUE_CHARS)) {
+        try (AckedLoad load = AckedLoad.on(CLUSTER, name).valuesOf(VALUE_CHARS).atMost(RECORDS_PER_SECOND)) {
             load.awaitMore(RECORDS);
 
             fault.run();

@@ -33,6 +33,7 @@ class ScrubberRepairTest {
         CLUSTER.createTopic("closed", 1, 3);
         try (AckedLoad load = AckedLoad.on(CLUSTER, "closed").valuesOf(VALUE_CHARS)) {
             load.awaitMore(RECORDS);
+            load.valuesOf(1).atMost(250);
             PartitionDescription before = CLUSTER.awaitLeader("closed", 0);
             List<Path> segments = Segments.of(CLUSTER.node(before.leader()), "closed-0");
             assertThat(segments).hasSizeGreaterThan(1);
