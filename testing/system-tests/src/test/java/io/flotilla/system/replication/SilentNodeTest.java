@@ -21,6 +21,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("process")
 @Tag("ci")
 class SilentNodeTest {
+    private static final String ACKS_ALL = "acks-all";
+    private static final String ACKS_ONE = "acks-one";
     private static final int NODES = 3;
     private static final int RECORDS = 200;
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
@@ -35,60 +37,39 @@ class SilentNodeTest {
 
     @ParameterizedTest(name = "the active controller: {0}")
     @ValueSource(booleans = {true, false})
-    void stoppedNodeIsFencedByTheProbeTimeout(boolean isController) {
-        String topic = "silent-" + isController;
-        cluster.createTopic(topic, NODES, NODES);
-        cluster.awaitFullIsr();
-        try (AckedLoad load = AckedLoad.on(cluster, topic).atMost(RECORDS)) {
-            load.awaitMore(RECORDS);
-            awaitShortTimeouts();
-            int controller = cluster.admin().describeQuorum().leaderId();
-            int victim = isController ? controller : controller % NODES + 1;
-
-            cluster.node(victim).freeze();
-            try {
-                awaitFenced(victim);
-                load.awaitMore(RECORDS);
-            } finally {
-                cluster.node(victim).thaw();
-            }
-
-            cluster.awaitFullIsr();
-            assertThat(IntStream.range(0, NODES)
-                            .mapToObj(number -> cluster.admin().explainPartition(new TopicPartition(topic, number)))
-                            .flatMap(explanation -> explanation.decisions().stream()))
-                    .anySatisfy(decision ->
-                            assertThat(decision.cause()).contains("broker " + victim, "broker.probe.timeout.ms"));
-            load.verify().assertNoFailures().assertIntact();
-        }
-    }
-
-    @ParameterizedTest(name = "the active controller: {0}")
-    @ValueSource(booleans = {true, false})
-    void replacedLeaderLosesNoRecordWithAcksOneWhenItContinues(boolean isController) {
-        String topic = "acks-one-" + isController;
+    void stoppedNodeIsFencedByTheProbeTimeoutAndLosesNoRecordEvenWithAcksOne(boolean isController) {
+        cluster.createTopic(ACKS_ALL, NODES, NODES);
         cluster.awaitFullIsr();
         int controller = cluster.admin().describeQuorum().leaderId();
         int victim = isController ? controller : controller % NODES + 1;
         List<Integer> replicas = List.of(victim, victim % NODES + 1, (victim + 1) % NODES + 1);
-        cluster.createTopic(new NewTopic(topic, 0, 0, Map.of("durability", "replicated"), Map.of(0, replicas)));
-        try (var load = new LeaderAckLoad(cluster, topic, victim)) {
-            load.send(RECORDS);
-            load.assertNoneLost();
+        cluster.createTopic(new NewTopic(ACKS_ONE, 0, 0, Map.of("durability", "replicated"), Map.of(0, replicas)));
+        try (AckedLoad acksAll = AckedLoad.on(cluster, ACKS_ALL).atMost(RECORDS);
+                var acksOne = new LeaderAckLoad(cluster, ACKS_ONE, victim)) {
+            acksAll.awaitMore(RECORDS);
+            acksOne.send(RECORDS);
+            acksOne.assertNoneLost();
             awaitShortTimeouts();
 
-            cluster.node(victim).freeze();
+            acksAll.during(cluster.node(victim)::freeze);
             try {
-                load.send(RECORDS);
+                acksOne.send(RECORDS);
                 awaitFenced(victim);
+                acksAll.awaitMore(RECORDS);
             } finally {
                 cluster.node(victim).thaw();
             }
 
-            load.send(RECORDS);
-            load.assertNoneLost();
+            acksOne.send(RECORDS);
+            acksOne.assertNoneLost();
+            cluster.awaitFullIsr();
+            assertThat(IntStream.range(0, NODES)
+                            .mapToObj(number -> cluster.admin().explainPartition(new TopicPartition(ACKS_ALL, number)))
+                            .flatMap(explanation -> explanation.decisions().stream()))
+                    .anySatisfy(decision ->
+                            assertThat(decision.cause()).contains("broker " + victim, "broker.probe.timeout.ms"));
+            acksAll.verify().assertNoFailures().assertIntact();
         }
-        cluster.awaitFullIsr();
     }
 
     private void awaitShortTimeouts() {

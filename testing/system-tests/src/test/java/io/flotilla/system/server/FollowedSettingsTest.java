@@ -37,23 +37,49 @@ import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfi
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 
 /** A broker uses the cluster's settings, whatever its own file says. Node 1 founds the cluster, and node 2 is added. */
 @Tag("slow") // the shortest retention of offsets is a minute
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class FollowedSettingsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(120);
     private static final byte TOPIC = 2;
     private static final byte BROKER = 4;
     private static final byte GROUP = 32;
 
+    /** The cluster of the first test, whose group expires while the other tests run. */
+    private static @Nullable InProcessCluster expiring;
+
     private InProcessCluster cluster = InProcessCluster.ofBrokers(1, 2);
 
     @AfterEach
     void stopNodes() {
-        cluster.close();
+        if (!cluster.equals(expiring)) {
+            cluster.close();
+        }
+    }
+
+    @AfterAll
+    static void theAddedNodeExpiresTheGroupAfterAMinute() {
+        if (expiring == null) {
+            return;
+        }
+        try (InProcessCluster kept = expiring) {
+            Awaitility.await("the group expires after a minute")
+                    .atMost(TIMEOUT)
+                    .pollInterval(Duration.ofSeconds(1))
+                    .untilAsserted(
+                            () -> assertThatThrownBy(() -> kept.admin().groups().listConsumerGroupOffsets("group"))
+                                    .hasMessageContaining("GROUP_ID_NOT_FOUND"));
+        }
     }
 
     @Test
@@ -77,6 +103,7 @@ class FollowedSettingsTest {
     }
 
     @Test
+    @Order(1)
     void anAddedNodeWithABareFileAnswersAsTheOthersDo() throws IOException {
         cluster = InProcessCluster.of(new ClusterLayout(List.of(1, 2), List.of(1), List.of(1, 2), false), Map.of());
         start(
@@ -107,12 +134,7 @@ class FollowedSettingsTest {
         assertSameDescriptions();
         commit("orders", "");
         assertThat(cluster.admin().groups().listConsumerGroupOffsets("group")).isNotEmpty();
-        Awaitility.await("the group expires after a minute")
-                .atMost(TIMEOUT)
-                .pollInterval(Duration.ofSeconds(1))
-                .untilAsserted(
-                        () -> assertThatThrownBy(() -> cluster.admin().groups().listConsumerGroupOffsets("group"))
-                                .hasMessageContaining("GROUP_ID_NOT_FOUND"));
+        expiring = cluster;
     }
 
     @Test

@@ -13,6 +13,7 @@ import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.TopicDescription.PartitionDescription;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.system.support.Command;
+import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Segments;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
@@ -24,6 +25,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.LongPredicate;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,36 +44,45 @@ class RetentionTest {
             .with(Map.of("log.retention.check.interval.ms", "500", "log.segment.delete.delay.ms", "1000"));
 
     @Test
-    void sizeRetentionAppliesOnEveryReplicaAndSurvivesFailover() {
-        create("sized", Map.of("segment.bytes", SEGMENT_BYTES));
-        produce("sized", 50);
-        CLUSTER.awaitEqualReplicas("sized");
-        CLUSTER.nodes()
-                .forEach(node -> assertThat(count("sized", Segments.of(node))).isEqualTo(5));
+    void deletionAppliesOnEveryReplicaAndSurvivesFailover() throws IOException {
+        List<String> topics = List.of("sized", "aged", "emptied");
+        topics.forEach(topic -> create(topic, Map.of("segment.bytes", SEGMENT_BYTES)));
+        deleteBySize("sized");
+        deleteByAge("aged");
+        produce("emptied", 10);
+        Command all = delete("""
+                {"partitions": [{"topic": "emptied", "partition": 0, "offset": -1}]}""", "--output", "json");
+        assertThat(all.output()).contains("\"lowWatermark\" : 10");
 
-        configure("sized", "retention.bytes", SEGMENT_BYTES);
-        awaitStart("sized", start -> start == 30);
-        awaitFiles("sized", 2);
-        long start = start("sized");
+        killLeader(topics);
 
-        killLeader("sized");
-        assertThat(start("sized")).isEqualTo(start);
-        assertThat(firstRead("sized")).isEqualTo(start);
-    }
-
-    @Test
-    void timeRetentionEmptiesTheLogAndOffsetsContinue() {
-        create("aged", Map.of("segment.bytes", SEGMENT_BYTES));
-        produce("aged", 25);
-        configure("aged", "retention.ms", "1");
-        awaitStart("aged", start -> start == 25);
-        awaitFiles("aged", 1);
-        configure("aged", "retention.ms", "-1");
-
-        killLeader("aged");
+        assertThat(start("sized")).isEqualTo(30);
+        assertThat(firstRead("sized")).isEqualTo(30);
         assertThat(start("aged")).isEqualTo(25);
         assertThat(produce("aged", 1)).isEqualTo(25);
         assertThat(firstRead("aged")).isEqualTo(25);
+        assertThat(start("emptied")).isEqualTo(10);
+        assertThat(produce("emptied", 1)).isEqualTo(10);
+    }
+
+    /** Leaves 20 of 50 records. */
+    private static void deleteBySize(String topic) {
+        produce(topic, 50);
+        CLUSTER.awaitEqualReplicas(topic);
+        CLUSTER.nodes()
+                .forEach(node -> assertThat(count(topic, Segments.of(node))).isEqualTo(5));
+        configure(topic, "retention.bytes", SEGMENT_BYTES);
+        awaitStart(topic, start -> start == 30);
+        awaitFiles(topic, 2);
+    }
+
+    /** Leaves none of 25 records. */
+    private static void deleteByAge(String topic) {
+        produce(topic, 25);
+        configure(topic, "retention.ms", "1");
+        awaitStart(topic, start -> start == 25);
+        awaitFiles(topic, 1);
+        configure(topic, "retention.ms", "-1");
     }
 
     @Test
@@ -93,13 +104,6 @@ class RetentionTest {
         assertThat(above.output()).contains("OFFSET_OUT_OF_RANGE", "high watermark 10, not 11");
         assertThat(above.output()).contains("partitions 0 to 0, not 7", "topic nothing does not exist");
 
-        Command all = delete("""
-                {"partitions": [{"topic": "asked", "partition": 0, "offset": -1}]}""", "--output", "json");
-        assertThat(all.output()).contains("\"lowWatermark\" : 10");
-        killLeader("asked");
-        assertThat(start("asked")).isEqualTo(10);
-        assertThat(produce("asked", 1)).isEqualTo(10);
-
         assertThat(delete("{\"partitions\": [{\"topic\": \"asked\", \"partition\": 0}]}")
                         .output())
                 .contains("has no offset");
@@ -120,7 +124,7 @@ class RetentionTest {
     }
 
     private static void create(String topic, Map<String, String> configs) {
-        CLUSTER.createTopic(new NewTopic(topic, 1, 3, configs, Map.of()));
+        CLUSTER.createTopic(new NewTopic(topic, 0, 0, configs, Map.of(0, List.of(2, 3, 1))));
         CLUSTER.awaitFullIsr();
     }
 
@@ -143,13 +147,16 @@ class RetentionTest {
         return last[0];
     }
 
-    private static void killLeader(String topic) {
-        PartitionDescription before = CLUSTER.awaitLeader(topic, 0);
-        CLUSTER.node(before.leader()).kill();
-        CLUSTER.awaitOtherLeader(topic, before);
-        CLUSTER.node(before.leader()).start();
+    /** The topics have the same replicas, and so the same leader. */
+    private static void killLeader(List<String> topics) {
+        Map<String, PartitionDescription> before = new TreeMap<>();
+        topics.forEach(topic -> before.put(topic, CLUSTER.awaitLeader(topic, 0)));
+        NodeProcess leader = CLUSTER.node(CLUSTER.leader(topics.get(0), 0));
+        leader.kill();
+        before.forEach(CLUSTER::awaitOtherLeader);
+        leader.start();
         CLUSTER.awaitFullIsr();
-        CLUSTER.awaitEqualReplicas(topic);
+        topics.forEach(CLUSTER::awaitEqualReplicas);
     }
 
     private static long start(String topic) {
