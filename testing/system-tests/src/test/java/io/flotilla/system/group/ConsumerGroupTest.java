@@ -43,7 +43,7 @@ class ConsumerGroupTest {
     private static final Clock CLOCK = new SystemClock();
 
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.ofNodes(3);
+    static final TestCluster CLUSTER = TestCluster.ofNodes(3, Map.of("offsets.topic.num.partitions", "3"));
 
     private static String bootstrap() {
         return CLUSTER.config(Map.of()).get("bootstrap.servers");

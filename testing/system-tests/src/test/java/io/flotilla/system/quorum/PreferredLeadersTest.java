@@ -18,7 +18,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** With default settings, a restarted broker gets its leaderships back while a producer writes to them. */
 @Tag("process")
 class PreferredLeadersTest {
-    private static final int PARTITIONS = 1_000;
+    /** More than the 250 that the controller moves in one batch. */
+    private static final int PARTITIONS = 400;
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(3).withDefaultLeaderBalancing();
@@ -26,7 +27,7 @@ class PreferredLeadersTest {
     private long written;
 
     @Test
-    void thousandLeadersReturnWithinAMinuteOfCatchingUp() throws Exception {
+    void allLeadersReturnWithinAMinuteOfCatchingUp() throws Exception {
         Map<Integer, List<Integer>> replicas = new TreeMap<>();
         IntStream.range(0, PARTITIONS)
                 .forEach(number -> replicas.put(number, List.of(1, 2 + number % 2, 3 - number % 2)));

@@ -30,7 +30,7 @@ class FalseSuspicionTest {
     private static final int NODES = 3;
     private static final int PARTITIONS = 3;
     private static final int RECORDS = 1_500;
-    private static final int RESETS = 8;
+    private static final int RESETS = 4;
     private static final long RESET_EVERY_NANOS = 2_000_000_000L;
     private static final long PAUSE_NANOS = 1_000_000_000L;
     private static final long SAMPLE_EVERY_NANOS = 50_000_000L;

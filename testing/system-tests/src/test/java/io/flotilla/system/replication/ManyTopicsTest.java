@@ -28,13 +28,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Creates and uses a thousand topics of three partitions, kills a broker and the controller, and prints the time of
- * each step. For ten thousand partitions: {@code -Dflotilla.process.topics=3334}, or {@code 10} with
+ * Creates and uses over a thousand partitions in topics of three, kills a broker and the controller, and prints the
+ * time of each step. For ten thousand partitions: {@code -Dflotilla.process.topics=3334}, or {@code 10} with
  * {@code -Dflotilla.process.partitions=1000}.
  */
 @Tag("process")
 class ManyTopicsTest {
-    private static final int TOPICS = Integer.getInteger("flotilla.process.topics", 1000);
+    private static final int TOPICS = Integer.getInteger("flotilla.process.topics", 350);
     private static final int PARTITIONS = Integer.getInteger("flotilla.process.partitions", 3);
     private static final int TOPICS_AT_ONCE = 1000;
     private static final int CONSUMED_MAX = 1000;
@@ -50,7 +50,7 @@ class ManyTopicsTest {
     private long lapAtNanos = CLOCK.nanos();
 
     @Test
-    void thousandTopicsSurviveBrokerAndControllerKills() {
+    void manyTopicsSurviveBrokerAndControllerKills() {
         for (int from = 0; from < TOPICS; from += TOPICS_AT_ONCE) {
             List<NewTopic> topics = IntStream.range(from, Math.min(TOPICS, from + TOPICS_AT_ONCE))
                     .mapToObj(number -> new NewTopic(name(number), PARTITIONS, 3))

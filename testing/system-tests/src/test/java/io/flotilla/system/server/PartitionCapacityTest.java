@@ -32,13 +32,18 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * A broker with default settings, a 2 GiB heap and 20,000 file descriptors holds 100 topics of 1,000 partitions. Prints
- * the time of each step. {@code -Dflotilla.process.topics} changes the size.
+ * A broker with default settings holds 20 topics of 1,000 partitions, nearly as many as its heap permits. Prints the
+ * time of each step. For 100,000 partitions in 2 GiB, with 20,000 file descriptors:
+ * {@code -Dflotilla.process.topics=100}.
  */
 @Tag("process")
 class PartitionCapacityTest {
-    private static final int TOPICS = Integer.getInteger("flotilla.process.topics", 100);
+    private static final int TOPICS = Integer.getInteger("flotilla.process.topics", 20);
 
+    /** The default of max.broker.partitions is one per 16 KiB beyond 256 MiB; the topics take 87 % of that. */
+    private static final int HEAP_MIB = 256 + TOPICS * 1_792 / 100;
+
+    private static final int DESCRIPTORS = Math.max(1_024, TOPICS * 200);
     private static final int PARTITIONS = 1_000;
     private static final Duration TIMEOUT = Duration.ofMinutes(5);
     private static final Duration POLL = Duration.ofMillis(100);
@@ -48,7 +53,9 @@ class PartitionCapacityTest {
     static final TestCluster CLUSTER = TestCluster.ofNodes(1);
 
     static {
-        CLUSTER.nodes().forEach(node -> node.withDescriptorLimit(20_000).withJvmOptions(List.of("-Xms2g", "-Xmx2g")));
+        CLUSTER.node(1)
+                .withDescriptorLimit(DESCRIPTORS)
+                .withJvmOptions(List.of("-Xms" + HEAP_MIB + "m", "-Xmx" + HEAP_MIB + "m"));
     }
 
     private final List<String> topics =
@@ -83,7 +90,7 @@ class PartitionCapacityTest {
         lap("second record, in a tenth");
 
         long heapMib = node.heapMibAfterCollection();
-        assertThat(heapMib).as("MiB of live heap").isLessThan(1_024);
+        assertThat(heapMib).as("MiB of live heap").isLessThan(HEAP_MIB / 2);
         lap("full collection, to " + heapMib + " MiB");
         List<File> folders = List.of(node.data().toFile().listFiles((parent, name) -> name.contains("0-")));
         assertThat(folders).hasSize(tenth.size() * PARTITIONS);

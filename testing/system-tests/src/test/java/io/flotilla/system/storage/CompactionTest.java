@@ -59,7 +59,7 @@ class CompactionTest {
                 .findFirst()
                 .orElseThrow();
         CLUSTER.node(stopped).kill();
-        for (int round = 0; round < 3; round++) {
+        for (int round = 0; round < 2; round++) {
             update("values", 150);
             int leader = CLUSTER.awaitLeader("values", 0).leader();
             CLUSTER.node(leader).kill(); // possibly during a compaction

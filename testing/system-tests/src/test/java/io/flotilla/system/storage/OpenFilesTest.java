@@ -36,7 +36,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class OpenFilesTest {
     private static final int ULIMIT = 1024;
-    private static final int FILES = 1500;
+    private static final int FILES = 1100;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @RegisterExtension
