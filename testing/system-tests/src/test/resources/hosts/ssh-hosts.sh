@@ -4,7 +4,9 @@
 #
 # Usage: ssh-hosts.sh possible                    fails with a message if this machine lacks a requirement
 #        ssh-hosts.sh up DIR PREFIX N             creates the network and the keys for host1 to hostN and the operator
-#        ssh-hosts.sh host DIR PREFIX NUMBER      runs that host; killing it kills all processes on the host
+#        ssh-hosts.sh host DIR PREFIX NUMBER [LIB]
+#                                                 runs that host; killing it kills all processes on the host. With LIB,
+#                                                 its launchers use the jars in that folder, and the class archive beside it
 #        ssh-hosts.sh operator DIR PREFIX COMMAND...
 #        ssh-hosts.sh down PREFIX N
 set -euo pipefail
@@ -58,6 +60,7 @@ hosts_file() {
   done
 }
 
+# The default key exchange and cipher take several times the CPU time of these.
 sshd_config() {
   cat <<'CONFIG'
 Port 22
@@ -69,6 +72,8 @@ StrictModes no
 UsePAM no
 UseDNS no
 PidFile none
+KexAlgorithms curve25519-sha256
+Ciphers aes128-gcm@openssh.com
 CONFIG
 }
 
@@ -77,19 +82,27 @@ host() {
   exec ip netns exec "$2-$3" unshare --mount --pid --fork --kill-child --mount-proc --uts bash -c '
     set -euo pipefail
     hostname "$2"
-    # The folder may be under /tmp or /root, which the mounts below hide.
-    mount --bind "$1" /mnt
     mount -t tmpfs tmpfs /run
-    mkdir -m 755 /run/sshd
+    mkdir -m 755 /run/sshd /run/build
+    # Both folders may be under /tmp or /root, which the mounts below hide.
+    build=${3%/*} options=()
+    [ -z "$build" ] || mount --bind "$build" /run/build
+    mount --bind "$1" /mnt
     sed "s/^root:!*/root:/; s/^root::/root:*:/" /etc/shadow >/run/shadow
     chmod 600 /run/shadow
     mount --bind /run/shadow /etc/shadow
     mount --bind /mnt/hosts /etc/hosts
     mount --bind /mnt/tmp /tmp
     mount --bind /mnt/home /root
+    if [ -n "$build" ]; then
+      # The JVM accepts a class archive only with the jars at their original paths.
+      mkdir -p "$build"
+      mount --bind /run/build "$build"
+      options=(-o "SetEnv=\"FLOTILLA_LIB=$3\"")
+    fi
     cd /
-    exec /usr/sbin/sshd -D -e -f /mnt/sshd_config
-  ' host "$1/host$3" "host$3"
+    exec /usr/sbin/sshd -D -e -f /mnt/sshd_config "${options[@]}"
+  ' host "$1/host$3" "host$3" "${4:-}"
 }
 
 operator() {

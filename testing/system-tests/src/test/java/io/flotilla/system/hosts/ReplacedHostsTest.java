@@ -30,7 +30,7 @@ class ReplacedHostsTest {
     private static final String LATER_HOSTS = "--dir replaced --hosts host2,host3,host4";
 
     @RegisterExtension
-    static final SshHosts HOSTS = SshHosts.of(4);
+    static final SshHosts HOSTS = SshHosts.withClassArchive(4);
 
     @Test
     @Timeout(value = 15, unit = TimeUnit.MINUTES)

@@ -1,5 +1,6 @@
 package io.flotilla.system.hosts;
 
+import io.flotilla.system.support.NodeProcess;
 import io.flotilla.system.support.Repository;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
@@ -34,7 +35,12 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
             .resolve("testing/system-tests/src/test/resources/hosts/ssh-hosts.sh")
             .toString();
 
+    /** The hosts share this machine's cores. Their nodes end before C2 pays off, and most of their work is startup. */
+    private static final String JVM_OPTIONS =
+            "-XX:TieredStopAtLevel=1 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote";
+
     private final int count;
+    private final boolean classArchive;
     private final String prefix = "flotilla-" + UUID.randomUUID().toString().substring(0, 6);
     private final Path folder = Path.of("target", "process", prefix).toAbsolutePath();
     private final Map<Integer, Process> hosts = new TreeMap<>();
@@ -42,12 +48,21 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
     private boolean networkCreated;
     private boolean failed;
 
-    private SshHosts(int count) {
+    private SshHosts(int count, boolean classArchive) {
         this.count = count;
+        this.classArchive = classArchive;
     }
 
     static SshHosts of(int count) {
-        return new SshHosts(count);
+        return new SshHosts(count, false);
+    }
+
+    /**
+     * Hosts whose launchers use this build's jars and class archive in place of the deployed jars, which halves the CPU
+     * time of a start. Not for upgrades: upgrade-cluster.sh finds a node's package by its class path.
+     */
+    static SshHosts withClassArchive(int count) {
+        return new SshHosts(count, true);
     }
 
     record Result(int exitCode, String output) {}
@@ -77,10 +92,11 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
 
     /** Boots a host and waits until its sshd accepts logins. Nothing else runs on it. */
     void boot(int number) {
+        String lib = classArchive ? NodeProcess.distribution().toString() : "";
         try {
             hosts.put(
                     number,
-                    new ProcessBuilder(SCRIPT, "host", folder.toString(), prefix, Integer.toString(number))
+                    new ProcessBuilder(SCRIPT, "host", folder.toString(), prefix, Integer.toString(number), lib)
                             .redirectErrorStream(true)
                             .redirectOutput(ProcessBuilder.Redirect.appendTo(
                                     folder.resolve("host" + number + ".log").toFile()))
@@ -162,8 +178,7 @@ final class SshHosts implements BeforeAllCallback, AfterAllCallback, TestExecuti
             ProcessBuilder builder =
                     new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output.toFile());
             builder.environment().put("FLOTILLA_HEAP", "384m");
-            // The hosts share this machine's cores, and their nodes end before C2 pays off.
-            builder.environment().put("FLOTILLA_OPTS", "-XX:TieredStopAtLevel=1");
+            builder.environment().put("FLOTILLA_OPTS", JVM_OPTIONS);
             Process process = builder.start();
             try (var stdin = process.outputWriter()) {
                 stdin.write(input);

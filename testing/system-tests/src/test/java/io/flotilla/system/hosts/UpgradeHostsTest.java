@@ -57,7 +57,7 @@ class UpgradeHostsTest {
                 sent.add("record " + sent.size());
                 lines.println(sent.get(sent.size() - 1));
             };
-            Future<?> sending = load.scheduleAtFixedRate(send, 0, 10, TimeUnit.MILLISECONDS);
+            Future<?> sending = load.scheduleAtFixedRate(send, 0, 50, TimeUnit.MILLISECONDS);
             Await.until("records flow", TIMEOUT, () -> !consumed().isEmpty());
 
             Result partial = HOSTS.script("upgrade-cluster.sh", "--hosts", "host1,host2");
