@@ -27,7 +27,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class FullStopUpgradeTest {
     @RegisterExtension
-    static final TestCluster CLUSTER = TestCluster.ofNodes(3).running(Release.FIRST);
+    static final TestCluster CLUSTER =
+            TestCluster.ofNodes(3, Map.of("offsets.topic.num.partitions", "2")).running(Release.FIRST);
 
     private static final String TOPIC = "orders";
     private static final String GROUP = "billing";

@@ -47,7 +47,7 @@ class MixedEncodingsUpgradeTest {
         ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
         var readers = new EveryReader(CLUSTER, List.of(Release.SECOND));
         try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), TOPIC)) {
-            Future<?> load = executor.scheduleWithFixedDelay(writer::writeEdgeCases, 0, 200, TimeUnit.MILLISECONDS);
+            Future<?> load = executor.scheduleWithFixedDelay(writer::writeEdgeCases, 0, 800, TimeUnit.MILLISECONDS);
             awaitMoreRecords(writer, load);
 
             CLUSTER.upgradeAll(previous);

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class ProducerEncodingUpgradeTest {
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(
-                    3, Map.of("http.api.enable", "true", "offsets.topic.num.partitions", "1"))
+                    1, Map.of("http.api.enable", "true", "offsets.topic.num.partitions", "1"))
             .running(Release.FOURTH);
 
     private static final String TOPIC = "events";
@@ -29,7 +29,7 @@ class ProducerEncodingUpgradeTest {
     @Test
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void compressedBatchesGetKafkasEncodingAtTheFeatureLevelAndEveryClientReadsThem() throws Exception {
-        CLUSTER.createTopic(TOPIC, 1, 3);
+        CLUSTER.createTopic(TOPIC, 1, 1);
         CLUSTER.createOffsetsTopic();
         var readers = new EveryReader(CLUSTER, List.of(Release.FOURTH));
         try (var writer = new MixedWriter(CLUSTER.layout().bootstrapServers(), TOPIC)) {

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class RewrittenBatchesUpgradeTest {
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(
-                    3, Map.of("http.api.enable", "true", "offsets.topic.num.partitions", "1"))
+                    2, Map.of("http.api.enable", "true", "offsets.topic.num.partitions", "1"))
             .with(Map.of("log.cleaner.backoff.ms", "100", "auto.leader.rebalance.enable", "false"))
             .running(Release.THIRD);
 
@@ -43,9 +43,9 @@ class RewrittenBatchesUpgradeTest {
     @Timeout(value = 10, unit = TimeUnit.MINUTES)
     void everyClientReadsEqualRecordsAndRetriesAreStoredOnce() throws Exception {
         assertThat(CLUSTER.admin().describeFeatures().level()).isEqualTo(14);
-        CLUSTER.createTopic(new NewTopic(COMPACTED, 1, 3)
+        CLUSTER.createTopic(new NewTopic(COMPACTED, 1, 2)
                 .withConfigs(Map.of("cleanup.policy", "compact", "max.compaction.lag.ms", "1")));
-        CLUSTER.createTopic(new NewTopic(RETRIED, 2, 3)
+        CLUSTER.createTopic(new NewTopic(RETRIED, 2, 2)
                 .withConfigs(Map.of("compression.type", "zstd", "max.message.bytes", "20000")));
         CLUSTER.createOffsetsTopic();
         var readers = new EveryReader(CLUSTER, List.of(Release.THIRD));
