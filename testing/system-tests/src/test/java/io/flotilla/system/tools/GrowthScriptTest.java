@@ -97,25 +97,14 @@ class GrowthScriptTest {
     }
 
     @Test
-    void theScriptsToolsLeaveTheNodeItsJmxPort() throws Exception {
-        int port = FreePorts.takeConsecutive(5);
+    void startLeavesTheNodeItsJmxPortAndReportsASettingThatTakesNoEffect() throws Exception {
+        int port = FreePorts.takeConsecutive(14);
         String jmx = "-Dcom.sun.management.jmxremote.";
         String options = "%sport=%d %1$shost=127.0.0.1 %1$sauthenticate=false %1$sssl=false".formatted(jmx, port + 4);
-        try {
-            String start = Shell.SCRIPTS + "/start-cluster.sh --timeout 240 --nodes 1 --dir " + folder;
-
-            assertThat(run("FLOTILLA_OPTS='" + options + "' " + start + " --base-port " + port))
-                    .contains("nodes ready");
-        } finally {
-            run(Shell.SCRIPTS + "/stop-cluster.sh --kill --dir " + folder);
-        }
-    }
-
-    @Test
-    void startReportsAFileThatDiffersAndASettingThatTakesNoEffect() throws Exception {
         String start = Shell.SCRIPTS + "/start-cluster.sh --timeout 240 --dir " + folder;
         try {
-            run(start + " --nodes 1 --base-port " + FreePorts.takeConsecutive(14));
+            assertThat(run("FLOTILLA_OPTS+=' " + options + "' " + start + " --nodes 1 --base-port " + port))
+                    .contains("nodes ready");
 
             assertThat(run(start + " --nodes 2 --set log.cleanup.policy=compact"))
                     .contains("only once the file of node 1 has it too")
