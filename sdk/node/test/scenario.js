@@ -12,11 +12,18 @@ const isSet = (flag) => existsSync(`${folder}/${flag}`);
 const running = () => !isSet("stop");
 const show = (value) => console.log(String(value));
 
+async function pause() {
+  for (let step = 0; step < 4; step++) {
+    await sleep(600);
+    if (!isSet("slow")) return;
+  }
+}
+
 async function* orders() {
   for (let number = 0; running(); number++) {
     yield `${name}-${number}`;
     show(`${name}-${number}`);
-    if (!(name.endsWith("sender") && isSet("flood"))) await sleep(600);
+    if (!(name.endsWith("sender") && isSet("flood"))) await pause();
   }
 }
 
@@ -33,7 +40,7 @@ async function sendEmail(job) {
 }
 
 async function nextCount(entry) {
-  await sleep(100);
+  await sleep(500);
   if (isSet(`hold-${name}`)) {
     console.error("holding");
     process.kill(process.pid, "SIGSTOP");

@@ -30,12 +30,19 @@ def show(value: str | bytes) -> None:
     print(value if isinstance(value, str) else value.decode(), flush=True)
 
 
+def pause() -> None:
+    for _ in range(4):
+        time.sleep(0.6)
+        if not is_set("slow"):
+            return
+
+
 def orders() -> Iterator[str]:
     for number in itertools.takewhile(lambda _: running(), itertools.count()):
         yield f"{name}-{number}"
         show(f"{name}-{number}")
         if not (name.endswith("sender") and is_set("flood")):
-            time.sleep(0.6)
+            pause()
 
 
 def lines() -> Iterator[str]:
@@ -55,7 +62,7 @@ def send_email(job: flotilla.Job) -> None:
 
 
 def next_count(entry: flotilla.Entry | None) -> str:
-    time.sleep(0.1)
+    time.sleep(0.5)
     if is_set(f"hold-{name}"):
         print("holding", file=sys.stderr, flush=True)
         os.kill(os.getpid(), signal.SIGSTOP)

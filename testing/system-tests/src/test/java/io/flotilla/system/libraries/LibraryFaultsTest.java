@@ -22,6 +22,7 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -40,8 +41,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the snippets of the manual with every interpreter and with asyncio at once, on three secure nodes. They share
- * their topics, groups, queue and lock: each order becomes a job.
+ * Runs the snippets of the manual with Python, asyncio and Node at once, on three secure nodes. They share their
+ * topics, groups, queue and lock: each order becomes a job.
  */
 @Tag("process")
 class LibraryFaultsTest {
@@ -49,7 +50,7 @@ class LibraryFaultsTest {
     private static final String PASSWORD = "s3cret:1";
     private static final int BUFFERED_LINES = (32 << 20) / 10_000;
 
-    private enum Library {
+    enum Library {
         DEBIAN_PYTHON(Interpreter.DEBIAN_PYTHON),
         CONDA_PYTHON(Interpreter.CONDA_PYTHON),
         ASYNCIO(Interpreter.CONDA_PYTHON),
@@ -108,6 +109,16 @@ class LibraryFaultsTest {
         return Optional.empty();
     }
 
+    /** At least two, so that a lock can pass on. */
+    List<Library> libraries() {
+        return List.of(Library.DEBIAN_PYTHON, Library.ASYNCIO, Library.NODE);
+    }
+
+    /** How long all nodes stay down before they are started. */
+    Duration outage() {
+        return Duration.ofMinutes(1);
+    }
+
     @AfterEach
     void killEverything() throws Exception {
         programs.values().forEach(ClientProcess::close);
@@ -129,11 +140,13 @@ class LibraryFaultsTest {
                     .forEach(result -> result.orThrow());
             admin.queues().createQueue("emails", 3, 3, Map.of());
         }
-        for (Library library : Library.values()) {
+        Path slow = slowDown();
+        for (Library library : libraries()) {
             for (Role role : Role.values()) {
                 start(library, role);
             }
         }
+        Files.delete(slow);
         awaitProgress("the start");
 
         // Each program is connected to one of the three.
@@ -146,11 +159,16 @@ class LibraryFaultsTest {
         shell("kill -STOP " + pid(3));
         awaitProgress("a frozen node");
         shell("kill -CONT " + pid(3));
-        stopAllNodesForAMinute();
-        for (Library library : Library.values()) {
-            interruptWorker(library);
+        stopAllNodes();
+
+        slow = slowDown();
+        interruptWorkers("TERM");
+        interruptWorkers("KILL");
+        for (Library library : libraries()) {
             pauseLockHolder(library);
         }
+        Files.delete(slow);
+        awaitProgress("interrupted workers and paused lock holders");
 
         assertNothingLostOrStoredTwice();
     }
@@ -171,32 +189,41 @@ class LibraryFaultsTest {
     }
 
     private void assertMistakesFail() throws IOException {
-        for (Library library : Library.values()) {
+        Path output = folder.resolve("mistakes");
+        // These try for 5 s, while the others run.
+        for (Library library : libraries()) {
+            String command = command(library, Role.PUBLISHER).replace(addresses(), "127.0.0.1:" + (basePort + 9));
+            programs.put(name(library, Role.PUBLISHER), new ClientProcess(command, output));
+        }
+        for (Library library : libraries()) {
             String command = command(library, Role.PUBLISHER);
-            Map<String, String> mistakes = Map.of(
-                    command,
-                    "topic 'orders' does not exist",
-                    command.replace(PASSWORD, "wrong"),
-                    "SASL_AUTHENTICATION_FAILED",
-                    command.replace(addresses(), "127.0.0.1:" + (basePort + 9)),
-                    "cannot connect");
-            for (var mistake : mistakes.entrySet()) {
-                try (var program = new ClientProcess(mistake.getKey(), folder.resolve("mistakes"))) {
-                    assertThat(program.awaitExit()).isEqualTo(1);
-                    assertThat(program.errors()).contains(mistake.getValue());
-                }
-            }
+            assertFails(new ClientProcess(command, output), "topic 'orders' does not exist");
+            assertFails(new ClientProcess(command.replace(PASSWORD, "wrong"), output), "SASL_AUTHENTICATION_FAILED");
+        }
+        programs.values().forEach(program -> assertFails(program, "cannot connect"));
+        programs.clear();
+    }
+
+    private static void assertFails(ClientProcess program, String error) {
+        try (program) {
+            assertThat(program.awaitExit()).isEqualTo(1);
+            assertThat(program.errors()).contains(error);
         }
     }
 
-    private void stopAllNodesForAMinute() throws Exception {
+    /** The publishers and senders run at a quarter of their rate until the file is deleted, to leave CPU time. */
+    private Path slowDown() throws IOException {
+        return Files.createFile(folder.resolve("slow"));
+    }
+
+    private void stopAllNodes() throws Exception {
         stopNodes("KILL", 1, 2, 3);
-        long endNanos = System.nanoTime() + TimeUnit.MINUTES.toNanos(1);
+        long endNanos = System.nanoTime() + outage().toNanos();
         Map<ClientProcess, Long> residentBefore = Maps.toMap(programs.values(), LibraryFaultsTest::residentMib);
         Map<ClientProcess, Integer> sentBefore =
                 Maps.toMap(all(Role.SENDER), sender -> sender.output().size());
         Path flood = Files.createFile(folder.resolve("flood"));
-        Await.until("the minute is over", TIMEOUT, () -> System.nanoTime() > endNanos);
+        Await.until("the outage is over", TIMEOUT, () -> System.nanoTime() > endNanos);
 
         programs.values().forEach(ClientProcess::assertRunning);
         sentBefore.forEach((sender, sent) ->
@@ -209,16 +236,21 @@ class LibraryFaultsTest {
     }
 
     /** SIGTERM lets a worker finish its job. After SIGKILL, another worker gets it. */
-    private void interruptWorker(Library library) throws Exception {
-        for (String signal : List.of("TERM", "KILL")) {
-            ClientProcess worker = programs.get(name(library, Role.WORKER));
-            Path hold = hold(library, Role.WORKER);
+    private void interruptWorkers(String signal) throws Exception {
+        List<Path> holds = hold(libraries(), Role.WORKER);
+        for (ClientProcess worker : all(Role.WORKER)) {
             shell("kill -" + signal + " " + worker.pid());
+        }
+        for (Path hold : holds) {
             Files.delete(hold);
-            if (signal.equals("TERM")) {
+        }
+        if (signal.equals("TERM")) {
+            for (ClientProcess worker : all(Role.WORKER)) {
                 assertThat(worker.errors()).contains("holding " + Iterables.getLast(worker.finish()));
                 assertThat(worker.errors()).doesNotContainPattern("(?s)holding.*not acknowledged");
             }
+        }
+        for (Library library : libraries()) {
             start(library, Role.WORKER);
         }
     }
@@ -226,20 +258,30 @@ class LibraryFaultsTest {
     /** It stops between its read and its write, until another holder has counted on. */
     private void pauseLockHolder(Library library) throws Exception {
         ClientProcess holder = programs.get(name(library, Role.COUNTER));
-        Files.delete(hold(library, Role.COUNTER));
+        Files.delete(hold(List.of(library), Role.COUNTER).get(0));
         int counted = output(Role.COUNTER).size();
         Await.until(
                 "the lock has passed on", TIMEOUT, () -> output(Role.COUNTER).size() > counted + 1);
         shell("kill -CONT " + holder.pid());
-        awaitProgress("a paused lock holder");
-        assertThat(holder.errors()).containsPattern("(?s)holding.*was lost");
+        Await.untilNoneMissing(TIMEOUT, () -> {
+            holder.assertRunning();
+            return holder.errors().matches("(?s).*holding.*was lost.*") ? "" : "it has not noticed the loss: " + holder;
+        });
     }
 
-    private Path hold(Library library, Role role) throws IOException {
-        String name = name(library, role);
-        Path flag = Files.createFile(folder.resolve("hold-" + name));
-        Await.until(name + " holds", TIMEOUT, () -> programs.get(name).errors().contains("holding"));
-        return flag;
+    /** Returns the files that keep these programs in their next job or count. */
+    private List<Path> hold(List<Library> libraries, Role role) throws IOException {
+        List<String> names =
+                libraries.stream().map(library -> name(library, role)).toList();
+        List<Path> flags = new ArrayList<>();
+        for (String name : names) {
+            flags.add(Files.createFile(folder.resolve("hold-" + name)));
+        }
+        for (String name : names) {
+            Await.until(
+                    name + " holds", TIMEOUT, () -> programs.get(name).errors().contains("holding"));
+        }
+        return flags;
     }
 
     private void assertNothingLostOrStoredTwice() throws Exception {
@@ -319,7 +361,7 @@ class LibraryFaultsTest {
     }
 
     private List<ClientProcess> all(Role role) {
-        return Stream.of(Library.values())
+        return libraries().stream()
                 .map(library -> programs.get(name(library, role)))
                 .toList();
     }
@@ -373,8 +415,10 @@ class LibraryFaultsTest {
 
     /** Starts the nodes that are down, and waits until their replicas are in sync. */
     private void startNodes() throws Exception {
+        Path slow = slowDown();
         shell("%s/start-cluster.sh --secure --timeout 240 --dir %s/cluster --base-port %d"
                 .formatted(Shell.SCRIPTS, folder, basePort));
+        Files.delete(slow);
         try (Admin admin = admin()) {
             Await.until(
                     "all replicas are in sync",
