@@ -74,13 +74,21 @@ class JavaClientDeploymentTest {
         LINK.close();
     }
 
-    /** The upload takes longer than the 15 s after which a ping behind it would count as lost. */
+    /**
+     * An upload and a download, each on its own connection, take longer than the 15 s after which a ping behind them
+     * would count as lost.
+     */
     @Test
     void slowLinkIsNotTakenForADeadBroker() {
+        String uploaded = topic + "-uploaded";
+        CLUSTER.createTopic(new NewTopic(uploaded, 1, 1));
+        send(topic, 3_000);
         LINK.filter((toTarget, bytes, length) -> LockSupport.parkNanos(length * NANOS_PER_BYTE_AT_1_MBIT));
 
-        assertThat(send(3_000).get("record-retry-total")).isZero();
+        var upload = CompletableFuture.supplyAsync(() -> send(uploaded, 3_000), task -> new Thread(task).start());
+
         assertReads(3_000);
+        assertThat(upload.join().get("record-retry-total")).isZero();
     }
 
     @Test
@@ -93,7 +101,7 @@ class JavaClientDeploymentTest {
             }
         });
 
-        assertThat(send(20_000).get("record-retry-total")).isPositive();
+        assertThat(send(topic, 20_000).get("record-retry-total")).isPositive();
         assertReads(20_000);
     }
 
@@ -122,7 +130,7 @@ class JavaClientDeploymentTest {
     }
 
     /** Returns the producer's metrics. */
-    private Map<String, Double> send(int records) {
+    private static Map<String, Double> send(String topic, int records) {
         try (var producer = new Producer(Map.of("bootstrap.servers", SERVERS))) {
             List<CompletableFuture<RecordMetadata>> sent = IntStream.range(0, records)
                     .mapToObj(number -> producer.send(new ProducerRecord(topic, 0, null, new byte[1_000])))

@@ -22,8 +22,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
 
 /** The libraries' own tests, their packages, and the examples, on one node. */
 @Tag("process")
@@ -50,9 +48,12 @@ class LibrariesTest {
         programs.forEach(ClientProcess::close);
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void ownTestsPass(Interpreter interpreter) throws Exception {
+    @Test
+    void ownTestsPass() throws Exception {
+        Concurrently.forEach(List.of(Interpreter.values()), LibrariesTest::assertOwnTestsPass);
+    }
+
+    private static void assertOwnTestsPass(Interpreter interpreter) throws Exception {
         String tests = interpreter == NODE
                 ? " --test --test-reporter=tap sdk/node/test/*.test.js"
                 : " -m unittest discover -s sdk/python/tests";

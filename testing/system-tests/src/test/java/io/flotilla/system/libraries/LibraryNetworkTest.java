@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -41,6 +42,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("process")
 class LibraryNetworkTest {
     private static final long NANOS_PER_BYTE_AT_1_MBIT = 8_000;
+    private static final TcpProxy.Filter ONE_MBIT =
+            (toTarget, bytes, length) -> LockSupport.parkNanos(length * NANOS_PER_BYTE_AT_1_MBIT);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(1);
@@ -59,9 +62,10 @@ class LibraryNetworkTest {
     }
 
     @BeforeAll
-    static void requireTools() {
+    static void requireToolsAndCreateOffsetsTopic() {
         Interpreter.requireAll();
         Proxy.requirePackages();
+        CLUSTER.createOffsetsTopic();
     }
 
     @BeforeEach
@@ -165,24 +169,19 @@ class LibraryNetworkTest {
     }
 
     @Test
-    void slowLinkIsNotTakenForADeadBroker() throws Exception {
-        List<ClientProcess> started = new ArrayList<>();
+    void neitherASlowLinkNorAHandlerThatBlocksFor6SecondsIsTakenForADeadBroker() throws Exception {
+        List<ClientProcess> onSlowLinks = new ArrayList<>();
         for (Interpreter interpreter : Interpreter.values()) {
             Link link = link();
-            link.proxy().filter((toTarget, bytes, length) -> LockSupport.parkNanos(length * NANOS_PER_BYTE_AT_1_MBIT));
-            started.add(programs.start(interpreter, "", "slow_link", link.address()));
+            link.proxy().filter(ONE_MBIT);
+            onSlowLinks.add(programs.start(interpreter, "", "slow_link", link.address()));
         }
+        List<ClientProcess> blocking = programs.startAll("blocking", link().address() + "," + link().address());
 
-        for (ClientProcess program : started) {
+        for (ClientProcess program : onSlowLinks) {
             assertThat(program.finish()).containsExactly("published held", "read 1500");
         }
-    }
-
-    @Test
-    void handlerThatBlocksFor6SecondsRepeatsNothing() throws Exception {
-        String servers = link().address() + "," + link().address();
-
-        for (ClientProcess program : programs.startAll("blocking", servers)) {
+        for (ClientProcess program : blocking) {
             assertThat(program.finish()).containsExactly("0", "1", "2", "3", "4");
             assertThat(program.errors()).doesNotContain("Retrying");
         }
@@ -209,31 +208,35 @@ class LibraryNetworkTest {
         assertThat(pausesMs).anyMatch(pauseMs -> pauseMs < 3_000);
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void frozenBrokerDoesNotEndALoopAsIdle(Interpreter interpreter) throws Exception {
-        Link link = link();
-        ClientProcess program = programs.start(interpreter, "", "drains", link.address());
-        awaitLines(program, "consumed first", 1);
-        var thawed = new CompletableFuture<Boolean>().completeOnTimeout(true, 6, TimeUnit.SECONDS);
-
-        link.proxy().filter((toTarget, bytes, length) -> thawed.join());
-        program.send(CLUSTER.client(1));
-
-        assertThat(program.finish()).contains("consumed last");
+    @Test
+    void frozenBrokerDoesNotEndALoopAsIdle() throws Exception {
+        assertLoopsGetTheirLastRecord(() -> {
+            var thawed = new CompletableFuture<Boolean>().completeOnTimeout(true, 6, TimeUnit.SECONDS);
+            return (toTarget, bytes, length) -> thawed.join();
+        });
     }
 
-    @ParameterizedTest
-    @EnumSource
-    void deliveryOnASlowLinkDoesNotEndALoopAsIdle(Interpreter interpreter) throws Exception {
-        Link link = link();
-        ClientProcess program = programs.start(interpreter, "", "drains", link.address());
-        awaitLines(program, "consumed first", 1);
+    @Test
+    void deliveryOnASlowLinkDoesNotEndALoopAsIdle() throws Exception {
+        assertLoopsGetTheirLastRecord(() -> ONE_MBIT);
+    }
 
-        link.proxy().filter((toTarget, bytes, length) -> LockSupport.parkNanos(length * NANOS_PER_BYTE_AT_1_MBIT));
-        program.send(CLUSTER.client(1));
+    /** Each interpreter has its own link, which gets the fault while the loop is at its first record. */
+    private void assertLoopsGetTheirLastRecord(Supplier<TcpProxy.Filter> fault) throws IOException {
+        List<ClientProcess> started = new ArrayList<>();
+        for (Interpreter interpreter : Interpreter.values()) {
+            Link link = link();
+            ClientProcess program = programs.start(interpreter, "", "drains", link.address());
+            started.add(program);
+            awaitLines(program, "consumed first", 1);
 
-        assertThat(program.finish()).contains("consumed last");
+            link.proxy().filter(fault.get());
+            program.send(CLUSTER.client(1));
+        }
+
+        for (ClientProcess program : started) {
+            assertThat(program.finish()).as(program::toString).contains("consumed last");
+        }
     }
 
     @Test

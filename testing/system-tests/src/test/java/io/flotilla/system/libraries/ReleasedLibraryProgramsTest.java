@@ -7,14 +7,16 @@ import io.flotilla.system.support.Release;
 import io.flotilla.system.support.Repository;
 import io.flotilla.system.support.Shell;
 import io.flotilla.system.support.TestCluster;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** The tests of the libraries of 1.0.0, as git has them, pass with this build's libraries. */
 @Tag("process")
@@ -39,18 +41,15 @@ class ReleasedLibraryProgramsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"CONDA_PYTHON", "NODE"})
-    void onThisBuildsBroker(Interpreter interpreter) throws Exception {
-        assertPass(interpreter, CURRENT);
-    }
-
-    @ParameterizedTest
-    @EnumSource(names = {"DEBIAN_PYTHON", "NODE"})
-    void onTheOldestSupportedBroker(Interpreter interpreter) throws Exception {
-        assertPass(interpreter, RELEASED);
+    @CsvSource({"CONDA_PYTHON, DEBIAN_PYTHON", "NODE, NODE"})
+    void onThisBuildsBrokerAndOnTheOldestSupportedOne(Interpreter onCurrent, Interpreter onReleased) throws Exception {
+        Concurrently.forEach(
+                List.of(Map.entry(onCurrent, CURRENT), Map.entry(onReleased, RELEASED)),
+                pair -> assertPass(pair.getKey(), pair.getValue()));
     }
 
     private void assertPass(Interpreter interpreter, TestCluster cluster) throws Exception {
+        Path project = Files.createTempDirectory(folder, "project");
         String tests = interpreter == NODE ? "--test-reporter=tap client.test.js" : "-m unittest test_client";
         Shell.Run run = Shell.run(Map.of("FLOTILLA_SERVERS", cluster.client(1)), """
                 set -e -o pipefail; cd '%2$s'
@@ -61,9 +60,10 @@ class ReleasedLibraryProgramsTest {
                 ln -s '%1$s/sdk/node' node_modules/flotilla-client
                 PYTHONPATH='%1$s/sdk/python' %5$s %6$s
                 """.formatted(
-                        Repository.ROOT, folder, Release.FIFTH, OBSOLETE, interpreter.command, tests));
+                        Repository.ROOT, project, Release.FIFTH, OBSOLETE, interpreter.command, tests));
 
-        assertThat(run.code()).as(run.output()).isZero();
+        String broker = cluster.equals(CURRENT) ? "this build" : "the released broker";
+        assertThat(run.code()).as("%s on %s%n%s", interpreter, broker, run.output()).isZero();
         assertThat(run.output()).containsPattern("Ran 25 tests|# pass 21");
     }
 }
