@@ -13,15 +13,17 @@ async function showAll(word, records) {
 }
 
 const scenarios = {
-  async steady(client) {
+  async steady(client, pauseMs = 100) {
     void showAll("consumed", client.consume(name, { group: name }));
     for (let number = 0; ; number++) {
       const started = performance.now();
       await client.publish(name, String(number));
       show("published", number, Math.round(performance.now() - started));
-      await sleep(100);
+      await sleep(pauseMs);
     }
   },
+
+  paced: (client) => scenarios.steady(client, 500),
 
   two_ips: (client) => scenarios.steady(client),
 

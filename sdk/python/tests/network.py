@@ -26,7 +26,7 @@ def background(function: Callable[[], object]) -> None:
     threading.Thread(target=function, daemon=True).start()
 
 
-def steady(client: flotilla.Client) -> None:
+def steady(client: flotilla.Client, pause: float = 0.1) -> None:
     def consume() -> None:
         for record in client.consume(name, group=name):
             show("consumed", record.text)
@@ -36,7 +36,11 @@ def steady(client: flotilla.Client) -> None:
         started = time.monotonic()
         client.publish(name, str(number))
         show("published", number, round((time.monotonic() - started) * 1000))
-        time.sleep(0.1)
+        time.sleep(pause)
+
+
+def paced(client: flotilla.Client) -> None:
+    steady(client, 0.5)
 
 
 def two_ips(client: flotilla.Client) -> None:

@@ -70,7 +70,7 @@ class LibraryBalancerTest {
         for (Proxy.Kind kind : Proxy.Kind.values()) {
             var proxy = new Proxy(kind, kind.example(brokers, Optional.empty()), folder);
             resources.add(proxy);
-            started.addAll(programs.startAll("steady", proxy.address()));
+            started.addAll(programs.startAll("paced", proxy.address()));
         }
         awaitProgress(started);
         links.forEach(TcpProxy::accept);

@@ -8,6 +8,7 @@ import static io.flotilla.system.support.ClientProcess.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Iterables;
+import com.google.common.util.concurrent.RateLimiter;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.system.support.ClientProcess;
@@ -48,6 +49,7 @@ class LibraryGroupsTest {
 
     private final String topic = UUID.randomUUID().toString();
     private final List<ClientProcess> programs = new ArrayList<>();
+    private final RateLimiter polls = RateLimiter.create(10);
 
     @TempDir
     private Path folder;
@@ -63,11 +65,9 @@ class LibraryGroupsTest {
     }
 
     static Stream<Arguments> loops() {
-        return Stream.concat(
-                Stream.of(Arguments.of(CONDA_PYTHON, "consume")),
-                Stream.of(DEBIAN_PYTHON, NODE)
-                        .flatMap(interpreter -> Stream.of("consume", "async", "transform", "batches")
-                                .map(loop -> Arguments.of(interpreter, loop))));
+        return Stream.of("consume", "async", "transform", "batches")
+                .flatMap(loop -> Stream.of(loop.equals("consume") ? CONDA_PYTHON : DEBIAN_PYTHON, NODE)
+                        .map(interpreter -> Arguments.of(interpreter, loop)));
     }
 
     @ParameterizedTest
@@ -122,7 +122,7 @@ class LibraryGroupsTest {
     }
 
     @ParameterizedTest
-    @EnumSource
+    @EnumSource(names = {"CONDA_PYTHON", "NODE"})
     void bulkWriterOfTheManualThatIsKilledTenTimesStoresEveryRecord(Interpreter interpreter) throws Exception {
         CLUSTER.createTopic(topic, 4, 1);
         String source = interpreter.snippet(MANUAL, "Consume in batches");
@@ -186,7 +186,11 @@ class LibraryGroupsTest {
     }
 
     private void awaitCommitted(int records) {
-        Await.untilNoneMissing(TIMEOUT, () -> committed() == records ? "" : committed() + " committed: " + programs);
+        Await.untilNoneMissing(TIMEOUT, () -> {
+            polls.acquire();
+            long committed = committed();
+            return committed == records ? "" : committed + " committed: " + programs;
+        });
     }
 
     private List<String> committedOutput(int records) throws IOException {

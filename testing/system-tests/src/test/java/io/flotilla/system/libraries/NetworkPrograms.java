@@ -1,5 +1,6 @@
 package io.flotilla.system.libraries;
 
+import com.google.common.collect.Maps;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
@@ -53,15 +54,14 @@ final class NetworkPrograms implements AutoCloseable {
         });
     }
 
-    /** Waits until each program of the scenario "steady" has published and consumed a later record. */
+    /** Waits until each program of the scenario "steady" or "paced" has published and consumed a later record. */
     static void awaitProgress(List<ClientProcess> programs) {
-        for (ClientProcess program : programs) {
-            awaitLines(program, "consumed " + (lines(program, "published").size() + 2), 1);
-        }
+        Maps.toMap(programs, program -> lines(program, "published").size())
+                .forEach((program, published) -> awaitLines(program, "consumed " + (published + 2), 1));
     }
 
     /**
-     * The longest call of publish so far in the scenario "steady", without the first, which may start a coordinator.
+     * The longest call of publish so far in one of those scenarios, without the first, which may start a coordinator.
      */
     static long longestPauseMs(ClientProcess program) {
         return lines(program, "published").stream()
