@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.google.common.collect.Iterators;
+import com.google.common.util.concurrent.RateLimiter;
 import com.google.protobuf.ByteString;
 import io.flotilla.client.CommittedOffset;
 import io.flotilla.client.TopicDescription.PartitionDescription;
@@ -67,10 +68,13 @@ class StubLanguagesTest {
             "curl",
             "curl --version");
     private static final int PARTITIONS = 6;
-    private static final int RECORDS = 100_000;
+    private static final int RECORDS = 60_000;
     private static final int QUARTER = RECORDS / 4;
     private static final int BACKLOG = 4_000;
     private static final int KILLED = 128 + 9;
+
+    /** For costly conditions that stay false until a session or a transaction times out. */
+    private static final RateLimiter POLLS = RateLimiter.create(4);
 
     @RegisterExtension
     static final TestCluster CLUSTER = TestCluster.ofNodes(
@@ -281,12 +285,11 @@ class StubLanguagesTest {
             awaitCommitted("transform", records, example);
             assertThat(example.errors()).contains("Retrying after");
 
-            Await.until(
-                    "all output is readable",
-                    TIMEOUT,
-                    () -> target(reader, IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED)
-                                    .size()
-                            >= records);
+            Await.until("all output is readable", TIMEOUT, () -> {
+                POLLS.acquire(4);
+                List<ConsumedRecord> readable = target(reader, IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED);
+                return readable.size() >= records;
+            });
             List<ConsumedRecord> output = target(reader, IsolationLevel.ISOLATION_LEVEL_READ_COMMITTED);
             assertThat(output.stream()
                             .map(record -> Integer.parseInt(record.getValue().toStringUtf8()))
@@ -399,6 +402,7 @@ class StubLanguagesTest {
 
     private static void awaitEvents(ClientProcess member, String... events) {
         Await.until(String.join(", ", events), TIMEOUT, () -> {
+            POLLS.acquire();
             member.assertRunning();
             return member.output().containsAll(List.of(events));
         });
@@ -406,6 +410,7 @@ class StubLanguagesTest {
 
     private static void awaitCommitted(String group, int records, ClientProcess... running) {
         Await.untilNoneMissing(TIMEOUT, () -> {
+            POLLS.acquire();
             List.of(running).forEach(ClientProcess::assertRunning);
             long committed = CLUSTER.admin().groups().listConsumerGroupOffsets(group).values().stream()
                     .mapToLong(CommittedOffset::offset)

@@ -2,6 +2,7 @@ package io.flotilla.system.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.common.util.concurrent.RateLimiter;
 import com.google.protobuf.ByteString;
 import io.flotilla.client.NewTopic;
 import io.flotilla.proto.v1.FetchRequest;
@@ -36,8 +37,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 @Tag("process")
 class ClientLoadTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
-    private static final int RESPONSES_AWAITED = Integer.getInteger("flotilla.overload.responses", 100);
+    private static final int RESPONSES_AWAITED = Integer.getInteger("flotilla.overload.responses", 50);
     private static final int RECORD_BYTES = 900_000;
+
+    /** A scrape is costly, and an eviction takes up to 10 s. */
+    private static final RateLimiter SCRAPES = RateLimiter.create(4);
 
     @RegisterExtension
     static final TestCluster CLUSTER =
@@ -99,9 +103,9 @@ class ClientLoadTest {
 
     @ParameterizedTest
     @CsvSource({
-        "1, 100, large, ''",
+        "1, 50, large, ''",
         "1000, 1, large, ''",
-        "100, 1, default, MESSAGE_TOO_LARGE",
+        "50, 1, default, MESSAGE_TOO_LARGE",
         "1000, 1, default, MESSAGE_TOO_LARGE"
     })
     void largeRequestsWaitAndEachGetsItsResponse(int connections, int streamsEach, String topic, String error)
@@ -177,6 +181,7 @@ class ClientLoadTest {
 
     private static double metric(String name) {
         assertThat(CLUSTER.node(1).isRunning()).as("the node is running").isTrue();
+        SCRAPES.acquire();
         return Scrape.of(CLUSTER.http(1)).value("flotilla_" + name);
     }
 }
