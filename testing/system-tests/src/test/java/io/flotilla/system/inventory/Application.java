@@ -7,6 +7,11 @@ interface Application extends Closeable {
     /** Writes a value that is new to the cluster, and reads what is there. Returns whether both worked. */
     boolean step(String value) throws Exception;
 
+    /** The time between two steps, unless the check waits for progress. */
+    default int pauseMs() {
+        return 800;
+    }
+
     /** Waits for the outstanding responses, and reads to the end. */
     void finish() throws Exception;
 }

@@ -35,7 +35,7 @@ public record Bootstrap(
     static final Duration TIMEOUT = Duration.ofMinutes(3);
 
     /** A planned promotion waits this long for the members that were cut off from the source. */
-    static final int SESSION_TIMEOUT_MS = 15_000;
+    static final int SESSION_TIMEOUT_MS = 10_000;
 
     public Bootstrap(String servers) {
         this(servers, Features.FLOTILLA, Map.of(), Map.of());

@@ -25,6 +25,13 @@ final class Canaries {
         try (Admin admin = cluster.admin();
                 var producer = cluster.producer(Map.of());
                 var consumer = cluster.consumer(Map.of())) {
+            // Its upload goes on during the local passes.
+            List<TopicPartition> tiered = cluster.has(Bootstrap.Features.FLOTILLA)
+                    ? create(
+                            admin,
+                            Map.of("remote.storage.enable", "true", "retention.ms", "-1", "local.retention.ms", "1"))
+                    : List.of();
+            send(producer, tiered, 30);
             var plain = create(admin, Map.of("retention.ms", "1"));
             var compacted = create(
                     admin, Map.of("cleanup.policy", "compact", "segment.ms", "1", "min.cleanable.dirty.ratio", "0"));
@@ -45,16 +52,13 @@ final class Canaries {
             admin.deleteTopics(List.of(plain.get(0).topic(), compacted.get(0).topic()))
                     .all()
                     .get();
-            if (cluster.has(Bootstrap.Features.FLOTILLA)) {
-                awaitRemoteRetention(admin, producer);
+            if (!tiered.isEmpty()) {
+                awaitRemoteRetention(admin, tiered);
             }
         }
     }
 
-    private static void awaitRemoteRetention(Admin admin, KafkaProducer<String, String> producer) throws Exception {
-        var tiered =
-                create(admin, Map.of("remote.storage.enable", "true", "retention.ms", "-1", "local.retention.ms", "1"));
-        send(producer, tiered, 30);
+    private static void awaitRemoteRetention(Admin admin, List<TopicPartition> tiered) throws Exception {
         awaitTiered(admin, tiered, 1);
         LivedInCluster.set(admin, ConfigResource.Type.TOPIC, tiered.get(0).topic(), "retention.ms", "1");
         awaitOffsets(admin, tiered, OffsetSpec.earliest(), 1);

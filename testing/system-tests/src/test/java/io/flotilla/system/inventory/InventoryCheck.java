@@ -24,8 +24,10 @@ import java.util.concurrent.atomic.AtomicInteger;
  * and expect no {@link #differences}. The test closes it. Not thread-safe.
  */
 public final class InventoryCheck implements AutoCloseable {
-    private static final int PAUSE_MS = 200;
     private static final int PROGRESS_STEPS = 3;
+
+    /** A client steps at every tick while its progress is awaited, and otherwise once in this many. */
+    private static final int TICKS_PER_STEP = 4;
 
     private record Running(Application application, AtomicInteger steps, Future<?> task) {}
 
@@ -67,15 +69,20 @@ public final class InventoryCheck implements AutoCloseable {
 
     private void start(Application application) {
         AtomicInteger steps = new AtomicInteger();
-        Runnable step = () -> {
+        AtomicInteger ticks = new AtomicInteger();
+        Runnable tick = () -> {
+            if (steps.get() >= PROGRESS_STEPS && ticks.incrementAndGet() % TICKS_PER_STEP != 0) {
+                return;
+            }
             try {
                 steps.addAndGet(application.step(UUID.randomUUID().toString()) ? 1 : 0);
             } catch (Exception e) {
                 throw new AssertionError(application.getClass().getSimpleName() + " failed", e);
             }
         };
+        int tickMs = application.pauseMs() / TICKS_PER_STEP;
         clients.add(new Running(
-                application, steps, threads.scheduleWithFixedDelay(step, 0, PAUSE_MS, TimeUnit.MILLISECONDS)));
+                application, steps, threads.scheduleWithFixedDelay(tick, 0, tickMs, TimeUnit.MILLISECONDS)));
     }
 
     /** Waits until every client has done more work, and throws the error of one that has failed. */

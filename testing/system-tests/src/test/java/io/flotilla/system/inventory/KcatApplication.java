@@ -77,6 +77,12 @@ final class KcatApplication implements Application {
         return readReports() && !consumer.output().isEmpty();
     }
 
+    /** kcat reports a record only once it gets another, and the journal needs the time of the acknowledgement. */
+    @Override
+    public int pauseMs() {
+        return 200;
+    }
+
     /** Returns whether a record has a higher offset than all before. */
     private boolean readReports() {
         long before = highestOffset;
