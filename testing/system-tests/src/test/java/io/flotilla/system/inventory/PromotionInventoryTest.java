@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -44,18 +45,7 @@ class PromotionInventoryTest {
         address.close();
     }
 
-    @Test
-    void plannedPromotionLosesOnlyWhatItNames() throws Exception {
-        InProcessCluster source = startCluster();
-        address.pointAt(source);
-        try (var livedIn = new LivedInCluster(clients)) {
-            livedIn.fill();
-            livedIn.commitOpenTransaction();
-
-            promoteAsPlanned(source, startCluster());
-        }
-    }
-
+    /** The fail back is a planned promotion. */
     @Test
     void forcedPromotionAndFailBackLoseOnlyWhatTheyName() throws Exception {
         InProcessCluster source = startCluster();
@@ -131,19 +121,23 @@ class PromotionInventoryTest {
                     ? ""
                     : mirror.toString();
         });
-        for (int pass = 0; pass < 2; pass++) { // the second shows that the first has ended
-            long committed = committedByJava(source);
-            Await.until("the offsets are copied", Bootstrap.TIMEOUT, () -> committedByJava(target) > committed);
+        try (var there = observer(source);
+                var here = observer(target)) {
+            for (int pass = 0; pass < 2; pass++) { // the second shows that the first has ended
+                long committed = committed(there);
+                Await.until("the offsets are copied", Bootstrap.TIMEOUT, () -> committed(here) > committed);
+            }
         }
     }
 
-    private static long committedByJava(InProcessCluster cluster) {
-        try (var observer =
-                new Bootstrap(cluster.layout().bootstrapServers()).consumer(Map.of("group.id", JavaApplication.NAME))) {
-            return observer.committed(Set.copyOf(LivedInCluster.partitions(LivedInCluster.PLAIN))).values().stream()
-                    .mapToLong(found -> found == null ? 0 : found.offset())
-                    .sum();
-        }
+    private static KafkaConsumer<String, String> observer(InProcessCluster cluster) {
+        return new Bootstrap(cluster.layout().bootstrapServers()).consumer(Map.of("group.id", JavaApplication.NAME));
+    }
+
+    private static long committed(KafkaConsumer<String, String> observer) {
+        return observer.committed(Set.copyOf(LivedInCluster.partitions(LivedInCluster.PLAIN))).values().stream()
+                .mapToLong(found -> found == null ? 0 : found.offset())
+                .sum();
     }
 
     /** With ids of its own, or librdkafka 2.0 may keep the old address of a coordinator with the same id. */
