@@ -12,6 +12,7 @@ import io.flotilla.client.NewTopic;
 import io.flotilla.client.internal.security.KeyMaterial;
 import io.flotilla.client.internal.security.Secret;
 import io.flotilla.client.internal.security.StoreFile;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.Compatibility;
 import io.flotilla.proto.v1.DeleteSchemasRequest;
 import io.flotilla.proto.v1.GetSchemaRequest;
@@ -35,6 +36,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -366,21 +369,21 @@ class RegistryMirrorTest {
     }
 
     private static <T> void await(Supplier<T> actual, T expected) {
-        Await.untilNoneMissing(TIMEOUT, () -> {
-            T found = actual.get();
-            return expected.equals(found) ? "" : found + " is not " + expected;
-        });
+        poll().ignoreExceptionsInstanceOf(FlotillaException.class).until(actual::get, found -> expected.equals(found));
     }
 
     private void awaitDescribed(String... parts) {
-        Await.untilNoneMissing(TIMEOUT, () -> {
-            String output = describe();
-            return Stream.of(parts)
-                    .filter(part -> !output.contains(part))
-                    .findFirst()
-                    .map(part -> part + " in " + output)
-                    .orElse("");
-        });
+        poll().until(this::describe, output -> Stream.of(parts).allMatch(output::contains));
+    }
+
+    /** A round of the mirror takes seconds, and a poll many requests. */
+    private static ConditionFactory poll() {
+        return Awaitility.await()
+                .pollInSameThread()
+                .dontCatchUncaughtExceptions()
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(250))
+                .atMost(TIMEOUT);
     }
 
     private String describe() {

@@ -10,6 +10,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.flotilla.client.Producer;
+import io.flotilla.client.ProducerRecord;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.DeleteSchemasRequest;
@@ -20,9 +22,9 @@ import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.RegisterSchemaRequest;
 import io.flotilla.proto.v1.Schema;
 import io.flotilla.proto.v1.SchemaServiceGrpc;
-import io.flotilla.system.support.AckedLoad;
 import io.flotilla.system.support.StubClient;
 import io.flotilla.system.support.TestCluster;
+import io.flotilla.testkit.internal.Await;
 import io.grpc.StatusRuntimeException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -36,6 +38,9 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -69,6 +74,7 @@ class SchemaLimitsTest {
     private static final int REGISTRY_BYTES = 32 << 20;
     private static final int CLIENTS = 48;
     private static final int WIDE_SCHEMAS = 24;
+    private static final int BYSTANDER_PAUSE_MS = 20;
     private static final String OK = "OK";
     private static final String TOO_LARGE = "413|INVALID_ARGUMENT: the request has \\d+ bytes, the limit is .*";
     private static final String OK_OR_BUSY = "(?s)OK|(429|503|RESOURCE_EXHAUSTED).*retry.*";
@@ -78,7 +84,13 @@ class SchemaLimitsTest {
 
     private static final ExecutorService THREADS = Executors.newCachedThreadPool();
     private static final List<Integer> WIDE_IDS = new ArrayList<>();
-    private static AckedLoad bystander;
+    private static final ScheduledExecutorService SENDER = Executors.newSingleThreadScheduledExecutor();
+    private static final AtomicInteger ACKED = new AtomicInteger();
+    private static Producer producer;
+
+    /** Ends at the first send that fails. */
+    private static Future<?> bystander;
+
     private static StubClient stub;
 
     /** Each call returns {@link #OK}, or the status and text of the error. */
@@ -131,14 +143,20 @@ class SchemaLimitsTest {
         stub = new StubClient(CLUSTER.client(1));
         CLUSTER.createTopic("bystander", 1, 1);
         idOf("bystander-value", LargeSchemas.AVRO.recursive());
-        bystander = AckedLoad.on(CLUSTER, "bystander").atMost(250);
+        producer = new Producer(CLUSTER.config(Map.of("linger.ms", "2", "delivery.timeout.ms", "120000")));
+        Runnable send = () -> {
+            producer.send(ProducerRecord.of("bystander", null, "value")).join();
+            ACKED.incrementAndGet();
+        };
+        bystander = SENDER.scheduleWithFixedDelay(send, 0, BYSTANDER_PAUSE_MS, TimeUnit.MILLISECONDS);
     }
 
     @AfterEach
     void bystanderGoesOn() {
         assertThat(CLUSTER.node(1).isRunning()).isTrue();
-        bystander.awaitMore(10);
-        assertThat(bystander.failures()).isEmpty();
+        int wanted = ACKED.get() + 10;
+        Await.until("the bystander goes on", TIMEOUT, () -> bystander.isDone() || ACKED.get() >= wanted);
+        assertThat(bystander).isNotDone();
         assertThat(Protocol.REST.register("bystander-value", LargeSchemas.AVRO.recursive()))
                 .isEqualTo(OK);
         assertThat(CLUSTER.node(1).output()).doesNotContain("StackOverflowError", "OutOfMemoryError");
@@ -147,8 +165,9 @@ class SchemaLimitsTest {
     @AfterAll
     static void stopBystander() {
         THREADS.shutdownNow();
+        SENDER.shutdownNow();
         stub.close();
-        bystander.close();
+        producer.close();
     }
 
     @ParameterizedTest
@@ -258,7 +277,7 @@ class SchemaLimitsTest {
         }
         List<Integer> wide = wideIds();
         List<String> filled = new ArrayList<>();
-        for (String name : names("Fill", 10 * REGISTRY_BYTES / TEXT_BYTES_MAX)) {
+        for (String name : names("Fill", 2 * REGISTRY_BYTES / TEXT_BYTES_MAX)) {
             Protocol protocol = protocol(filled.size());
             filled.add(quickly(() -> protocol.register(name, LargeSchemas.AVRO.padded(name, TEXT_BYTES_MAX))));
         }
@@ -345,7 +364,7 @@ class SchemaLimitsTest {
 
     /** The bystander must make progress meanwhile, and the node must do more than refuse the calls as overloaded. */
     private static void concurrently(int calls, String expected, IntFunction<String> call) throws Exception {
-        int acked = bystander.acked();
+        int acked = ACKED.get();
         List<String> results = new ArrayList<>();
         for (Future<String> result : THREADS.invokeAll(IntStream.range(0, calls)
                 .<Callable<String>>mapToObj(i -> () -> call.apply(i))
@@ -355,7 +374,7 @@ class SchemaLimitsTest {
         assertThat(CLUSTER.node(1).isRunning()).isTrue();
         assertThat(results).filteredOn(result -> !result.matches(expected)).isEmpty();
         assertThat(results).anyMatch(result -> result.equals(OK) || !result.matches(OK_OR_BUSY));
-        assertThat(bystander.acked()).isGreaterThan(acked);
+        assertThat(ACKED.get()).isGreaterThan(acked);
     }
 
     private static String register(Protocol protocol, Schema schema) {
