@@ -3,13 +3,9 @@ package io.flotilla.system.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.util.concurrent.Futures;
-import io.flotilla.client.Admin;
 import io.flotilla.client.NewTopic;
-import io.flotilla.model.image.FeatureRange;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.InProcessCommand;
-import io.flotilla.system.support.NodeProcess;
-import io.flotilla.system.support.Release;
 import io.flotilla.system.support.RepointedAddress;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
@@ -46,33 +42,15 @@ final class Failover implements AutoCloseable {
     InProcessCluster standby;
 
     Failover() {
-        this((home, config) -> {});
+        this(ClusterLayout.combined(1), ClusterLayout.combined(1), (home, config) -> {});
     }
 
-    /** Both clusters stay at the feature level of 0.4.0, which allocates small producer ids as Kafka does. */
-    static Failover createdByFourthRelease() throws Exception {
-        Path lib = Release.of(Release.FOURTH).lib();
-        return new Failover((home, config) -> {
-            var node = new NodeProcess(home, config);
-            node.useDistribution(lib);
-            node.start();
-            try (var admin = new Admin(Map.of(
-                    "bootstrap.servers",
-                    config.get("listeners").replaceAll("CLIENT://|,.*", ""),
-                    "default.api.timeout.ms",
-                    180_000))) {
-                assertThat(admin.describeFeatures().level()).isEqualTo(FeatureRange.MIRRORS);
-            } finally {
-                node.stop();
-            }
-        });
-    }
-
-    private Failover(BiConsumer<Path, Map<String, String>> prepare) {
-        source = address.start(ClusterLayout.combined(1), properties, prepare);
+    /** @param prepare gets each node's folder and properties before its start */
+    Failover(ClusterLayout sourceLayout, ClusterLayout standbyLayout, BiConsumer<Path, Map<String, String>> prepare) {
+        source = address.start(sourceLayout, properties, prepare);
         source.createTopic(new NewTopic(TOPIC, 1, 1));
         address.pointAt(source);
-        standby = address.start(ClusterLayout.combined(1), properties, prepare);
+        standby = address.start(standbyLayout, properties, prepare);
         mirror("--create --source-bootstrap-server " + source.address(1));
     }
 

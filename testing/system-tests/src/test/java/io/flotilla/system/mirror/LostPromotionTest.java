@@ -1,5 +1,6 @@
 package io.flotilla.system.mirror;
 
+import static io.flotilla.system.mirror.FourthRelease.copy;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,7 +8,6 @@ import com.google.common.io.MoreFiles;
 import com.google.common.io.RecursiveDeleteOption;
 import io.flotilla.server.controller.MetadataRecovery;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -31,7 +31,7 @@ class LostPromotionTest {
 
     @Test
     void secondPromotionWaitsForTheFeatureLevelOfTheFirst(@TempDir Path saved) throws Exception {
-        try (var failover = Failover.createdByFourthRelease()) {
+        try (var failover = new FourthRelease(saved).startFailover()) {
             promoteAndRecover(failover, saved);
             var mirrors = failover.standby.admin().mirrors();
 
@@ -60,13 +60,5 @@ class LostPromotionTest {
         assertThat(MetadataRecovery.recover(metadata).mirroredTopics())
                 .isEqualTo(Map.of("old", List.of(Failover.TOPIC)));
         failover.standby.startInOrder(1);
-    }
-
-    private static void copy(Path from, Path to) throws IOException {
-        try (var files = Files.walk(from)) {
-            for (Path file : files.toList()) {
-                Files.copy(file, to.resolve(from.relativize(file)));
-            }
-        }
     }
 }

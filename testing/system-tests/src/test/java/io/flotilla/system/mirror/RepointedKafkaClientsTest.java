@@ -18,6 +18,7 @@ import io.flotilla.system.support.TransactionalRequests;
 import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -35,14 +36,23 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's Java clients keep running, and bring the source's ids and epochs to the promoted cluster. */
 @Tag("process")
 class RepointedKafkaClientsTest {
+    private static FourthRelease fourthRelease;
+
+    @BeforeAll
+    static void shareTheReleasedNodes(@TempDir Path folder) {
+        fourthRelease = new FourthRelease(folder);
+    }
+
     @Test
     void runningProducerAndNewOneLoseNothing() {
         try (var failover = new Failover();
@@ -57,7 +67,7 @@ class RepointedKafkaClientsTest {
 
     @Test
     void upgradedClusterStopsHandingOutItsSmallIds() throws Exception {
-        try (var failover = Failover.createdByFourthRelease()) {
+        try (var failover = fourthRelease.startFailover()) {
             for (var cluster : List.of(failover.source, failover.standby)) {
                 try (var brokers = new GrpcBrokers(cluster.address(1))) {
                     assertThat(LogServiceGrpc.newBlockingStub(brokers.channel(0))
@@ -89,7 +99,7 @@ class RepointedKafkaClientsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void smallIdThatTwoProducersHoldDropsOnlyRealDuplicates(boolean upgraded) throws Exception {
-        try (var failover = Failover.createdByFourthRelease()) {
+        try (var failover = fourthRelease.startFailover()) {
             failover.write("copied");
             failover.awaitCopied(1);
             if (upgraded) {
@@ -128,7 +138,7 @@ class RepointedKafkaClientsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void transactionOfTheSourceFailsAndDoesNotCommitThatOfItsSuccessor(boolean usedBeforeUpgrade) throws Exception {
-        try (var failover = usedBeforeUpgrade ? Failover.createdByFourthRelease() : new Failover();
+        try (var failover = usedBeforeUpgrade ? fourthRelease.startFailover() : new Failover();
                 var running = failover.producer("transactional.id", "checkout")) {
             if (usedBeforeUpgrade) {
                 for (var cluster : List.of(failover.source, failover.standby)) {
