@@ -22,14 +22,17 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The differences that {@code flotilla mirror --promote} corrects or names. A test's topic and group share a name. */
 @Tag("slow")
 @Tag("ci")
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class PromotionTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
@@ -147,7 +150,9 @@ class PromotionTest {
         assertThat(committed("gone")).isEqualTo(-1);
     }
 
+    /** Runs late, because the first retention check comes 30 s after a start. */
     @Test
+    @Order(Integer.MAX_VALUE - 1)
     void unreadRecordsThatRetentionWouldDeleteAreNamed() {
         var expired = new TopicPartition("expired", 0);
         Await.until(
@@ -260,7 +265,9 @@ class PromotionTest {
         assertThat(mirror(0, "--alter --topics kept,kpet")).contains("--topics kpet: it matches no topic");
     }
 
+    /** Runs last, because the restart schedules another retention check. */
     @Test
+    @Order(Integer.MAX_VALUE)
     void groupThatIsBehindByMoreThanTheLifetimeOfATombstoneIsNamed() {
         SOURCE.createTopic(new NewTopic("keys", 1, 1).withConfigs(Map.of("cleanup.policy", "compact")));
         long monthAgoMs = System.currentTimeMillis() - Duration.ofDays(30).toMillis();

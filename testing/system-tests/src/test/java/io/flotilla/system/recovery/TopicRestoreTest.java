@@ -511,7 +511,8 @@ class TopicRestoreTest {
 
     @Test
     void defaultOfAnyBrokerThatWouldDeleteRestoredRecordsIsRefused(@TempDir Path store) throws Exception {
-        try (var two = new TopicRestoreFixture(2, store, Map.of("log.retention.ms", "-1"))) {
+        var keys = Map.of("log.retention.ms", "-1", "controlled.shutdown.enable", "false");
+        try (var two = new TopicRestoreFixture(2, store, keys)) {
             two.cluster.createTopic(new NewTopic("archive", 1, 2));
             try (var producer = two.producer(Map.of())) {
                 producer.send(new ProducerRecord<>("archive", 0, 1_000L, "key", "old"))
