@@ -50,12 +50,16 @@ import picocli.AutoComplete.GenerateCompletion;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.HelpCommand;
+import picocli.CommandLine.Model.CommandSpec;
 
 /** The entry point of the flotilla command. */
 @Command(
         name = "flotilla",
         description = "A self-coordinating distributed log. Subcommands are Kafka's tools with Kafka's flags.",
-        subcommands = {
+        mixinStandardHelpOptions = true,
+        versionProvider = Main.Version.class)
+public final class Main {
+    private static final List<Class<?>> SUBCOMMANDS = List.of(
             TopicsCommand.class,
             ConsoleProducerCommand.class,
             ConsoleConsumerCommand.class,
@@ -93,11 +97,8 @@ import picocli.CommandLine.HelpCommand;
             ServerCommand.class,
             RehearseCommand.class,
             HelpCommand.class,
-            GenerateCompletion.class
-        },
-        mixinStandardHelpOptions = true,
-        versionProvider = Main.Version.class)
-public final class Main {
+            GenerateCompletion.class);
+
     private Main() {}
 
     static final class Version implements CommandLine.IVersionProvider {
@@ -124,7 +125,7 @@ public final class Main {
             return PlanCommand.run(List.of(args).subList(1, args.length), System.out, System.err);
         }
         ServerProcess.bridgeLogs();
-        CommandLine commandLine = commandLine();
+        CommandLine commandLine = commandLine(args);
         int code = commandLine.execute(args);
         try {
             OutputOptions.failIfOutputLost(commandLine.getOut());
@@ -145,13 +146,29 @@ public final class Main {
         return args.length == 2 && args[0].equals("server") && !args[1].matches("-.*|stop|status");
     }
 
-    public static CommandLine commandLine() {
-        CommandLine commandLine = CommandErrors.newCommandLine(new Main());
+    /**
+     * Returns a command line that can run these arguments. If they name a tool, it has only that subcommand, because
+     * picocli needs most of a second to build all of them. Otherwise it has all.
+     */
+    public static CommandLine commandLine(String... args) {
+        List<Class<?>> named = SUBCOMMANDS.stream()
+                .filter(type -> type != HelpCommand.class && type != GenerateCompletion.class)
+                .filter(type -> args.length > 0 && nameOf(type).equals(args[0]))
+                .toList();
+        CommandSpec root = CommandSpec.forAnnotatedObject(new Main());
+        for (Class<?> type : named.isEmpty() ? SUBCOMMANDS : named) {
+            root.addSubcommand(nameOf(type), new CommandLine(type));
+        }
+        CommandLine commandLine = CommandErrors.newCommandLine(root);
         KafkaArguments.addTo(commandLine);
         commandLine.setOut(new PrintWriter(System.out, false, StandardCharsets.UTF_8));
         commandLine.setErr(new PrintWriter(System.err, true, StandardCharsets.UTF_8));
         commandLine.setCaseInsensitiveEnumValuesAllowed(true);
         commandLine.setUsageHelpAutoWidth(true);
         return commandLine;
+    }
+
+    private static String nameOf(Class<?> subcommand) {
+        return subcommand.getAnnotation(Command.class).name();
     }
 }

@@ -32,7 +32,7 @@ public record Command(int code, String output) {
         System.setIn(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
         System.setOut(divertThisThread(output, stdout));
         try {
-            int code = Main.commandLine().setOut(writer).setErr(writer).execute(args);
+            int code = Main.commandLine(args).setOut(writer).setErr(writer).execute(args);
             writer.flush();
             return new Command(code, output.toString(StandardCharsets.UTF_8));
         } finally {

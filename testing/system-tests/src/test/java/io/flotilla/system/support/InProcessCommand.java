@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 public record InProcessCommand(int code, String output) {
     public static InProcessCommand run(String command, String broker, String... arguments) {
         var output = new StringWriter();
-        int code = Main.commandLine()
+        int code = Main.commandLine(command)
                 .setOut(new PrintWriter(output))
                 .setErr(new PrintWriter(output))
                 .execute(Stream.concat(Stream.of(command, "--bootstrap-server", broker), Stream.of(arguments))
