@@ -60,6 +60,12 @@ public final class EmbeddedServer implements AutoCloseable {
         return !closed;
     }
 
+    /** Closes the node without a controlled shutdown, which waits for seconds if the quorum has already stopped. */
+    public synchronized void closeNow() {
+        node.stop(false);
+        closed = true;
+    }
+
     @Override
     public synchronized void close() {
         node.close();

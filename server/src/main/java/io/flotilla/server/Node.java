@@ -284,6 +284,11 @@ final class Node implements AutoCloseable {
      */
     @Override
     public void close() {
+        stop(true);
+    }
+
+    /** @param controlled whether the broker first asks the controller to move its partitions' leaderships */
+    void stop(boolean controlled) {
         stopping = true;
         if (!reachable) {
             return; // no other node has seen this one yet
@@ -299,7 +304,7 @@ final class Node implements AutoCloseable {
         }
         LOG.info("node {} is shutting down", config.nodeId());
         if (brokerRole != null) {
-            brokerRole.shutDownGracefully();
+            brokerRole.shutDown(controlled);
         }
         end();
         LOG.info("node {} stopped", config.nodeId());

@@ -480,10 +480,10 @@ public final class BrokerRole implements AutoCloseable {
         return base.voters.candidates();
     }
 
-    /** Runs a controlled shutdown, which moves leaderships to other in-sync replicas if the controller is reachable. */
-    public void shutDownGracefully() {
+    /** A controlled shutdown first moves leaderships to other in-sync replicas, if the controller is reachable. */
+    public void shutDown(boolean controlled) {
         boolean succeeded = false;
-        if (base.config.replication().controlledShutdown()) {
+        if (controlled && base.config.replication().controlledShutdown()) {
             try {
                 succeeded = broker.lifecycle().shutDown().get(LEAVE_SECONDS_MAX, TimeUnit.SECONDS);
             } catch (ExecutionException | TimeoutException e) {

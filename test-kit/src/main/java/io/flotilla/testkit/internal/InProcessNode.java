@@ -49,7 +49,9 @@ public final class InProcessNode implements TestNode {
 
     @Override
     public void shutDown() {
-        close();
+        if (server != null) {
+            server.close();
+        }
     }
 
     @Override
@@ -63,7 +65,7 @@ public final class InProcessNode implements TestNode {
     @Override
     public void close() {
         if (server != null) {
-            server.close();
+            server.closeNow();
         }
     }
 }

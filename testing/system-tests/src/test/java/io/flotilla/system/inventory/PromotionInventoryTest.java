@@ -90,6 +90,9 @@ class PromotionInventoryTest {
             mirror(target, "--name old --promote --force");
             var output = new PromotionOutput(printed.toString());
             output.explain(check, before, cutOff);
+            // kcat reports a record only when it gets later ones.
+            Instant reported = cutOff.plusSeconds(2);
+            Await.until("kcat has reported", Bootstrap.TIMEOUT, () -> Instant.now().isAfter(reported));
             check.printedLossSince(output.lastCopied());
             assertThat(output.text()).contains("payments-0: the copy lacks at least");
             check.printed("record payments payment=open", Inventory.ABSENT);
