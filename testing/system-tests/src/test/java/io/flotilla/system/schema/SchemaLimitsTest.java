@@ -277,7 +277,7 @@ class SchemaLimitsTest {
         }
         List<Integer> wide = wideIds();
         List<String> filled = new ArrayList<>();
-        for (String name : names("Fill", 2 * REGISTRY_BYTES / TEXT_BYTES_MAX)) {
+        for (String name : names("Fill", 10 * REGISTRY_BYTES / TEXT_BYTES_MAX)) {
             Protocol protocol = protocol(filled.size());
             filled.add(quickly(() -> protocol.register(name, LargeSchemas.AVRO.padded(name, TEXT_BYTES_MAX))));
         }
