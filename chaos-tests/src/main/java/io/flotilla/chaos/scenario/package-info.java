@@ -7,8 +7,8 @@
  * 10 minutes.
  *
  * <p>A run of under a minute is <i>short</i>. Its topics for offsets and transactions have 3 partitions instead of 50,
- * except in {@code kill-coordinator}. {@code queues} writes 40,000 jobs instead of 100,000, and a slow failover shortens
- * the pause that follows it.
+ * except in {@code kill-coordinator}. {@code queues} writes 40,000 jobs instead of 100,000, and a slow failover
+ * shortens the pause that follows it.
  *
  * <p>Three scenarios have workloads of their own, and end each cycle of faults with a power loss on all nodes:
  *

@@ -92,7 +92,8 @@ class PromotionInventoryTest {
             output.explain(check, before, cutOff);
             // kcat reports a record only when it gets later ones.
             Instant reported = cutOff.plusSeconds(2);
-            Await.until("kcat has reported", Bootstrap.TIMEOUT, () -> Instant.now().isAfter(reported));
+            Await.until(
+                    "kcat has reported", Bootstrap.TIMEOUT, () -> Instant.now().isAfter(reported));
             check.printedLossSince(output.lastCopied());
             assertThat(output.text()).contains("payments-0: the copy lacks at least");
             check.printed("record payments payment=open", Inventory.ABSENT);

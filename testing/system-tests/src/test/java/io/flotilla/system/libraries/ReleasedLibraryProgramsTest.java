@@ -63,7 +63,9 @@ class ReleasedLibraryProgramsTest {
                         Repository.ROOT, project, Release.FIFTH, OBSOLETE, interpreter.command, tests));
 
         String broker = cluster.equals(CURRENT) ? "this build" : "the released broker";
-        assertThat(run.code()).as("%s on %s%n%s", interpreter, broker, run.output()).isZero();
+        assertThat(run.code())
+                .as("%s on %s%n%s", interpreter, broker, run.output())
+                .isZero();
         assertThat(run.output()).containsPattern("Ran 25 tests|# pass 21");
     }
 }

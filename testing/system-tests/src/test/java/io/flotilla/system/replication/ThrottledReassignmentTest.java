@@ -143,7 +143,8 @@ class ThrottledReassignmentTest {
 
     /** Waits until the new broker holds this many bytes, checking the throttle meanwhile. */
     private void awaitCopied(long wanted) {
-        sampleUntil(() -> assertThat(checkThrottle()).as("bytes on node %d", NEW).isGreaterThanOrEqualTo(wanted));
+        sampleUntil(
+                () -> assertThat(checkThrottle()).as("bytes on node %d", NEW).isGreaterThanOrEqualTo(wanted));
     }
 
     private void awaitMoved() {

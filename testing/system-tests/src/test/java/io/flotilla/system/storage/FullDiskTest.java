@@ -79,7 +79,8 @@ class FullDiskTest {
     void lowSpaceRejectsWritesButServesReadsAndRecoversWhenSpaceReturns() throws IOException {
         fillTrash("trashed");
         CLUSTER.createTopic("filling", 2, 1);
-        try (AckedLoad load = AckedLoad.on(CLUSTER, "filling").valuesOf(VALUE_CHARS).continuously()) {
+        try (AckedLoad load =
+                AckedLoad.on(CLUSTER, "filling").valuesOf(VALUE_CHARS).continuously()) {
             Await.until("the node logs low disk space", TIMEOUT, FullDiskTest::isLowOnSpace);
             assertThat(isInTrash("trashed")).as("the trash gave way first").isFalse();
             assertThat(DISK.freeBytes()).isBetween(FREE_MIB_MIN / 2L * MIB, FREE_MIB_MIN * (long) MIB);
@@ -117,7 +118,8 @@ class FullDiskTest {
     void diskFilledByAnotherProcessLosesNoAcknowledgedRecord() throws IOException {
         fillTrash("evicted");
         CLUSTER.createTopic("crowded", 2, 1);
-        try (AckedLoad load = AckedLoad.on(CLUSTER, "crowded").valuesOf(VALUE_CHARS).continuously()) {
+        try (AckedLoad load =
+                AckedLoad.on(CLUSTER, "crowded").valuesOf(VALUE_CHARS).continuously()) {
             load.awaitMore(500);
             Path filler = DISK.fill();
             Await.until("the node rejects writes", TIMEOUT, FullDiskTest::isLowOnSpace);
