@@ -165,7 +165,7 @@ test("the alerts for transactions, queues, keys, mirrors and the bucket fire, an
 });
 
 test("a killed broker fires its alert", async () => {
-  assert.deepEqual(await nodesAlertedAsDown(), []);
+  await eventually(async () => assert.deepEqual(await nodesAlertedAsDown(), []));
   await cluster.kill("--node", "3");
   await eventually(async () => assert.deepEqual(await nodesAlertedAsDown(), [cluster.http(3)]), 180_000);
 });

@@ -115,7 +115,7 @@ class CoordinatorHostTest {
         /** Without a controlled shutdown, so the controller must notice. */
         void stop() {
             listener.close();
-            role.shutDown(true);
+            role.shutDown(false);
             role.close();
             threads.close();
             network.close();

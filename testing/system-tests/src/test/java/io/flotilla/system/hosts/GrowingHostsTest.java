@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class GrowingHostsTest {
     @RegisterExtension
-    static final SshHosts HOSTS = SshHosts.withClassArchive(2);
+    static final SshHosts HOSTS = SshHosts.of(2);
 
     @Test
     void newHostGetsABrokerWhichIsForgottenOnceItIsUnregistered() throws IOException {

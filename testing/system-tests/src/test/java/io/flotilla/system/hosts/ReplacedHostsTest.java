@@ -70,7 +70,9 @@ class ReplacedHostsTest {
                             "--from-beginning",
                             "--max-messages=1")))
                     .contains("kept");
-            succeeds(HOSTS.on(2, "PATH=~/replaced/bin:$PATH; flotilla config check replaced/node-2/server.properties"));
+            // With the jars that replace-node.sh has deployed.
+            succeeds(HOSTS.on(
+                    2, "env -u FLOTILLA_LIB replaced/bin/flotilla config check replaced/node-2/server.properties"));
         } finally {
             MoreFiles.deleteRecursively(secrets, RecursiveDeleteOption.ALLOW_INSECURE);
         }

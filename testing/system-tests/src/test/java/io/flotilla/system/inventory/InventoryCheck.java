@@ -97,6 +97,20 @@ public final class InventoryCheck implements AutoCloseable {
         throwIfFailed();
     }
 
+    /** kcat reports an acknowledgement only when it gets later records, so this waits until it has got ten more. */
+    public void awaitKcatReports() {
+        for (Running client : clients) {
+            if (client.application() instanceof KcatApplication kcat) {
+                int wanted = kcat.steps() + 10;
+                Await.until(
+                        "kcat gets more records",
+                        Bootstrap.TIMEOUT,
+                        () -> client.task().isDone() || kcat.steps() >= wanted);
+            }
+        }
+        throwIfFailed();
+    }
+
     private void throwIfFailed() {
         clients.stream()
                 .map(Running::task)

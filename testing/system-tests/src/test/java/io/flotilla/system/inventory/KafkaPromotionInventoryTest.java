@@ -148,7 +148,6 @@ class KafkaPromotionInventoryTest {
             Map<String, String> properties = target.layout().properties(id, target.home(id), false);
             properties.merge("listeners", ",APPS://" + HOST + ports.get(id - 1), String::concat);
             properties.put("mirror.credentials.dir", credentials.toString());
-            properties.put("controlled.shutdown.enable", "false"); // the last node would wait for a quorum
             properties.putAll(LivedInCluster.kafkaProperties());
             properties.putAll(listener);
             target.put(id, InProcessCluster.newNode(properties));

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.TopicPartition;
@@ -37,6 +38,7 @@ final class KcatApplication implements Application {
     /** Reports do not name their records, but those of one partition come in order. */
     private final List<String> sent = new ArrayList<>();
 
+    private final AtomicInteger steps = new AtomicInteger();
     private int reported;
     private long highestOffset;
 
@@ -68,6 +70,7 @@ final class KcatApplication implements Application {
     public boolean step(String value) throws IOException {
         consumer.assertRunning();
         sent.add(value);
+        steps.incrementAndGet();
         try {
             producer.send(value + PADDING);
         } catch (IOException exited) {
@@ -75,6 +78,11 @@ final class KcatApplication implements Application {
                     "kcat exited: " + producer.errors().replaceAll(".*Message delivered.*\n", ""), exited);
         }
         return readReports() && !consumer.output().isEmpty();
+    }
+
+    /** The number of steps that have begun. Thread-safe. */
+    int steps() {
+        return steps.get();
     }
 
     /** kcat reports a record only once it gets another, and the journal needs the time of the acknowledgement. */

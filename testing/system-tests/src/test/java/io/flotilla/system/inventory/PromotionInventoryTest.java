@@ -45,7 +45,18 @@ class PromotionInventoryTest {
         address.close();
     }
 
-    /** The fail back is a planned promotion. */
+    @Test
+    void plannedPromotionLosesOnlyWhatItNames() throws Exception {
+        InProcessCluster source = startCluster();
+        address.pointAt(source);
+        try (var livedIn = new LivedInCluster(clients)) {
+            livedIn.fill();
+            livedIn.commitOpenTransaction();
+
+            promoteAsPlanned(source, startCluster());
+        }
+    }
+
     @Test
     void forcedPromotionAndFailBackLoseOnlyWhatTheyName() throws Exception {
         InProcessCluster source = startCluster();
@@ -90,10 +101,7 @@ class PromotionInventoryTest {
             mirror(target, "--name old --promote --force");
             var output = new PromotionOutput(printed.toString());
             output.explain(check, before, cutOff);
-            // kcat reports a record only when it gets later ones.
-            Instant reported = cutOff.plusSeconds(2);
-            Await.until(
-                    "kcat has reported", Bootstrap.TIMEOUT, () -> Instant.now().isAfter(reported));
+            check.awaitKcatReports();
             check.printedLossSince(output.lastCopied());
             assertThat(output.text()).contains("payments-0: the copy lacks at least");
             check.printed("record payments payment=open", Inventory.ABSENT);

@@ -50,7 +50,13 @@ class LibrariesTest {
 
     @Test
     void ownTestsPass() throws Exception {
-        Concurrently.forEach(List.of(Interpreter.values()), LibrariesTest::assertOwnTestsPass);
+        // Only two at once, because some of them have deadlines of a few seconds.
+        var lanes = List.of(List.of(Interpreter.DEBIAN_PYTHON, Interpreter.CONDA_PYTHON), List.of(NODE));
+        Concurrently.forEach(lanes, lane -> {
+            for (Interpreter interpreter : lane) {
+                assertOwnTestsPass(interpreter);
+            }
+        });
     }
 
     private static void assertOwnTestsPass(Interpreter interpreter) throws Exception {

@@ -162,9 +162,9 @@ class LibraryFaultsTest {
         stopAllNodes();
 
         slow = slowDown();
-        interruptWorkers("TERM");
-        interruptWorkers("KILL");
+        interruptWorkers(libraries(), "TERM");
         for (Library library : libraries()) {
+            interruptWorkers(List.of(library), "KILL");
             pauseLockHolder(library);
         }
         Files.delete(slow);
@@ -236,21 +236,24 @@ class LibraryFaultsTest {
     }
 
     /** SIGTERM lets a worker finish its job. After SIGKILL, another worker gets it. */
-    private void interruptWorkers(String signal) throws Exception {
-        List<Path> holds = hold(libraries(), Role.WORKER);
-        for (ClientProcess worker : all(Role.WORKER)) {
+    private void interruptWorkers(List<Library> libraries, String signal) throws Exception {
+        List<Path> holds = hold(libraries, Role.WORKER);
+        List<ClientProcess> workers = libraries.stream()
+                .map(library -> programs.get(name(library, Role.WORKER)))
+                .toList();
+        for (ClientProcess worker : workers) {
             shell("kill -" + signal + " " + worker.pid());
         }
         for (Path hold : holds) {
             Files.delete(hold);
         }
         if (signal.equals("TERM")) {
-            for (ClientProcess worker : all(Role.WORKER)) {
+            for (ClientProcess worker : workers) {
                 assertThat(worker.errors()).contains("holding " + Iterables.getLast(worker.finish()));
                 assertThat(worker.errors()).doesNotContainPattern("(?s)holding.*not acknowledged");
             }
         }
-        for (Library library : libraries()) {
+        for (Library library : libraries) {
             start(library, Role.WORKER);
         }
     }

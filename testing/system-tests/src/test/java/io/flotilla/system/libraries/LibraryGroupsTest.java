@@ -65,9 +65,11 @@ class LibraryGroupsTest {
     }
 
     static Stream<Arguments> loops() {
-        return Stream.of("consume", "async", "transform", "batches")
-                .flatMap(loop -> Stream.of(loop.equals("consume") ? CONDA_PYTHON : DEBIAN_PYTHON, NODE)
-                        .map(interpreter -> Arguments.of(interpreter, loop)));
+        return Stream.concat(
+                Stream.of(Arguments.of(CONDA_PYTHON, "consume")),
+                Stream.of(DEBIAN_PYTHON, NODE)
+                        .flatMap(interpreter -> Stream.of("consume", "async", "transform", "batches")
+                                .map(loop -> Arguments.of(interpreter, loop))));
     }
 
     @ParameterizedTest
@@ -122,7 +124,7 @@ class LibraryGroupsTest {
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"CONDA_PYTHON", "NODE"})
+    @EnumSource
     void bulkWriterOfTheManualThatIsKilledTenTimesStoresEveryRecord(Interpreter interpreter) throws Exception {
         CLUSTER.createTopic(topic, 4, 1);
         String source = interpreter.snippet(MANUAL, "Consume in batches");

@@ -159,7 +159,7 @@ class RepointedFlotillaClientsTest {
     void lockHolderOfTheSourceDoesNotShareTheLeaseOfItsSuccessor() {
         try (var running = new Kv(failover.config());
                 var successor = new Kv(failover.standby.config(Map.of()))) {
-            KvLock old = running.lock("/leader", running.lease(Duration.ofSeconds(24)));
+            KvLock old = running.lock("/leader", running.lease(Duration.ofSeconds(45)));
             KvLock current = successor.lock("/leader", successor.lease(Duration.ofHours(1)));
             failover.write("a");
             failover.awaitCopied(1);

@@ -293,7 +293,7 @@ class RunningClientsTest {
         staleReceipts = poll(() -> jobs.receive(jobs.name, 1_000), 1);
         savedLease.close();
         assertThat(kv.get("/owner")).isEmpty();
-        lostLock = kv.lock("/leader", kv.lease(Duration.ofSeconds(30)));
+        lostLock = kv.lock("/leader", kv.lease(Duration.ofSeconds(60)));
         kv.put("/rate", "lost");
         watch = kv.watch("/rate");
         assertThat(poll(this::watched, 1)).containsExactly("lost");

@@ -511,8 +511,7 @@ class TopicRestoreTest {
 
     @Test
     void defaultOfAnyBrokerThatWouldDeleteRestoredRecordsIsRefused(@TempDir Path store) throws Exception {
-        var keys = Map.of("log.retention.ms", "-1", "controlled.shutdown.enable", "false");
-        try (var two = new TopicRestoreFixture(2, store, keys)) {
+        try (var two = new TopicRestoreFixture(2, store, Map.of("log.retention.ms", "-1"))) {
             two.cluster.createTopic(new NewTopic("archive", 1, 2));
             try (var producer = two.producer(Map.of())) {
                 producer.send(new ProducerRecord<>("archive", 0, 1_000L, "key", "old"))

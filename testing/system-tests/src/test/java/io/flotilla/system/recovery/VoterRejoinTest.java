@@ -48,7 +48,7 @@ class VoterRejoinTest {
     @Test
     void everyVoterInTurnLosesItsDiskAndNoRecordIsLost() throws Exception {
         startWithTopic();
-        try (AckedLoad load = AckedLoad.on(cluster, TOPIC).atMost(100)) {
+        try (AckedLoad load = AckedLoad.on(cluster, TOPIC).atMost(250).continuously()) {
             for (int id = 1; id <= 3; id++) {
                 load.awaitMore(20);
                 loseDisk(id);

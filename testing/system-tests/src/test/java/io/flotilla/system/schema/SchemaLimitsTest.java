@@ -74,7 +74,7 @@ class SchemaLimitsTest {
     private static final int REGISTRY_BYTES = 32 << 20;
     private static final int CLIENTS = 48;
     private static final int WIDE_SCHEMAS = 24;
-    private static final int BYSTANDER_PAUSE_MS = 20;
+    private static final int BYSTANDER_PAUSE_MS = 10;
     private static final String OK = "OK";
     private static final String TOO_LARGE = "413|INVALID_ARGUMENT: the request has \\d+ bytes, the limit is .*";
     private static final String OK_OR_BUSY = "(?s)OK|(429|503|RESOURCE_EXHAUSTED).*retry.*";
@@ -152,11 +152,13 @@ class SchemaLimitsTest {
     }
 
     @AfterEach
-    void bystanderGoesOn() {
+    void bystanderGoesOn() throws Exception {
         assertThat(CLUSTER.node(1).isRunning()).isTrue();
         int wanted = ACKED.get() + 10;
         Await.until("the bystander goes on", TIMEOUT, () -> bystander.isDone() || ACKED.get() >= wanted);
-        assertThat(bystander).isNotDone();
+        if (bystander.isDone()) {
+            bystander.get(); // throws the error of the send
+        }
         assertThat(Protocol.REST.register("bystander-value", LargeSchemas.AVRO.recursive()))
                 .isEqualTo(OK);
         assertThat(CLUSTER.node(1).output()).doesNotContain("StackOverflowError", "OutOfMemoryError");

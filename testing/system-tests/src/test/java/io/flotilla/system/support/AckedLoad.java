@@ -33,7 +33,7 @@ import org.jspecify.annotations.Nullable;
  * Sends numbered records from its own thread through an idempotent producer with acks=all, and verifies afterwards that
  * the topic holds the acknowledged ones. The test's thread controls and closes it.
  *
- * <p>Unlike the chaos workloads it keeps thousands of records in flight, and it needs a few bytes per record where the
+ * <p>Unlike the chaos workloads it allows up to 2,000 records in flight, and it needs a few bytes per record where the
  * chaos checker needs several objects, so that long runs of millions of records fit in the test's heap.
  *
  * <p>The cost of a load follows its requests, so it sends only 25 bursts a second, and is idle between them. A fault
