@@ -59,46 +59,6 @@ import picocli.CommandLine.Model.CommandSpec;
         mixinStandardHelpOptions = true,
         versionProvider = Main.Version.class)
 public final class Main {
-    private static final List<Class<?>> SUBCOMMANDS = List.of(
-            TopicsCommand.class,
-            ConsoleProducerCommand.class,
-            ConsoleConsumerCommand.class,
-            ConsumerGroupsCommand.class,
-            QueuesCommand.class,
-            ShareGroupsCommand.class,
-            TransactionsCommand.class,
-            KvCommand.class,
-            SchemasCommand.class,
-            MirrorCommand.class,
-            TranslateOffsetsCommand.class,
-            GetOffsetsCommand.class,
-            ProducerPerfTestCommand.class,
-            ConsumerPerfTestCommand.class,
-            VerifiableProducerCommand.class,
-            VerifiableConsumerCommand.class,
-            CarryFileCommand.class,
-            MetadataQuorumCommand.class,
-            ConfigsCommand.class,
-            AclsCommand.class,
-            UsersCommand.class,
-            LeaderElectionCommand.class,
-            ReassignPartitionsCommand.class,
-            DeleteRecordsCommand.class,
-            TrashCommand.class,
-            BrokersCommand.class,
-            ExplainCommand.class,
-            FeaturesCommand.class,
-            LogDirsCommand.class,
-            DumpLogCommand.class,
-            ClusterCommand.class,
-            ConfigCommand.class,
-            StorageCommand.class,
-            BackupCommand.class,
-            ServerCommand.class,
-            RehearseCommand.class,
-            HelpCommand.class,
-            GenerateCompletion.class);
-
     private Main() {}
 
     static final class Version implements CommandLine.IVersionProvider {
@@ -151,12 +111,13 @@ public final class Main {
      * picocli needs most of a second to build all of them. Otherwise it has all.
      */
     public static CommandLine commandLine(String... args) {
-        List<Class<?>> named = SUBCOMMANDS.stream()
+        List<Class<?>> all = subcommands();
+        List<Class<?>> named = all.stream()
                 .filter(type -> type != HelpCommand.class && type != GenerateCompletion.class)
                 .filter(type -> args.length > 0 && nameOf(type).equals(args[0]))
                 .toList();
         CommandSpec root = CommandSpec.forAnnotatedObject(new Main());
-        for (Class<?> type : named.isEmpty() ? SUBCOMMANDS : named) {
+        for (Class<?> type : named.isEmpty() ? all : named) {
             root.addSubcommand(nameOf(type), new CommandLine(type));
         }
         CommandLine commandLine = CommandErrors.newCommandLine(root);
@@ -166,6 +127,49 @@ public final class Main {
         commandLine.setCaseInsensitiveEnumValuesAllowed(true);
         commandLine.setUsageHelpAutoWidth(true);
         return commandLine;
+    }
+
+    /** Not a constant, so that a plain server start loads none of these classes. */
+    private static List<Class<?>> subcommands() {
+        return List.of(
+                TopicsCommand.class,
+                ConsoleProducerCommand.class,
+                ConsoleConsumerCommand.class,
+                ConsumerGroupsCommand.class,
+                QueuesCommand.class,
+                ShareGroupsCommand.class,
+                TransactionsCommand.class,
+                KvCommand.class,
+                SchemasCommand.class,
+                MirrorCommand.class,
+                TranslateOffsetsCommand.class,
+                GetOffsetsCommand.class,
+                ProducerPerfTestCommand.class,
+                ConsumerPerfTestCommand.class,
+                VerifiableProducerCommand.class,
+                VerifiableConsumerCommand.class,
+                CarryFileCommand.class,
+                MetadataQuorumCommand.class,
+                ConfigsCommand.class,
+                AclsCommand.class,
+                UsersCommand.class,
+                LeaderElectionCommand.class,
+                ReassignPartitionsCommand.class,
+                DeleteRecordsCommand.class,
+                TrashCommand.class,
+                BrokersCommand.class,
+                ExplainCommand.class,
+                FeaturesCommand.class,
+                LogDirsCommand.class,
+                DumpLogCommand.class,
+                ClusterCommand.class,
+                ConfigCommand.class,
+                StorageCommand.class,
+                BackupCommand.class,
+                ServerCommand.class,
+                RehearseCommand.class,
+                HelpCommand.class,
+                GenerateCompletion.class);
     }
 
     private static String nameOf(Class<?> subcommand) {

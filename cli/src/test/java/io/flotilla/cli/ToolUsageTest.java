@@ -102,6 +102,22 @@ class ToolUsageTest {
     }
 
     @Test
+    void eachToolHasTheSameHelpWhenItIsBuiltAlone() {
+        CommandLine all = Main.commandLine();
+        for (String tool : all.getSubcommands().keySet()) {
+            assertThat(helpOf(Main.commandLine(tool), tool)).isEqualTo(helpOf(all, tool));
+        }
+        assertThat(Main.commandLine("topics", "--list").getSubcommands()).containsOnlyKeys("topics");
+        assertThat(Main.commandLine("help", "topics").getSubcommands()).hasSameSizeAs(all.getSubcommands());
+    }
+
+    private static String helpOf(CommandLine root, String tool) {
+        StringWriter output = new StringWriter();
+        assertThat(root.setOut(new PrintWriter(output)).execute(tool, "--help")).isZero();
+        return output.toString();
+    }
+
+    @Test
     void everyToolHasHelpTextAndBashCompletion() {
         String script = AutoComplete.bash("flotilla", Main.commandLine());
 
