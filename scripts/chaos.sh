@@ -12,8 +12,8 @@
 #                  records with unknown outcome, the longest gap between acknowledgements, recovery, leader changes, verdict;
 #                  the name "all" runs every scenario
 #     --seed S     seed for fault targets, pauses and load (default: different on each run)
-#     --minutes M  duration of fault injection (default 2; 0.1 usually injects one fault); below 1, the internal topics
-#                  have 3 partitions, and queues writes fewer jobs
+#     --minutes M  duration of fault injection (default 2; 0.1 usually injects one fault); below 1, queues writes fewer jobs,
+#                  and the topics for offsets and transactions have 3 partitions, except in kill-coordinator
 #     --acks 1     produce with acks=1, which can lose or duplicate records; power-loss-replicated shows a loss reliably
 #     --keep       also keep the history of a passing run
 #     --round-trip-ms MS  delay the packets between nodes, by half of MS in each direction; needs root

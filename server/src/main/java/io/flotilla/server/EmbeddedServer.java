@@ -60,7 +60,7 @@ public final class EmbeddedServer implements AutoCloseable {
         return !closed;
     }
 
-    /** Closes the node without a controlled shutdown, which waits for seconds if the quorum has already stopped. */
+    /** Skips the controlled shutdown, which would wait for seconds without a quorum. */
     public synchronized void closeNow() {
         node.stop(false);
         closed = true;

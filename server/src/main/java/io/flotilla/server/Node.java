@@ -287,7 +287,7 @@ final class Node implements AutoCloseable {
         stop(true);
     }
 
-    /** @param controlled whether the broker first asks the controller to move its partitions' leaderships */
+    /** Like {@link #close}, but the broker moves its partitions' leaderships only if {@code controlled}. */
     void stop(boolean controlled) {
         stopping = true;
         if (!reachable) {
