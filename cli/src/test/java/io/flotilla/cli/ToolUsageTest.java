@@ -111,9 +111,20 @@ class ToolUsageTest {
         assertThat(Main.commandLine("help", "topics").getSubcommands()).hasSameSizeAs(all.getSubcommands());
     }
 
-    private static String helpOf(CommandLine root, String tool) {
+    @Test
+    void eachSubcommandOfAToolHasHelp() {
+        Main.commandLine().getSubcommands().forEach((name, tool) -> {
+            for (String subcommand : tool.getSubcommands().keySet()) {
+                assertThat(helpOf(Main.commandLine(name), name + " " + subcommand))
+                        .startsWith("Usage: flotilla " + name);
+            }
+        });
+    }
+
+    private static String helpOf(CommandLine root, String command) {
         StringWriter output = new StringWriter();
-        assertThat(root.setOut(new PrintWriter(output)).execute(tool, "--help")).isZero();
+        int exitCode = root.setOut(new PrintWriter(output)).execute((command + " --help").split(" "));
+        assertThat(exitCode).as("the exit code of %s --help", command).isZero();
         return output.toString();
     }
 

@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** Names the partitions that a stop of brokers would make unavailable. Only stop-cluster.sh calls it; it may change. */
-@Command(name = "stop-impact", hidden = true)
+@Command(name = "stop-impact", hidden = true, mixinStandardHelpOptions = true)
 final class StopImpactCommand implements Callable<Integer> {
     /** Exit code: the stop would cost less if all replicas were in sync. */
     private static final int REPLICAS_OUT_OF_SYNC = 3;
