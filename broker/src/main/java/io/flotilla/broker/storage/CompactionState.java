@@ -155,7 +155,7 @@ public final class CompactionState {
      * The snapshot of the log that one cleaning works on.
      *
      * @param checkpointedStart the durable log start offset; deleted records from here on may reappear after a restart
-     * @param limit all records below this offset are stable and durable, and their index files are written
+     * @param limit all records below this offset are stable, durable with their markers, and have index files
      * @param finished no other record may be removed
      */
     public record Claim(
@@ -189,7 +189,7 @@ public final class CompactionState {
         int known = changes;
         long stable = log.stableOffset(); // first, so that the view has the markers of all stable transactions
         var view = log.view();
-        long settled = Math.min(stable, log.durableEnd());
+        long settled = Math.min(stable, log.durableStableOffset());
         cleanedOffset = Math.max(0, cleanedTo());
         long start = Math.min(view.logStart(), log.pendingDeletion().checkpointedStart());
         return new Claim(

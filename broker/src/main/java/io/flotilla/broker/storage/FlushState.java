@@ -20,6 +20,9 @@ final class FlushState {
     /** Offsets below survive a power loss. At most the log end offset. */
     private volatile long end;
 
+    /** No transaction that began below this offset is open after a power loss. At most {@code end}. */
+    private volatile long stableEnd;
+
     /** The value of {@link LogSegments#folderChanges} that the last fsync of the folder covered. */
     private long folderChangesSynced;
 
@@ -41,12 +44,22 @@ final class FlushState {
         this.storage = storage;
         this.segments = segments;
         this.end = end;
+        // The first flush finds it if a marker is not durable.
+        this.stableEnd = log.producers().lastMarkerOffset() < end ? stableEndAt(end) : 0;
         var active = segments.active();
         this.tail = end == active.nextOffset() ? new SegmentRange(active, 0, active.sizeBytes()) : null;
     }
 
     long end() {
         return end;
+    }
+
+    long stableEnd() {
+        return stableEnd;
+    }
+
+    private long stableEndAt(long offset) {
+        return Math.min(offset, log.producers().firstOpenOffset());
     }
 
     boolean isJournaled() {
@@ -70,6 +83,7 @@ final class FlushState {
         dirty.forEach(segment -> Invariant.check(segment.retain(), "%s is closed", segment));
         long changes = segments.folderChanges();
         var flushTask = new FlushTask(log, storage, logEnd, dirty, indexFiles, changes, changes > folderChangesSynced);
+        flushTask.lowerStableEnd(stableEndAt(logEnd));
         if (commit) {
             flushTask.markAsCommit(tail, busyFlushes > 0 && bytesUnsynced >= BUSY_BYTES_MIN);
         }
@@ -89,6 +103,7 @@ final class FlushState {
         }
         folderChangesSynced = Math.max(folderChangesSynced, flushTask.folderChanges());
         end = Math.max(end, flushTask.end());
+        stableEnd = Math.max(stableEnd, flushTask.stableEnd());
         tail = flushTask.tail();
         journaled = flushTask.isJournaled();
         busyFlushes = bytesUnsynced >= BUSY_BYTES_MIN ? BUSY_FLUSHES : Math.max(0, busyFlushes - 1);
@@ -100,11 +115,19 @@ final class FlushState {
         tail = null;
         end = Math.min(end, offset);
         inFlight.forEach(flushTask -> flushTask.lowerEnd(offset));
+        lowerStableEnd(offset);
+    }
+
+    /** Also call it after a truncation, with the first offset of the transactions whose markers it has removed. */
+    void lowerStableEnd(long offset) {
+        stableEnd = Math.min(stableEnd, offset);
+        inFlight.forEach(flushTask -> flushTask.lowerStableEnd(offset));
     }
 
     /** Resets the state after a durable full truncation. */
     void restartAt(long offset) {
         end = offset;
+        stableEnd = offset;
         folderChangesSynced = segments.folderChanges();
     }
 }

@@ -27,6 +27,9 @@ public final class FlushTask {
     /** Offsets below are durable once this task has run. Truncations lower it, on the loop. */
     private volatile long end;
 
+    /** The value of {@link FlushState#stableEnd} once this task has run. Loop only. */
+    private long stableEnd = Long.MAX_VALUE;
+
     /** The part of the active segment that this task makes durable; null after a truncation. */
     private volatile @Nullable SegmentRange tail;
 
@@ -222,6 +225,14 @@ public final class FlushTask {
         journalRange = null;
         tail = null;
         end = Math.min(end, offset);
+    }
+
+    long stableEnd() {
+        return stableEnd;
+    }
+
+    void lowerStableEnd(long offset) {
+        stableEnd = Math.min(stableEnd, offset);
     }
 
     long folderChanges() {

@@ -328,6 +328,11 @@ public final class PartitionLog {
         return durable.end();
     }
 
+    /** The durable end, or the first offset of the oldest transaction that has no durable marker. Any thread. */
+    long durableStableOffset() {
+        return durable.stableEnd();
+    }
+
     /** Evicts the indexes of idle segments. Any thread, about once a second. */
     public void dropIdleIndexes(long nowNanos) {
         view().dropIdleIndexes(nowNanos, indexFiles.pendingFrom());
@@ -555,6 +560,7 @@ public final class PartitionLog {
                     setProducers(producersAfter(cut, planned));
                 }
                 uncommittedMarkers.truncateTo(cut.end());
+                durable.lowerStableEnd(producers.firstOpenOffset());
                 logEnd = cut.end();
                 view = newView();
                 stableOffset = lastStableOffset(highWatermark);

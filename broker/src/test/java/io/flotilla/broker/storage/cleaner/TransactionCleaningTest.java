@@ -86,6 +86,39 @@ class TransactionCleaningTest {
     }
 
     @Test
+    void cleaningStopsAtATransactionUntilItsMarkerIsDurable() {
+        transaction(1, 0, "k=earlier", true);
+        log.appendAsLeader(data(2, 0, 0, "k=later"), 0, 1_000);
+        rollAndFlush();
+        end(log, 2, true);
+
+        assertThat(cleanCommitted()).isEqualTo(2);
+        rollAndFlush();
+        assertThat(cleanCommitted()).isEqualTo(5);
+    }
+
+    @ParameterizedTest(name = "the flush completes before the truncation: {0}")
+    @ValueSource(booleans = {true, false})
+    void flushOfATruncatedMarkerDoesNotCountForItsReplacement(boolean completesFirst) {
+        transaction(1, 0, "k=earlier", true);
+        log.appendAsLeader(data(2, 0, 0, "k=later"), 0, 1_000);
+        rollAndFlush();
+        end(log, 2, false);
+        var flush = log.beginSync();
+        flush.run();
+        if (completesFirst) {
+            log.completeSync(flush);
+        }
+        log.truncateTo(4);
+        end(log, 2, true);
+        if (!completesFirst) {
+            log.completeSync(flush);
+        }
+
+        assertThat(cleanCommitted()).isEqualTo(2);
+    }
+
+    @Test
     void markersStayUntilAllReplicasHaveCleanedAndThenOnlyEachProducersLastRemains() {
         for (int epoch = 0; epoch < 5; epoch++) {
             transaction(1, epoch, "k=" + epoch, epoch != 4);
@@ -146,16 +179,28 @@ class TransactionCleaningTest {
         log.installCleanedSegments();
     }
 
-    /** Rolls the log with a record of another key, commits everything, and runs the cleaner. */
     private void cleanWithoutInstalling() {
+        rollAndFlush();
+        log.updateHighWatermark(log.logEnd());
+        assertThat(cleaner.cleanDirtyLogs()).isEqualTo(1);
+    }
+
+    /** Commits the whole log without a flush, cleans it, and returns how far. */
+    private long cleanCommitted() {
+        log.updateHighWatermark(log.logEnd());
+        cleaner.cleanDirtyLogs();
+        log.installCleanedSegments();
+        return log.compaction().cleanedOffset();
+    }
+
+    /** Rolls the log with a record of another key. */
+    private void rollAndFlush() {
         byte[] other = {(byte) fillerSequence++};
         log.appendAsLeader(
                 new RecordBatchBuilder(Codec.NONE, 0).add(1_000, other, other).build(), 0, 1_000);
         var flush = log.beginSync();
         flush.run();
         log.completeSync(flush);
-        log.updateHighWatermark(log.durableEnd());
-        assertThat(cleaner.cleanDirtyLogs()).isEqualTo(1);
     }
 
     private List<BatchView> batches() {
