@@ -44,7 +44,9 @@ class KvLogTest {
         CLUSTER.awaitFullIsr();
         long revision = metadataRevision();
 
-        IntStream.range(0, 400).parallel().forEach(i -> kv.put("/busy", LARGEST));
+        for (int i = 0; i < 400; i++) {
+            kv.put("/busy", LARGEST);
+        }
 
         Await.until(
                 "every replica has at most 48 of the 100 MiB",
