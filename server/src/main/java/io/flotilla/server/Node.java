@@ -62,6 +62,7 @@ final class Node implements AutoCloseable {
     private final StatusPages pages;
     private final Deque<AutoCloseable> opened = new ArrayDeque<>();
     private final CountDownLatch started = new CountDownLatch(1);
+    private @Nullable NodeThreads nodeThreads;
     private @Nullable ControllerRole controller;
     private volatile @Nullable BrokerRole broker;
 
@@ -110,6 +111,7 @@ final class Node implements AutoCloseable {
         Clock clock = new SystemClock();
         InternalNetwork network = opened(new InternalNetwork());
         NodeThreads threads = opened(new NodeThreads(faultHandler));
+        nodeThreads = threads;
         NodeSecurity security = openSecurity(threads, clock);
         HttpApi httpApi = openHttp(threads, clock, security);
         var reporter = new NodeReporter(
@@ -327,6 +329,9 @@ final class Node implements AutoCloseable {
     }
 
     private void closeAll() {
+        if (nodeThreads != null) {
+            nodeThreads.expectRejections();
+        }
         while (!opened.isEmpty()) {
             AutoCloseable part = opened.pop();
             try {

@@ -32,6 +32,7 @@ public final class NodeThreads implements AutoCloseable {
     private final List<Thread> threads = new ArrayList<>();
     private final List<Runnable> closers = new CopyOnWriteArrayList<>();
     private @Nullable ExecutorService logWorkers;
+    private volatile boolean rejectionsExpected;
     private volatile boolean closing;
 
     public NodeThreads(Thread.UncaughtExceptionHandler faultHandler) {
@@ -113,23 +114,26 @@ public final class NodeThreads implements AutoCloseable {
         };
     }
 
-    /**
-     * Failures during shutdown are expected: a thread may submit to an executor that has already stopped, and a slow
-     * task is interrupted.
-     */
+    /** Call before closing the listeners and channels, whose event loops then reject the tasks of these threads. */
+    public void expectRejections() {
+        rejectionsExpected = true;
+    }
+
+    /** No failure is fatal once {@link #close} has begun, because it interrupts slow tasks. */
     private void failed(Thread thread, Throwable failure) {
-        if (!closing) {
-            faultHandler.uncaughtException(thread, failure);
-        } else if (failure instanceof RejectedExecutionException) {
+        if (rejectionsExpected && failure instanceof RejectedExecutionException) {
             LOG.debug("{} submitted a task to an executor that has shut down", thread.getName(), failure);
-        } else {
+        } else if (closing) {
             LOG.warn("{} failed during shutdown", thread.getName(), failure);
+        } else {
+            faultHandler.uncaughtException(thread, failure);
         }
     }
 
     /** Shuts down the executors in reverse order of creation, and waits briefly for running tasks. */
     @Override
     public void close() {
+        expectRejections();
         closing = true;
         closers.forEach(Runnable::run);
         List<ExecutorService> present;

@@ -120,6 +120,19 @@ class NodeThreadsTest {
         assertThat(reported()).isSameAs(full);
     }
 
+    @Test
+    void onlyARejectedExecutionIsNotReportedWhileTheNodeClosesItsChannels() throws Exception {
+        ScheduledExecutorService single = threads.single("metadata");
+        threads.expectRejections();
+
+        single.execute(() -> {
+            throw new RejectedExecutionException("event executor terminated");
+        });
+        single.execute(this::fail);
+
+        assertThat(reported()).isSameAs(bug);
+    }
+
     private void fail() {
         throw bug;
     }
