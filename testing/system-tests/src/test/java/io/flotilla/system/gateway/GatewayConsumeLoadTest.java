@@ -80,7 +80,10 @@ class GatewayConsumeLoadTest {
                     Reading.SOCKET_STALLED);
             consume("flood");
             for (int round = 1; round <= 8; round++) {
-                produce("flood", 256, 32, 16 << 10);
+                // 16 MiB at a time: if a request waited for memory, the broker would close the stalled connections.
+                for (int part = 0; part < 8; part++) {
+                    produce("flood", 32, 32, 16 << 10);
+                }
                 awaitReceived(round * 256L * 32);
                 assertThat(metric("network_memory_bytes")).isLessThan(12 << 20);
             }

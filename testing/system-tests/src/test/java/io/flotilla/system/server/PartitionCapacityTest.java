@@ -90,7 +90,7 @@ class PartitionCapacityTest {
         lap("second record, in a tenth");
 
         long heapMib = node.heapMibAfterCollection();
-        assertThat(heapMib).as("MiB of live heap").isLessThan(HEAP_MIB / 2);
+        assertThat(heapMib).as("MiB of live heap").isLessThan(64 + TOPICS * 960 / 100);
         lap("full collection, to " + heapMib + " MiB");
         List<File> folders = List.of(node.data().toFile().listFiles((parent, name) -> name.contains("0-")));
         assertThat(folders).hasSize(tenth.size() * PARTITIONS);
