@@ -75,15 +75,15 @@ exited() {
   [ "$status" = 1 ]
 }
 
-# require_others ID: exits unless all other nodes are up, since stopping this one too could lose the quorum.
+# require_others ID PACKAGE: exits unless all other nodes are up, since stopping this one too could lose the quorum.
 require_others() {
   local other
   for other in $(found_ids); do
     [ "$other" != "$1" ] || continue
     if ! on_host "${node_at[$other]}" settings "$other" >/dev/null ||
       { [ "${node_client[$other]}" = - ] && ! controller_ready "$other"; }; then
-      die "the upgrade stopped: node $other on ${node_at[$other]} is down or not ready, so node $1 was left running;" \
-        "upgraded nodes: ${upgraded[*]:-none}"
+      die "the upgrade stopped: node $other on ${node_at[$other]} is down or not ready, so node $1 was left running" \
+        "$2; upgraded nodes: ${upgraded[*]:-none}"
     fi
   done
 }
@@ -110,7 +110,7 @@ caught_up() {
 upgrade() {
   local id=$1 host=${node_at[$1]} started previous=${old_launcher[$1]%/*/flotilla}
   started=$(now_ms)
-  if [ "${node_state[$id]}" = running ] && [ -z "${restarted[$id]:-}" ]; then require_others "$id"; fi
+  if [ "${node_state[$id]}" = running ] && [ -z "${restarted[$id]:-}" ]; then require_others "$id" "${previous##*/}"; fi
   say "node $id on $host: ${previous##*/} -> $package_name"
   on_host "$host" begin_upgrade "$id" "$(for_each_line "${old_launcher[$id]}" "${old_heap[$id]}" "${old_options[$id]}" "$brokers")"
   if { [ -n "${restarted[$id]:-}" ] || restart "$id" "$package_name/scripts/flotilla"; } && caught_up "$id"; then
@@ -119,7 +119,7 @@ upgrade() {
     upgraded+=("$id")
     return 0
   fi
-  exited "$id" 2>/dev/null || require_others "$id"
+  exited "$id" 2>/dev/null || require_others "$id" "$package_name"
   say "node $id failed; rolling it back to ${previous##*/}"
   # The new settings may be the cause.
   { FLOTILLA_HEAP='' FLOTILLA_OPTS='' restart "$id" "${old_launcher[$id]}" && caught_up "$id"; } ||
