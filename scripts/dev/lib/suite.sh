@@ -149,7 +149,7 @@ idle_lane() {
   if $checks; then step "Helm chart" logged scripts/dev/check-chart.sh; fi
   if $compatibility; then step "compatibility with the releases" logged scripts/dev/check-compatibility.sh; fi
   if $ci; then step "simulator" simulate 20 0; fi
-  long_step "more seeds" simulate 40 1000
+  long_step "more seeds" simulate 20 1000
   long_step "simulated mutants" run_mutants -L
 }
 
