@@ -260,6 +260,7 @@ fi
 launcher=$FLOTILLA_SCRIPTS/flotilla
 if $remote; then
   name_package
+  require_recent_peers
   make_package
   launcher=$package_name/scripts/flotilla
 fi

@@ -274,6 +274,7 @@ report_drift() {
 }
 
 each_host check "${reachable[@]}" || die "nothing was started"
+if $remote && [ ${#down[@]} -gt 0 ]; then require_recent_peers; fi
 if [ ${#added[@]} -gt 0 ] && [ -n "$(running_endpoints -)" ]; then
   require_unused_ids
   require_stored_settings

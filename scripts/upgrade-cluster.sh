@@ -145,9 +145,6 @@ require_in_sync() {
     die "$unchanged: every replica must be in sync before an upgrade"
 }
 
-# predates_1_1 TEXT: whether this is what flotilla --version printed before 1.1.0.
-predates_1_1() { grep -Eq '^flotilla (0|1\.0)\.' <<<"$1"; }
-
 # require_supported ID: asks the node's package, since the cluster reports neither a controller's version nor a stopped node's.
 require_supported() {
   local version jvm=''

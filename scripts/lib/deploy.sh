@@ -30,6 +30,24 @@ name_package() {
   package_file=$run_dir/packages/$package_name.tar
 }
 
+# predates_1_1 TEXT: whether this is what flotilla --version printed before 1.1.0.
+predates_1_1() { grep -Eq '^flotilla (0|1\.0)\.' <<<"$1"; }
+
+# require_recent_peers: exits if a running node is older than 1.1.0.
+# Linux only: --hosts.
+require_recent_peers() {
+  local id running
+  for id in $(found_ids); do
+    [ "${node_state[$id]}" = running ] || continue
+    running=$(on_host "${node_at[$id]}" settings "$id" | sed -n 1p) || continue
+    if [ -z "$running" ] || [[ $running == */"$package_name"/* ]]; then continue; fi
+    if predates_1_1 "$(on_host "${node_at[$id]}" tool "$running" --version)"; then
+      die "nothing was started: node $id on ${node_at[$id]} runs a version before 1.1.0, and this version must not run beside it." \
+        "Use the scripts of the cluster's version, or upgrade as docs/operate/upgrading.md says"
+    fi
+  done
+}
+
 # prune_packages: keeps the two newest, and those that a host has, because a rollback needs them. Removes what a killed run left.
 prune_packages() {
   local file

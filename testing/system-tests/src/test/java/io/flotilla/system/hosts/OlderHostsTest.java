@@ -8,13 +8,14 @@ import io.flotilla.system.support.Release;
 import io.flotilla.system.support.Repository;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** upgrade-cluster.sh refuses the nodes of 0.1.0, and both commands that it prints instead upgrade them. */
+/** The scripts start no node beside those of 0.1.0, and both commands that upgrade-cluster.sh prints upgrade them. */
 @Tag("process")
 class OlderHostsTest {
     @RegisterExtension
@@ -35,6 +36,13 @@ class OlderHostsTest {
     @Test
     void allNodesStopAndStartWithThisVersion() throws Exception {
         String refusal = createAndBeRefused(HOSTS.names());
+        succeeded(HOSTS.script("stop-cluster.sh", "--hosts", HOSTS.names(), "--node", "2", "--kill"));
+        for (Result single : List.of(
+                HOSTS.script("start-cluster.sh", "--hosts", HOSTS.names()),
+                HOSTS.script("replace-node.sh", "--hosts", HOSTS.names(), "--node", "2", "--accept-data-loss"))) {
+            assertThat(single.exitCode()).as(single.output()).isEqualTo(1);
+            assertThat(single.output()).contains("nothing was started: node 1 on host1 runs a version before 1.1.0");
+        }
 
         run(Repository.ROOT, refusal, "stop-cluster.sh");
 
