@@ -1,7 +1,7 @@
 # Builds the Flotilla image from the sources: docker build --tag flotilla:latest .
-# BUILD_BASE holds a JDK and Maven. BASE holds bash, coreutils, useradd, openssl and a Java runtime of version 17 or later.
-ARG BUILD_BASE=maven:3.9-eclipse-temurin-17
-ARG BASE=eclipse-temurin:17-jre-noble
+# BUILD_BASE holds a JDK and Maven. BASE holds bash, coreutils, useradd, openssl and a Java runtime of version 25 or later.
+ARG BUILD_BASE=maven:3.10-eclipse-temurin-25
+ARG BASE=eclipse-temurin:25-jre-noble
 
 FROM ${BUILD_BASE} AS build
 WORKDIR /src

@@ -1,12 +1,13 @@
 #!/bin/sh
-# Runs Maven with the given arguments: the installed one, or else a pinned version that it downloads once.
+# Runs Maven with the given arguments: the installed one if it is 3.10 or later, or else a pinned version that it downloads once.
 #
 # The download needs MVNW_REPOURL, the address of Maven Central or of your mirror of it. It is kept in ~/.m2/wrapper.
 set -eu
 
-version=3.9.16
-sha512=831a8591fe20c8243b1dbe7d71e3244f31d1665b0804b2e825e38cbbe5ce0cafb8338851f90780735568773e0a6cd07bbec107cda0b896b008b861075358b6f6
-if command -v mvn >/dev/null; then exec mvn "$@"; fi
+version=3.10.3
+sha512=7d3df2acfb4fd2a6e0e2bd19509e336484cc7c205e6c26bdba4cf5656a6513ee64d97e8de0350eb484b8e905c9b4b0058b9a14086293fed788599b593a3c16ff
+# Outside the checkout, because an older Maven cannot read .mvn/maven.config.
+if command -v mvn >/dev/null && ! (cd / && mvn -B -v 2>/dev/null) | grep -q 'Apache Maven 3\.[0-9]\.'; then exec mvn "$@"; fi
 
 die() {
   echo "mvnw: $*" >&2
@@ -15,7 +16,7 @@ die() {
 
 cache=${MAVEN_USER_HOME:-$HOME/.m2}/wrapper name=apache-maven-$version
 if ! [ -x "$cache/$name/bin/mvn" ]; then
-  [ -n "${MVNW_REPOURL:-}" ] || die "Maven is not installed; install 3.8.7 or later, or set MVNW_REPOURL to a Maven repository"
+  [ -n "${MVNW_REPOURL:-}" ] || die "Maven 3.10 or later is not installed; install it, or set MVNW_REPOURL to a Maven repository"
   mkdir -p "$cache"
   work=$(mktemp -d "$cache/download.XXXXXX")
   trap 'rm -rf "$work"' EXIT

@@ -35,7 +35,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
     <flotilla.root>${maven.multiModuleProjectDirectory}</flotilla.root>
@@ -44,7 +44,7 @@
     <!-- For those that run long enough: C2 compiles only the hottest methods, as "patience 20" of scripts/lib.sh has it. -->
     <test.jvm.c2>-XX:Tier4InvocationThreshold=100000 -XX:Tier4MinInvocationThreshold=12000 -XX:Tier4CompileThreshold=300000 <!--
       -->-XX:Tier4BackEdgeThreshold=800000 -XX:Tier3DelayOn=0 -XX:Tier3DelayOff=0</test.jvm.c2>
-    <!-- Tests block in CompletableFuture's default executor. On two cores, that of JDK 25 has only one thread. -->
+    <!-- Tests block in CompletableFuture's default executor. On two cores, it has only one thread. -->
     <test.jvm.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=16</test.jvm.pool>
     <!-- The JVMs that run a module's test classes. Modules with many tests use two. -->
     <test.forks>1</test.forks>
@@ -67,52 +67,53 @@
     <!-- Only the modules whose types applications use have Javadoc. -->
     <skipJavadoc>true</skipJavadoc>
 
-    <!-- The transport and the schema. grpc stays at the newest version whose code generator is available. -->
-    <grpc.version>1.83.1</grpc.version>
-    <protobuf.version>4.36.2</protobuf.version>
+    <!-- The transport and the schema. -->
+    <grpc.version>1.86.0</grpc.version>
+    <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated code refuses a runtime older than its protoc, and an application chooses the client's runtime. -->
     <protoc.version>4.33.5</protoc.version>
-    <!-- Compiles the generated code. Maven 3.8.7 cannot load a later version of the adapter. -->
-    <ecj.version>3.46.100</ecj.version>
-    <plexus.compiler.version>2.13.0</plexus.compiler.version>
+    <!-- Compiles the generated code. The adapter must have the version that maven-compiler-plugin uses. -->
+    <ecj.version>3.47.0</ecj.version>
+    <plexus.compiler.version>2.17.0</plexus.compiler.version>
     <!-- The newest patch release of the line that grpc-netty was built with; epoll comes from the same release. -->
     <netty.version>4.2.22.Final</netty.version>
     <!-- BoringSSL. Remove this and its six entries below once Netty's own version has caught up. -->
     <tcnative.version>2.0.87.Final</tcnative.version>
     <!-- google.rpc.ErrorInfo and RetryInfo: the error details that every gRPC client library knows. -->
-    <google.common.protos.version>2.79.0</google.common.protos.version>
+    <google.common.protos.version>2.85.0</google.common.protos.version>
     <!-- The Raft implementation that replicates the metadata; 3.3.0 fixes log gaps of its predecessors. -->
     <ratis.version>3.3.0</ratis.version>
     <!-- Logging facade, and its reference implementation for the process. -->
     <slf4j.version>2.0.20</slf4j.version>
-    <logback.version>1.5.38</logback.version>
+    <logback.version>1.6.10</logback.version>
     <!-- Persistent maps and vectors: a new image costs O(change). -->
     <pcollections.version>5.0.0</pcollections.version>
     <!-- Codecs: the reference bindings of zstd and snappy; the maintained fork of lz4-java (org.lz4 is vulnerable). -->
-    <zstd.version>1.5.7-29</zstd.version>
-    <lz4.version>1.13.0</lz4.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <lz4.version>1.17.1</lz4.version>
     <snappy.version>1.1.10.13</snappy.version>
     <!-- Matches in linear time, so that one member's pattern cannot stall the coordinator. -->
-    <re2j.version>1.8</re2j.version>
+    <re2j.version>1.9</re2j.version>
     <!-- Reads the byte order mark of input files. It has no further dependencies. -->
     <commons-io.version>2.22.0</commons-io.version>
     <!-- Verifies JWTs against a JWKS. -->
-    <nimbus.version>10.10</nimbus.version>
+    <nimbus.version>10.11.2</nimbus.version>
     <!-- The S3 client of remote storage, with its credential chain. -->
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <!-- Command line parsing with help, completion and suggestions. -->
     <picocli.version>4.7.7</picocli.version>
     <!-- Lets the simulator redefine classes with those of a mutant. Not in the product. -->
-    <byte-buddy-agent.version>1.18.17</byte-buddy-agent.version>
+    <byte-buddy-agent.version>1.18.18</byte-buddy-agent.version>
     <!-- Lets the simulator compare the class files of a mutant with the originals. Not in the product. -->
-    <asm.version>9.10.1</asm.version>
+    <asm.version>9.11.1</asm.version>
     <!-- Latency percentiles of producer-perf-test. -->
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <!-- Prometheus's own client: metrics are read at scrape time, and it has no further dependencies. -->
     <prometheus.version>1.10.0</prometheus.version>
     <!-- JSON for the command line's machine-readable output, and for health checks. -->
-    <jackson.version>2.22.4</jackson.version>
-    <!-- The formats of the schema registry. Wire parses .proto text; version 3 of the validator needs Jackson 3. -->
+    <jackson.version>2.23.1</jackson.version>
+    <!-- The formats of the schema registry. Wire parses .proto text.
+         Avro needs Jackson 2. Version 3 of the validator needs Jackson 3, which would be a second copy. -->
     <avro.version>1.12.2</avro.version>
     <wire.version>7.2.2</wire.version>
     <json.schema.validator.version>2.0.8</json.schema.validator.version>
@@ -121,8 +122,8 @@
     <!-- Tests: runner, assertions, architecture rules. -->
     <junit.version>6.1.3</junit.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.4.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
     <!-- The fuzzer. Only scripts/dev/fuzz.sh runs it, so no module depends on it. -->
     <jazzer.version>0.30.0</jazzer.version>
     <!-- The codecs of Kafka's wire protocol, and the system that the benchmarks compare with. -->
@@ -130,9 +131,9 @@
     <!-- Starts and ends the containers of the chaos scenarios; 2.x drags in no JUnit 4 of its own. -->
     <testcontainers.version>2.0.5</testcontainers.version>
     <!-- A real database file for the example of offsets kept outside the cluster; pure Java, in examples only. -->
-    <h2.version>2.4.240</h2.version>
-    <!-- Static checks; these versions run on JDK 17 and 25 alike. -->
-    <error.prone.version>2.42.0</error.prone.version>
+    <h2.version>2.6.260</h2.version>
+    <!-- Static checks. -->
+    <error.prone.version>2.54.0</error.prone.version>
     <!-- The warnings that point to bugs or dead code; scripts/dev/check-warnings.sh makes them errors in new code. The rest
          would double the compile time. The comments keep line breaks out of the argument. -->
     <error.prone.warnings>-XepDisableAllWarnings -Xep:ArgumentSelectionDefectChecker:WARN -Xep:AssertionFailureIgnored:WARN <!--
@@ -145,8 +146,8 @@
       -->-Xep:OrphanedFormatString:WARN -Xep:ReferenceEquality:WARN -Xep:StreamResourceLeak:WARN -Xep:StringCaseLocaleUsage:WARN <!--
       -->-Xep:SynchronizeOnNonFinalField:WARN -Xep:UnsynchronizedOverridesSynchronized:WARN -Xep:UnusedMethod:WARN <!--
       -->-Xep:UnusedNestedClass:WARN -Xep:UnusedVariable:WARN -Xep:WaitNotInLoop:WARN</error.prone.warnings>
-    <nullaway.version>0.14.3</nullaway.version>
-    <checkstyle.version>12.3.1</checkstyle.version>
+    <nullaway.version>0.14.4</nullaway.version>
+    <checkstyle.version>14.6.0</checkstyle.version>
     <palantir.version>2.103.0</palantir.version>
     <buf.version>1.61.0</buf.version>
   </properties>
@@ -178,12 +179,12 @@
       <dependency><groupId>io.netty</groupId><artifactId>netty-bom</artifactId><version>${netty.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.protobuf</groupId><artifactId>protobuf-bom</artifactId><version>${protobuf.version}</version><type>pom</type><scope>import</scope></dependency>
       <dependency><groupId>com.google.api.grpc</groupId><artifactId>proto-google-common-protos</artifactId><version>${google.common.protos.version}</version></dependency>
-      <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.6.0-jre</version></dependency>
+      <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId><version>33.8.0-jre</version></dependency>
       <dependency><groupId>org.hdrhistogram</groupId><artifactId>HdrHistogram</artifactId><version>${hdrhistogram.version}</version></dependency>
       <!-- Pinned only for dependency convergence. -->
-      <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>2.50.0</version></dependency>
-      <dependency><groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-stdlib</artifactId><version>2.1.21</version></dependency>
-      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.14.0</version></dependency>
+      <dependency><groupId>com.google.errorprone</groupId><artifactId>error_prone_annotations</artifactId><version>2.54.0</version></dependency>
+      <dependency><groupId>org.jetbrains.kotlin</groupId><artifactId>kotlin-stdlib</artifactId><version>2.5.0</version></dependency>
+      <dependency><groupId>com.google.code.gson</groupId><artifactId>gson</artifactId><version>2.15.0</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-server</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-grpc</artifactId><version>${ratis.version}</version></dependency>
       <dependency><groupId>org.apache.ratis</groupId><artifactId>ratis-metrics-default</artifactId><version>${ratis.version}</version></dependency>
@@ -268,24 +269,25 @@
           <!-- Generates messages and stubs with the pinned protoc; nothing is downloaded outside the registry. -->
           <groupId>io.github.ascopes</groupId>
           <artifactId>protobuf-maven-plugin</artifactId>
-          <version>3.10.3</version>
+          <version>5.1.14</version>
         </plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.4.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.5.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.8.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.5.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-clean-plugin</artifactId><version>3.5.0</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.1.4</version></plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-site-plugin</artifactId><version>3.21.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-deploy-plugin</artifactId><version>3.2.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-site-plugin</artifactId><version>3.22.0</version></plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-dependency-plugin</artifactId>
-          <version>3.10.0</version>
+          <version>3.11.0</version>
         </plugin>
-        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.1.0</version></plugin>
+        <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-antrun-plugin</artifactId><version>3.2.0</version></plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-surefire-plugin</artifactId>
-          <version>3.5.4</version>
+          <version>3.7.0</version>
           <configuration>
             <!-- Without C2 the code cache would default to 48 MB. -->
             <argLine>-XX:ReservedCodeCacheSize=240m ${test.jvm.arguments} ${test.jvm.pool}</argLine>
@@ -301,14 +303,14 @@
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-compiler-plugin</artifactId>
-          <version>3.15.0</version>
+          <version>3.16.0</version>
           <configuration><parameters>true</parameters></configuration>
         </plugin>
         <plugin>
           <!-- The formatter: mvn spotless:apply. -->
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
           <configuration>
             <java>
               <includes>
@@ -324,6 +326,23 @@
       </plugins>
     </pluginManagement>
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <executions>
+          <execution>
+            <id>tools</id>
+            <inherited>false</inherited>
+            <goals><goal>enforce</goal></goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion><version>[25,)</version></requireJavaVersion>
+                <requireMavenVersion><version>[3.10,)</version></requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <plugin>
         <!-- The scripts put every jar in target/flotilla/lib on the class path, so jars of an earlier build must go. -->
         <groupId>org.apache.maven.plugins</groupId>
@@ -398,7 +417,7 @@
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-source-plugin</artifactId>
-            <version>3.4.0</version>
+            <version>3.5.0</version>
             <executions>
               <execution><goals><goal>jar-no-fork</goal></goals></execution>
             </executions>
@@ -412,8 +431,7 @@
               <doclint>none</doclint>
               <quiet>true</quiet>
               <detectOfflineLinks>false</detectOfflineLinks>
-              <!-- Javadoc 17 crashes if the client's internal packages are excluded too. -->
-              <excludePackageNames>io.flotilla.proto.internal.*:io.flotilla.testkit.internal</excludePackageNames>
+              <excludePackageNames>io.flotilla.proto.internal.*:io.flotilla.client.internal:io.flotilla.client.internal.*:io.flotilla.testkit.internal</excludePackageNames>
             </configuration>
             <executions>
               <execution><goals><goal>jar</goal></goals></execution>
@@ -510,18 +528,15 @@
             </executions>
           </plugin>
           <plugin>
-            <!-- Fails the build on version conflicts, vulnerable or misplaced libraries, wrong JDK or Maven. -->
+            <!-- Fails the build on version conflicts, and on vulnerable or misplaced libraries. -->
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>3.6.3</version>
             <executions>
               <execution>
                 <id>house-rules</id>
                 <goals><goal>enforce</goal></goals>
                 <configuration>
                   <rules>
-                    <requireJavaVersion><version>[17,)</version></requireJavaVersion>
-                    <requireMavenVersion><version>[3.8.7,)</version></requireMavenVersion>
                     <bannedDependencies>
                       <excludes>
                         <exclude>org.lz4:*</exclude>

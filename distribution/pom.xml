@@ -25,10 +25,9 @@
     <finalName>flotilla-${project.version}</finalName>
     <plugins>
       <plugin>
-        <!-- 2.7.1 is the last version for Maven 3.8. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>license-maven-plugin</artifactId>
-        <version>2.7.1</version>
+        <version>2.11.1</version>
         <executions>
           <execution>
             <phase>prepare-package</phase>

@@ -1,5 +1,5 @@
 # A Flotilla node, and the flotilla command. scripts/build-image.sh prepares the context and names the base.
-# BASE holds bash, coreutils, useradd and a Java runtime of version 17 or later. For TLS, the Helm chart also needs openssl.
+# BASE holds bash, coreutils, useradd and a Java runtime of version 25 or later. For TLS, the Helm chart also needs openssl.
 # The Dockerfile in the root repeats this one after a stage that builds the sources.
 ARG BASE
 FROM ${BASE}

@@ -1,12 +1,11 @@
 #!/usr/bin/env bash
-# Creates the class data sharing (CDS) archive next to the build, so that nodes and tools skip class parsing and verification.
-# On Java 25 or later it is an AOT cache, which also holds the linked classes.
+# Creates the class archive, an AOT cache, next to the build, so that nodes and tools skip parsing, verifying and linking classes.
 #
 # Usage: archive-classes.sh
 #
 # Run by build.sh --archive, the Debian package and the image. Rerun it after moving the build or changing the JVM: an archive that does not match is ignored, and
 # startup takes about twice as long. Runs a small cluster on loopback for a few seconds.
-# Creating the archive at the first start would slow that start, and -XX:+AutoCreateSharedArchive needs JDK 19.
+# Creating the archive at the first start would slow that start.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -22,11 +21,9 @@ rehearsal=''
 trap '[ -z "$rehearsal" ] || kill -KILL "$rehearsal"; rm -rf "$work"' EXIT
 rm -f "$archive" "$archive.size"
 cd "$work" # FLOTILLA_OPTS cannot hold a path with spaces
-option=ArchiveClassesAtExit
-[ "$(java_major)" -lt 25 ] || option=AOTCacheOutput
 # A variable such as FLOTILLA_LOG_DIRS would point the training run at a real node's data.
 export -n "${!FLOTILLA_@}"
-FLOTILLA_LIB=$FLOTILLA_LIB FLOTILLA_OPTS=-XX:$option=classes.jsa "$FLOTILLA_SCRIPTS/flotilla" rehearse "$work" >"$work/log" 2>&1 &
+FLOTILLA_LIB=$FLOTILLA_LIB FLOTILLA_OPTS=-XX:AOTCacheOutput=classes.jsa "$FLOTILLA_SCRIPTS/flotilla" rehearse "$work" >"$work/log" 2>&1 &
 rehearsal=$!
 while kill -0 "$rehearsal" 2>/dev/null; do
   [ "$SECONDS" -lt 300 ] || kill -KILL "$rehearsal" || true

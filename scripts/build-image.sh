@@ -5,15 +5,15 @@
 #        build-image.sh --context DIR
 #
 #   --tag IMAGE    image tag (default flotilla:latest)
-#   --base IMAGE   use this base image instead of building one; it needs bash, useradd and Java 17 or later
+#   --base IMAGE   use this base image instead of building one; it needs bash, useradd and Java 25 or later
 #   --base-only    build only the base image
 #   --fresh-base   rebuild the base image even if it exists
 #   --cds          add a class data sharing archive (115 MB), so that containers start faster; this is the default
 #   --no-cds       leave the archive out, for a smaller image and a faster build
 #   --context DIR  only copy the files of the image into the new directory DIR, for the Dockerfile in the root
 #
-# The base image is a minimal Debian with a Java runtime, built by debootstrap from this machine's apt mirror. Building it
-# requires root and takes a minute or two. The container engine caches it as flotilla-base:RELEASE.
+# The base image is a minimal Debian 13 with a Java runtime, built by debootstrap from this machine's apt mirror. Building it
+# requires root and takes a minute or two. The container engine caches it as flotilla-base:trixie.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -39,25 +39,18 @@ trap 'rm -rf --one-file-system "$folder"' EXIT
 has_image() { docker image inspect "$1" >/dev/null 2>&1; }
 megabytes() { docker image inspect --format '{{.Size}}' "$1" | awk '{ printf "%.0f MB", $1 / 1e6 }'; }
 
-# Where apt finds the main archive of this machine's own Debian release.
-debian_mirror() {
-  # shellcheck disable=SC2016  # apt-get fills these in
-  apt-get indextargets --format '$(SITE) $(RELEASE) $(COMPONENT)' 'Created-By: Packages' 2>/dev/null |
-    awk -v release="$1" '$2 == release && $3 == "main" { print $1; exit }'
-}
-
-# make_base IMAGE RELEASE
+# make_base IMAGE
 make_base() {
   local root=$folder/root started mirror
-  local otherwise="or specify an image with Java 17: build-image.sh --base IMAGE"
-  [ -n "$2" ] || die "building a base image requires Debian; specify an existing one: build-image.sh --base IMAGE"
+  local otherwise="or specify an image with Java $JAVA_MAJOR_MIN: build-image.sh --base IMAGE"
+  grep -qsx ID=debian /etc/os-release || die "building a base image requires Debian; specify an existing one: build-image.sh --base IMAGE"
   [ "$(id -u)" = 0 ] || die "building a base image requires root; run as root $otherwise"
   ensure_debian_packages debootstrap debian-archive-keyring
-  mirror=$(debian_mirror "$2")
-  [ -n "$mirror" ] || die "apt has no source for Debian $2; add one $otherwise"
+  mirror=$(debian_mirror)
+  [ -n "$mirror" ] || die "apt has no source for this machine's Debian; add one $otherwise"
   started=$(now_ms)
-  say "base: Debian $2 with a Java runtime, by debootstrap"
-  if ! DPKG_FORCE=unsafe-io debootstrap --variant=minbase --include=default-jre-headless "$2" "$root" "$mirror" >"$folder/log" 2>&1; then
+  say "base: Debian $BASE_RELEASE with a Java runtime, by debootstrap"
+  if ! DPKG_FORCE=unsafe-io debootstrap --variant=minbase --include="$JRE_PACKAGE" "$BASE_RELEASE" "$root" "$mirror" >"$folder/log" 2>&1; then
     tail -n 20 "$folder/log" >&2
     die "debootstrap failed; fix the error above $otherwise"
   fi
@@ -99,13 +92,12 @@ if [ -z "$base" ]; then
   # The lock keeps concurrent runs from building the same base image twice.
   exec 9>"${TMPDIR:-/tmp}/flotilla-base.lock"
   flock 9
-  release=$(. /etc/os-release && [ "${ID:-}" = debian ] && printf '%s' "${VERSION_CODENAME:-}") || release=''
-  base=flotilla-base:${release:-none}
-  if $fresh_base || ! has_image "$base"; then make_base "$base" "$release"; fi
+  base=flotilla-base:$BASE_RELEASE
+  if $fresh_base || ! has_image "$base"; then make_base "$base"; fi
   exec 9>&-
 else
-  docker run --rm --network none --entrypoint java "$base" -version >/dev/null 2>&1 ||
-    die "--base $base: cannot run java in it; use an image with Java 17 or later"
+  major=$(docker run --rm --network none --entrypoint java "$base" -version 2>&1 | sed -n 's/.* version "\([0-9]*\).*/\1/p') || true
+  [ "${major:-0}" -ge "$JAVA_MAJOR_MIN" ] || die "--base $base: its Java is ${major:-missing}; use an image with Java $JAVA_MAJOR_MIN or later"
 fi
 $base_only && exit 0
 

@@ -113,6 +113,10 @@ java_on_path() {
   printf '%s' "$found"
 }
 
+JAVA_MAJOR_MIN=25
+# Debian has it from version 13.
+JRE_PACKAGE=openjdk-$JAVA_MAJOR_MIN-jre-headless
+
 java_command() {
   if [ -n "${JAVA_HOME:-}" ] && [ -x "$JAVA_HOME/bin/java" ]; then
     printf '%s' "$JAVA_HOME/bin/java"
@@ -133,7 +137,7 @@ java_major() {
   printf '%s' "$version"
 }
 
-# jdk_home: the home of a JDK 17 or later: JAVA_HOME's, else that of java or javac on the path; nothing when there is none.
+# jdk_home: the home of a JDK 25 or later: JAVA_HOME's, else that of java or javac on the path; nothing when there is none.
 # A JRE has java, too, but cannot build.
 jdk_home() {
   local java home major
@@ -142,7 +146,7 @@ jdk_home() {
     home=$(dirname "$(dirname "$(real_path "$java")")")
     [ -x "$home/bin/javac" ] || continue
     major=$(java_major "$home/bin/java")
-    if [ "${major:-0}" -ge 17 ]; then
+    if [ "${major:-0}" -ge "$JAVA_MAJOR_MIN" ]; then
       printf '%s' "$home"
       return
     fi
@@ -163,8 +167,9 @@ require_java() {
   local major
   use_utf8_locale
   major=$(java_major)
-  [ -n "$major" ] || die "no Java found; install a JDK 17 or later (Debian: apt-get install default-jdk-headless) or set JAVA_HOME"
-  [ "$major" -ge 17 ] || die "Java $major found at $(java_command); Flotilla needs 17 or later; set JAVA_HOME"
+  [ -n "$major" ] || die "no Java found; install Java $JAVA_MAJOR_MIN or later (Debian 13: apt-get install $JRE_PACKAGE) or set JAVA_HOME"
+  [ "$major" -ge "$JAVA_MAJOR_MIN" ] ||
+    die "Java $major found at $(java_command); Flotilla needs $JAVA_MAJOR_MIN or later; install it, or set JAVA_HOME"
 }
 
 require_build() {
@@ -190,23 +195,33 @@ ensure_debian_packages() {
   DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -qq "${missing[@]}" >/dev/null
 }
 
-# ensure_tools: a JDK 17 or later, and Maven if it can be installed. Otherwise mvnw provides Maven.
+# The Debian release of the base image.
+# shellcheck disable=SC2034  # for the scripts that build or use it
+BASE_RELEASE=trixie
+
+# debian_mirror: where apt finds the main archive of this machine's own Debian release.
+# Linux only: the base image.
+debian_mirror() {
+  # shellcheck disable=SC2016  # apt-get fills these in
+  apt-get indextargets --format '$(SITE) $(RELEASE) $(COMPONENT)' 'Created-By: Packages' 2>/dev/null |
+    awk -v release="$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)" '$2 == release && $3 == "main" { print $1; exit }'
+}
+
+# ensure_tools: a JDK 25 or later. mvnw provides Maven.
 ensure_tools() {
-  local wanted=()
+  local jdk="JDK $JAVA_MAJOR_MIN or later"
   if [ -n "${JAVA_HOME:-}" ] && [ ! -x "$JAVA_HOME/bin/javac" ]; then
-    die "JAVA_HOME=$JAVA_HOME has no bin/javac: the build needs a JDK, not a JRE; unset JAVA_HOME or set it to a JDK 17 or later"
+    die "JAVA_HOME=$JAVA_HOME has no bin/javac: the build needs a JDK, not a JRE; unset JAVA_HOME or set it to a $jdk"
   fi
-  [ -n "$(jdk_home)" ] || wanted+=(default-jdk-headless)
-  if ! command -v mvn >/dev/null && command -v apt-get >/dev/null && [ "$(id -u)" = 0 ]; then wanted+=(maven); fi
-  [ ${#wanted[@]} -eq 0 ] || ensure_debian_packages "${wanted[@]}"
+  [ -n "$(jdk_home)" ] || (ensure_debian_packages "${JRE_PACKAGE/jre/jdk}") || true
   # Makes Maven and the nodes use this JDK even if the java on the path is a JRE or too old.
   JAVA_HOME=$(jdk_home)
-  [ -n "$JAVA_HOME" ] || die "no JDK 17 or later found (javac is missing); install one or set JAVA_HOME"
+  [ -n "$JAVA_HOME" ] || die "no $jdk found; install one, such as Eclipse Temurin, or set JAVA_HOME"
   export JAVA_HOME
   require_java
 }
 
-# class_archive: the class data sharing archive (see archive-classes.sh), unless it is truncated, which would crash the JVM.
+# class_archive: the AOT cache (see archive-classes.sh), unless it is truncated, which would crash the JVM.
 # Nor if it is older than a jar, since early builds of Java 25 would run the old classes.
 class_archive() {
   local archive=${FLOTILLA_LIB%/lib}/classes.jsa

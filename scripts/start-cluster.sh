@@ -35,11 +35,11 @@
 #   --skip-corrupt       with --restore: restore what is intact, and list what is lost
 #   --insecure           with --restore: let a secure cluster start without --secure
 #   --hosts HOST,...     HOST or USER@HOST, resolvable by all hosts and clients; nodes are placed round-robin
-#   --install-java       install a Java runtime if missing (Debian, as root)
+#   --install-java       install Java 25 if it is missing (Debian 13, as root)
 #   --user, --identity   passed as ssh -l and ssh -i
 #   --ssh-option OPTION  passed as ssh -o, for example StrictHostKeyChecking=accept-new
 #
-# Each host needs sshd with passwordless login, bash and Java 17 or later, and must reach the other hosts on the node ports.
+# Each host needs sshd with passwordless login, bash and Java 25 or later, and must reach the other hosts on the node ports.
 # Run from a package, the scripts use ~/.local/state/flotilla in place of run.
 # FLOTILLA_HEAP and FLOTILLA_OPTS (JVM options) are passed to the nodes. Local nodes that share fewer than two cores each
 # run without the C2 compiler unless FLOTILLA_OPTS sets -XX:TieredStopAtLevel.

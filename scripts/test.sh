@@ -14,7 +14,7 @@
 #   --all            everything: also the other long tests and scenarios, more seeds, the mutants, the web console and the packages
 #   --results FILE   add each item that passes to FILE, with its commit, and leave out those that FILE has. CI's list always runs
 #   --keep-going     run the remaining tests and steps after a failure
-#   --jdk DIR        build and test on the JDK (17 or later) in DIR
+#   --jdk DIR        build and test on the JDK (25 or later) in DIR
 #
 # Exits with 0 when everything holds. Maven's whole output is in target/test.log.
 set -euo pipefail

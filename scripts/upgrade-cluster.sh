@@ -4,15 +4,15 @@
 # If it is interrupted, run it again: it resumes at the node that it was restarting, and skips those that run this version.
 # Every node must run 1.1.0 or later. An older cluster rolls to 1.1.0 first, or stops all nodes and starts this version.
 #
-# Usage: upgrade-cluster.sh --hosts HOST,HOST,... [--package PATH] [--timeout SECONDS] [--dir DIR]
+# Usage: upgrade-cluster.sh --hosts HOST,HOST,... [--package PATH] [--timeout SECONDS] [--dir DIR] [--install-java]
 #                           [--user USER] [--identity FILE] [--ssh-option OPTION]...
 #
 #   --package PATH     install this tar.gz of package.sh, or its unpacked directory, instead of this version
 #   --timeout SECONDS  how long each node may take to restart and catch up (default 600)
-#   --hosts HOST,...   see start-cluster.sh for this, --dir and the ssh options
+#   --hosts HOST,...   see start-cluster.sh for this, --dir, --install-java and the ssh options
 #
 # Each node keeps its FLOTILLA_HEAP and FLOTILLA_OPTS unless they are set here. Controller-only nodes are checked with curl,
-# on their HTTP port. The hosts need flock. The feature level is not raised, because that rules out going back
+# on their HTTP port. The hosts need flock and Java 25. The feature level is not raised, because that rules out going back
 # (docs/operate/upgrading.md).
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
@@ -24,11 +24,12 @@ set -euo pipefail
 # shellcheck source=scripts/lib/deploy.sh
 . "$FLOTILLA_SCRIPTS/lib/deploy.sh"
 
-package='' timeout=600 stop_seconds=120
+package='' timeout=600 stop_seconds=120 install_java=false
 while [ $# -gt 0 ]; do
   case "$1" in
     --package) package=${2:?--package needs a file}; shift 2 ;;
     --timeout) timeout=${2:?--timeout needs seconds}; shift 2 ;;
+    --install-java) install_java=true; shift ;;
     -h | --help) usage_of "$0"; exit 0 ;;
     *) cluster_option "$1" "${2:-}"; shift 2 ;;
   esac
@@ -194,6 +195,7 @@ done
 
 if [ $((${#interrupted[@]} + ${#pending[@]})) -gt 0 ]; then
   for id in "${interrupted[@]}" "${pending[@]}"; do require_supported "$id"; done
+  each_host ensure_java "${reachable[@]}" || die "no node was restarted"
   [ ${#interrupted[@]} -gt 0 ] || require_in_sync
   make_package
   each_host copy_package "${reachable[@]}" || die "no node was restarted"

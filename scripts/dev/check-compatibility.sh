@@ -33,7 +33,7 @@ if ! cmp -s pom.xml "$junit/pom.xml"; then
 fi
 classpath="$classes:$FLOTILLA_LIB/*:$junit/*"
 find test-kit/src/main/java testing/system-tests/src/test/java/io/flotilla/system/interfaces -name '*.java' ! -name '*Test.java' \
-  -exec "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 --release 17 -encoding UTF-8 -proc:none -nowarn -d "$classes" \
+  -exec "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 -proc:none -nowarn -d "$classes" \
   -cp "$classpath" {} + || die "cannot compile against $FLOTILLA_LIB; run: scripts/build.sh"
 "$(java_command)" -XX:TieredStopAtLevel=1 -cp "$classpath" io.flotilla.system.interfaces.ReleasedInterfaces "$@" ||
   die "the check against the releases failed; to remove a released name, see Compatibility in CONTRIBUTING.md"

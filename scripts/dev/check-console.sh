@@ -5,7 +5,7 @@
 #
 #   --lint   only lint and type-check, which needs no build
 #
-# Run it after a build. It needs Node.js 20.11 or later, and installs Chromium, protoc and Prometheus as root on Debian.
+# Run it after a build. It needs Node.js 26 or later, and installs Chromium, protoc and Prometheus as root on Debian.
 # Screenshots are in target/console.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
@@ -14,7 +14,7 @@ set -euo pipefail
 lint_only=false
 if [ "${1:-}" = --lint ]; then lint_only=true; shift; fi
 no_options "$@"
-command -v npm >/dev/null || die "npm not found; install Node.js 20.11 or later"
+command -v npm >/dev/null || die "npm not found; install Node.js 26 or later"
 
 cd "$FLOTILLA_ROOT"
 tests=testing/system-tests/src/test/console

@@ -78,9 +78,8 @@ lint_python() {
 
 check_node() {
   local bin=examples/node/node_modules/.bin
-  if ! command -v npm >/dev/null || ! node -e 'const [major, minor] = process.versions.node.split(".").map(Number);
-      process.exit(major > 20 || (major === 20 && minor >= 11) ? 0 : 1)'; then
-    skip "the Node examples" "they need npm and Node.js 20.11 or later"
+  if ! command -v npm >/dev/null || ! node -e 'process.exit(parseInt(process.versions.node) >= 26 ? 0 : 1)'; then
+    skip "the Node examples" "they need npm and Node.js 26 or later"
     return
   fi
   run_readme_command 'npm ci'

@@ -113,14 +113,16 @@ inside() { docker exec "$container" bash -euo pipefail -c "$1" || die "failed in
 await_boot() { inside 'timeout 120 bash -c "until systemctl is-active -q multi-user.target; do sleep 0.2; done 2>/dev/null"'; }
 
 start_container() {
-  local base
+  local base=flotilla-base:$BASE_RELEASE
+  local apt=(apt-get -qq -y -o Dir::Etc::SourceList="$work/sources.list" -o Dir::Etc::SourceParts=- -o Dir::State::Lists="$work/lists"
+    -o Dir::State::status="$work/status" -o Dir::Cache="$work" -o Dir::Cache::archives=debs -o APT::Sandbox::User=root)
   "$FLOTILLA_SCRIPTS/build-image.sh" --base-only
-  base=flotilla-base:$(. /etc/os-release && printf '%s' "$VERSION_CODENAME")
   # The container has no network, so this host downloads what the image lacks.
-  mkdir -p "$work/debs/partial"
+  mkdir -p "$work"/{debs,lists}/partial
+  say "deb $(debian_mirror) $BASE_RELEASE main" >"$work/sources.list"
   docker run --rm --network none "$base" cat /var/lib/dpkg/status >"$work/status"
-  apt-get -qq -y -o Dir::State::status="$work/status" -o Dir::Cache="$work" -o Dir::Cache::archives=debs -o APT::Sandbox::User=root \
-    --download-only --no-install-recommends install systemd libpam-systemd dbus
+  "${apt[@]}" update
+  "${apt[@]}" --download-only --no-install-recommends install systemd libpam-systemd dbus
   docker run --detach --name "$container" --network none --cap-add SYS_ADMIN --security-opt apparmor=unconfined \
     --cgroupns private --tmpfs /run --env container=docker --stop-signal SIGRTMIN+3 \
     --volume "$work/debs:/debs:ro" --volume "$dist:/dist:ro" "$base" \

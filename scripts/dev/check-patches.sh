@@ -14,8 +14,7 @@ cd "$FLOTILLA_ROOT"
 excuses=.ci/excused-patches work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-# The newest version that Maven 3.8.7 can run.
-plugin=org.codehaus.mojo:versions-maven-plugin:2.23.0
+plugin=org.codehaus.mojo:versions-maven-plugin:2.26.1
 
 maven() {
   ./mvnw -B -ntp -Dstyle.color=never "$@" >"$work/log" 2>&1 && ! grep -qE 'Could not transfer|failed to transfer' "$work/log" && return
@@ -37,6 +36,7 @@ download_versions() {
     sed -E 's#(.*):(.*) (.*)#<dependency><groupId>\1</groupId><artifactId>\2</artifactId><version>\3</version></dependency>#' "$work/jars"
     say '</dependencies></project>'
   } >"$work/pom.xml"
+  cp -R .mvn "$work"
   maven -f "$work/pom.xml" -Dmaven.repo.local="$work/repository" "$plugin:display-dependency-updates"
 }
 

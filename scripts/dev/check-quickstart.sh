@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the README's first command and the console tools on the newest installed JDK, in a temporary directory.
+# Runs the README's first command and the console tools in a temporary directory.
 # The PATH has BusyBox's tools in place of GNU's, without those that macOS lacks.
 #
 # Usage: check-quickstart.sh
@@ -11,12 +11,7 @@ no_options "$@"
 
 cd "$FLOTILLA_ROOT"
 ensure_tools
-build_major=$(java_major)
-for jdk in /usr/lib/jvm/*; do
-  if [ -x "$jdk/bin/javac" ] && [ "$(JAVA_HOME=$jdk java_major)" -gt "$(java_major)" ]; then JAVA_HOME=$jdk; fi
-done
 major=$(java_major)
-[ "$major" -gt "$build_major" ] || say "left out: a JDK newer than $major, because none is installed"
 
 folder=$(mktemp -d)
 trap 'scripts/stop-cluster.sh --dir "$folder/cluster" --kill >/dev/null; rm -rf "$folder"' EXIT

@@ -18,7 +18,7 @@ log=$work/log baseline=testing/system-tests/src/test/resources/released/interfac
 # Only the files that name the version or that release.sh needs, committed or not.
 number=$(sed -n 's#^  <version>\([0-9.]*\).*#\1#p' pom.xml)
 mkdir "$work/a copy"
-git grep --untracked -lIF "$number" | sort -u - <(printf '%s\n' .gitignore CHANGELOG.md scripts/{lib,dev/release,dev/check-patches}.sh $baseline) |
+git grep --untracked -lIF "$number" | sort -u - <(printf '%s\n' .gitignore .mvn/* CHANGELOG.md scripts/{lib,dev/release,dev/check-patches}.sh $baseline) |
   tar -cf - -T - | tar -xf - -C "$work/a copy"
 cd "$work/a copy"
 export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_NOSYSTEM=1
@@ -67,7 +67,7 @@ END
 chmod +x mvnw
 export VERSIONS='1.2.9.Final 1.2.10.Final 1.2.11.CR1 1.3.0.Final'
 mkdir -p .ci
-printf '%s\n' '# A comment.' 'org.a:* 1.2.10.Final It needs Java 21.' >.ci/excused-patches
+printf '%s\n' '# A comment.' 'org.a:* 1.2.10.Final It needs Java 29.' >.ci/excused-patches
 stand_in test.sh <<'END'
 [ "$1 $2 $3" = '--all --keep-going --results' ] || exit 2
 for item in ${PASS:-}; do echo "$(git rev-parse --short=10 HEAD) class $item"; done >>"$4"

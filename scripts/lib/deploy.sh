@@ -81,12 +81,12 @@ make_package() {
 # ensure_java HOST
 ensure_java() {
   local major=${java_at[$(index_of "$1")]:--}
-  if ! $dry_run && [ "$major" != - ] && [ "$major" -ge 17 ]; then return 0; fi
+  if ! $dry_run && [ "$major" != - ] && [ "$major" -ge "$JAVA_MAJOR_MIN" ]; then return 0; fi
   if $install_java; then
     on_host "$1" install_java
   elif ! $dry_run; then
     [ "$major" = - ] && major='no Java' || major="only Java $major"
-    die "found $major; install 17 or later (Debian: apt-get install default-jre-headless), or add --install-java"
+    die "found $major; install $JAVA_MAJOR_MIN or later (Debian 13: apt-get install $JRE_PACKAGE), or add --install-java"
   fi
 }
 

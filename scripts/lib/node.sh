@@ -145,9 +145,11 @@ listened_on() {
 
 host_install_java() {
   local major
-  ensure_debian_packages default-jre-headless >&2
+  (ensure_debian_packages "$JRE_PACKAGE" >&2) ||
+    die "cannot install $JRE_PACKAGE, which Debian has from version 13; install another Java $JAVA_MAJOR_MIN, such as Eclipse Temurin"
   major=$(java_major)
-  [ "${major:-0}" -ge 17 ] || die "Debian's default-jre-headless is Java ${major:-none}; Flotilla needs 17 or later"
+  [ "${major:-0}" -ge "$JAVA_MAJOR_MIN" ] ||
+    die "$JRE_PACKAGE is installed, but $(java_command) is Java $major; correct JAVA_HOME, or run: update-alternatives --config java"
 }
 
 # host_unpack NAME SHA256: verifies NAME.tar in the cluster's directory, and unpacks it to NAME.

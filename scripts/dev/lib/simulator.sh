@@ -8,7 +8,7 @@ prepare_simulator() {
   local harness=$FLOTILLA_ROOT/chaos-tests/target/flotilla/lib sources=("$tests"/java/io/flotilla/sim/{mirror,source}/*.java)
   ensure_chaos_build
   JAVA_HOME=$(jdk_home)
-  [ -n "$JAVA_HOME" ] || die "the simulator requires a JDK 17 or later; no javac found"
+  [ -n "$JAVA_HOME" ] || die "the simulator requires a JDK $JAVA_MAJOR_MIN or later; no javac found"
   export JAVA_HOME
   simulator_classpath="$FLOTILLA_LIB/*:$harness/*:$classes"
   mkdir -p "$classes"
@@ -16,7 +16,7 @@ prepare_simulator() {
     # test.sh runs two of them at once.
     ! command -v flock >/dev/null || flock 9
     if ! [ -e "$classes/compiled" ] || [ -n "$(find "${sources[@]}" "$FLOTILLA_LIB" "$harness" -newer "$classes/compiled")" ]; then
-      "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 --release 17 -proc:none -cp "$simulator_classpath" -d "$classes" "${sources[@]}"
+      "$JAVA_HOME/bin/javac" -J-XX:TieredStopAtLevel=1 -proc:none -cp "$simulator_classpath" -d "$classes" "${sources[@]}"
       cp -R "$tests/resources/META-INF" "$classes"
       touch "$classes/compiled"
     fi

@@ -29,7 +29,7 @@ export function showMirrors(page) {
     [
       ["Mirror", (mirror) => mirror.name],
       ["Source", (mirror) => mirror.settings.source_bootstrap_servers],
-      ["State", stateOf],
+      ["State", (mirror) => stateOf(mirror)],
       ["Topics", (mirror) => count(mirror.topics.length), "number"],
       ["Lag, offsets", (mirror) => known(total(mirror.topics.map(lagOf))), "number"],
     ],
@@ -42,7 +42,7 @@ export function showMirrors(page) {
     [
       ["Topic", (topic) => link("topics", topic.name)],
       ["Mirror", (topic) => topic.mirror],
-      ["State", stateOf],
+      ["State", (topic) => stateOf(topic)],
       ["Partitions", (topic) => count(topic.partition_count), "number"],
       ["Lag, offsets", (topic) => known(lagOf(topic)), "number"],
     ],

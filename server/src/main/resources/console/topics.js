@@ -28,7 +28,7 @@ export function showTopics(page) {
   const table = new Table(
     [
       ["Name", (topic) => div("row", link("topics", topic.name), ...kinds(topic))],
-      ["Health", health],
+      ["Health", (topic) => health(topic)],
       ["Records", (topic) => sizeText(topic.size, (size) => count(size.records)), "number"],
       ["Size", (topic) => sizeText(topic.size, storedBytes), "number"],
       ["Partitions", (topic) => count(topic.partition_count), "number"],

@@ -44,7 +44,7 @@ class StallTolerantAppenderTest {
         var event = new LoggingEvent();
         event.setLoggerName(logger);
         var threads = ManagementFactory.getThreadMXBean();
-        long id = Thread.currentThread().getId();
+        long id = Thread.currentThread().threadId();
         long before = threads.getThreadInfo(id).getWaitedCount();
         appender.doAppend(event);
         return threads.getThreadInfo(id).getWaitedCount() - before;

@@ -13,6 +13,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** A partition log that can be opened again, on any disk. Its checkpoint is in memory. */
+@SuppressWarnings("this-escape") // recovery uses only the checkpoint, which is set by then
 public class LogFixture implements LogStorage.Checkpoint {
     private static final LogConfig SMALL_SEGMENTS = new LogConfig(100_000, 2_000, new ProducerLimits(50, 0));
 

@@ -42,7 +42,6 @@ final class Passwords {
         return checked(content.verbatimText().lines().findFirst().orElse(""));
     }
 
-    @SuppressWarnings("SystemConsoleNull") // Console.isTerminal needs JDK 22
     private static String prompt() throws CommandFailure {
         Console console = System.console();
         if (console == null) {

@@ -167,6 +167,7 @@ final class Membership {
         return voters().ids();
     }
 
+    @SuppressWarnings("ReferenceEquality") // Ratis replaces the object with each change
     private Voters voters() {
         RaftConfiguration configuration = division.getRaftConf();
         Voters known = voters;

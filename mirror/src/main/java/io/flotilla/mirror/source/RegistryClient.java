@@ -21,7 +21,7 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
-import java.net.URL;
+import java.net.URI;
 import java.util.Base64;
 import java.util.Map;
 import java.util.Optional;
@@ -191,7 +191,7 @@ final class RegistryClient {
 
     private HttpURLConnection open(String path) {
         try {
-            var connection = (HttpURLConnection) new URL(url + path).openConnection();
+            var connection = (HttpURLConnection) URI.create(url + path).toURL().openConnection();
             if (sockets != null && connection instanceof HttpsURLConnection secure) {
                 secure.setSSLSocketFactory(sockets);
             }
@@ -203,7 +203,7 @@ final class RegistryClient {
             connection.setRequestProperty("Confluent-Accept-Unknown-Properties", "true"); // or it omits GUIDs
             authorization.ifPresent(value -> connection.setRequestProperty("Authorization", value));
             return connection;
-        } catch (IOException e) {
+        } catch (IOException | IllegalArgumentException e) {
             throw invalid(path, SourceErrors.rootMessage(e));
         }
     }

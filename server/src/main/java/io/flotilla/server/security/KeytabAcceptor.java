@@ -8,11 +8,11 @@ import io.flotilla.kafka.security.KerberosJaas;
 import io.flotilla.kafka.security.PrincipalRules;
 import io.flotilla.server.config.SecurityConfig;
 import java.io.File;
-import java.security.PrivilegedActionException;
-import java.security.PrivilegedExceptionAction;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionException;
 import javax.security.auth.Subject;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.kerberos.KerberosPrincipal;
@@ -79,11 +79,11 @@ public final class KeytabAcceptor implements KerberosAcceptor {
                     + "; 'klist -ke' lists its principals and encryption types");
         }
         // Without a host name the JDK takes the subject's only principal, and makes no DNS look-up.
-        PrivilegedExceptionAction<SaslServer> create =
+        Callable<SaslServer> create =
                 () -> Sasl.createSaslServer(Authenticator.GSSAPI, service, null, Map.of(), KeytabAcceptor::authorize);
         try {
-            return Subject.doAs(new Subject(true, Set.of(principal), Set.of(), Set.of(keytab)), create);
-        } catch (PrivilegedActionException e) {
+            return Subject.callAs(new Subject(true, Set.of(principal), Set.of(), Set.of(keytab)), create);
+        } catch (CompletionException e) {
             throw new SaslException(Throwables.getRootCause(e).getMessage(), e);
         }
     }

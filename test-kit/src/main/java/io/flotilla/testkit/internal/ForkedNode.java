@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
 public abstract class ForkedNode implements TestNode {
     private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(30);
     private static final int TAIL_LINES = 40;
-    private static final int UNSAFE_WARNINGS_FROM = 24;
 
     private final Path folder;
     private final Map<String, String> properties;
@@ -37,9 +36,7 @@ public abstract class ForkedNode implements TestNode {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of("-Xms64m", "-Xmx512m", "-XX:+ExitOnOutOfMemoryError"));
-        if (Runtime.version().feature() >= UNSAFE_WARNINGS_FROM) {
-            command.addAll(List.of("--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED"));
-        }
+        command.addAll(List.of("--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED"));
         return command;
     }
 

@@ -172,9 +172,7 @@ public record StoreFile(String prefix, String location, String type, Secret pass
 
     private PKCS8EncodedKeySpec decrypt(byte[] block) throws IOException {
         var info = new EncryptedPrivateKeyInfo(block);
-        // JDK 17 names the cipher of PBES2 only in the parameters.
-        String algorithm =
-                info.getAlgName().startsWith("PBEWith") ? info.getAlgName() : String.valueOf(info.getAlgParameters());
+        String algorithm = info.getAlgName();
         try {
             Cipher cipher = Cipher.getInstance(algorithm);
             var secret = new PBEKeySpec(keyPassword.value().toCharArray());

@@ -134,6 +134,7 @@ public final class NoEarlyFormat implements Predicate {
         }
     }
 
+    @SuppressWarnings("ReferenceEquality") // a lineage is an identity
     private void checkLog(ReplicaView replica) {
         StoredLog log = replica.stored();
         StoredLog before = checked.computeIfAbsent(replica.node().id(), node -> new TreeMap<>())

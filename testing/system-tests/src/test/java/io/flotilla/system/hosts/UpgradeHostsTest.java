@@ -36,6 +36,15 @@ class UpgradeHostsTest {
     private static final String BOOTSTRAP = "--bootstrap-server=host1:9092,host2:9092,host3:9092";
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
+    /** Makes a host's Java look like version 17 to the scripts. */
+    private static final String OLDER_JAVA = """
+            mkdir -p jre/bin
+            printf '#!/bin/sh\\nexec java "$@"\\n' >jre/bin/java
+            chmod +x jre/bin/java
+            echo 'JAVA_VERSION="17.0.1"' >jre/release
+            echo 'export JAVA_HOME=~/jre' >.bashrc
+            """;
+
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     Path folder;
 
@@ -62,6 +71,10 @@ class UpgradeHostsTest {
 
             Result partial = HOSTS.script("upgrade-cluster.sh", "--hosts", "host1,host2");
             assertThat(partial.output()).contains("nothing was changed: controller 3 is on none of these hosts");
+
+            succeeded(HOSTS.on(3, OLDER_JAVA));
+            assertThat(upgrade().output()).contains("host3: found only Java 17", "no node was restarted");
+            succeeded(HOSTS.on(3, "rm .bashrc"));
 
             Result broken = upgrade("--package", brokenPackage(release).toString());
             assertThat(broken.exitCode()).as(broken.output()).isEqualTo(1);

@@ -16,13 +16,13 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.security.PrivilegedExceptionAction;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.Callable;
 import javax.security.auth.Subject;
 import javax.security.auth.login.LoginContext;
 import javax.security.sasl.Sasl;
@@ -295,11 +295,11 @@ class KerberosTest {
         return Objects.requireNonNullElse(client.evaluateChallenge(challenge), new byte[0]);
     }
 
-    private static <T> T as(String user, PrivilegedExceptionAction<T> action) throws Exception {
+    private static <T> T as(String user, Callable<T> action) throws Exception {
         var context = JaasContext.loadClientContext(Map.of("sasl.jaas.config", new Password(jaas(user))));
         var login = new LoginContext(context.name(), null, null, context.configuration());
         login.login();
-        return Subject.doAs(login.getSubject(), action);
+        return Subject.callAs(login.getSubject(), action);
     }
 
     private static List<String> topics(KafkaSocket socket) throws IOException {

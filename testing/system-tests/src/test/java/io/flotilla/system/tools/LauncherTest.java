@@ -36,7 +36,31 @@ class LauncherTest {
         Shell.Run run = Shell.run(Map.of("PATH", machine.toString()), ". " + SCRIPTS + "/lib.sh; ensure_tools");
 
         assertThat(run.code()).as(run.output()).isNotZero();
-        assertThat(run.output()).contains("please install: default-jdk-headless");
+        assertThat(run.output()).contains("please install: openjdk-25-jdk-headless");
+    }
+
+    @Test
+    void olderJavaIsReported() throws Exception {
+        Path machine = machineWith("java");
+        Files.writeString(folder.resolve("jre/release"), "JAVA_VERSION=\"21.0.9\"\n");
+
+        Shell.Run run = Shell.run(Map.of("PATH", machine.toString()), ". " + SCRIPTS + "/lib.sh; require_java");
+
+        assertThat(run.code()).as(run.output()).isNotZero();
+        assertThat(run.output()).contains("Java 21 found", "needs 25 or later");
+    }
+
+    @Test
+    void olderMavenIsNotUsed() throws Exception {
+        Path bin = Files.createDirectories(folder.resolve("bin"));
+        executable(bin.resolve("mvn"), "echo 'Apache Maven 3.9.9'");
+
+        Shell.Run run = Shell.run(
+                Map.of("PATH", bin + ":" + System.getenv("PATH"), "MAVEN_USER_HOME", folder.toString()),
+                "MVNW_REPOURL= " + Repository.ROOT.resolve("mvnw") + " verify");
+
+        assertThat(run.code()).as(run.output()).isNotZero();
+        assertThat(run.output()).contains("Maven 3.10 or later is not installed");
     }
 
     @Test
@@ -157,7 +181,7 @@ class LauncherTest {
     void trainingRunGetsNoConfigVariables() throws Exception {
         Path lib = Files.createSymbolicLink(folder.resolve("lib"), LIB);
         Path java = Files.createDirectories(folder.resolve("jdk/bin")).resolve("java");
-        Files.writeString(folder.resolve("jdk/release"), "JAVA_VERSION=\"17\"\n");
+        Files.writeString(folder.resolve("jdk/release"), "JAVA_VERSION=\"25\"\n");
         Files.writeString(java, "#!/bin/sh\necho \"log dirs: ${FLOTILLA_LOG_DIRS:-none}\"\n");
         assertThat(java.toFile().setExecutable(true)).isTrue();
 
@@ -281,9 +305,9 @@ class LauncherTest {
             executable(bin.resolve(tool), "exec " + Shell.tool(tool) + " \"$@\"");
         }
         Path home = Files.createDirectories(folder.resolve("jre").resolve("bin"));
-        Files.writeString(home.resolveSibling("release"), "JAVA_VERSION=\"17.0.1\"\n");
+        Files.writeString(home.resolveSibling("release"), "JAVA_VERSION=\"25.0.1\"\n");
         for (String command : commands) {
-            Path file = executable(home.resolve(command), "echo 'openjdk version \"17.0.1\"' >&2");
+            Path file = executable(home.resolve(command), "echo 'openjdk version \"25.0.1\"' >&2");
             Files.createSymbolicLink(bin.resolve(command), file);
         }
         return bin;
