@@ -260,7 +260,8 @@ function credentials(options: ConnectOptions): grpc.ChannelCredentials {
       parse(pem);
       return pem;
     } catch (error) {
-      throw new Error(`cannot load ${what}${isPath ? ` from ${value}` : ""} as PEM in UTF-8: ${error}`, { cause: error });
+      const source = isPath ? ` from ${value}` : "";
+      throw new Error(`cannot load ${what}${source} as PEM in UTF-8: ${error}`, { cause: error });
     }
   };
   try {
