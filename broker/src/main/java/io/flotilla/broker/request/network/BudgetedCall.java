@@ -29,6 +29,7 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
     private static final int ARRAY_OVERHEAD_BYTES = 24;
 
     private final ServerCall<InputStream, InputStream> call;
+    private final MethodDescriptor<InputStream, InputStream> method;
     private final String encodingName;
     private final @Nullable MessageEncoding encoding;
     private final ClientConnection connection;
@@ -45,10 +46,16 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
     private @Nullable ResponseCoalescer coalescer;
 
     /**
+     * @param method as the service declares it; gRPC knows it as one with a stream of requests
      * @param chunked whether responses are {@link SplicedMessage}s; the service must send its headers when the call
      *     starts
      */
-    BudgetedCall(ServerCall<InputStream, InputStream> call, ClientConnection.OpenStream open, boolean chunked) {
+    BudgetedCall(
+            ServerCall<InputStream, InputStream> call,
+            MethodDescriptor<InputStream, InputStream> method,
+            ClientConnection.OpenStream open,
+            boolean chunked) {
+        this.method = method;
         this.encodingName = open.encoding();
         this.encoding = MessageEncoding.named(encodingName);
         // Most clients accept gzip by default, so only a compressed call counts as a wish for compressed responses.
@@ -90,6 +97,11 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
     @Override
     protected ServerCall<InputStream, InputStream> delegate() {
         return call;
+    }
+
+    @Override
+    public MethodDescriptor<InputStream, InputStream> getMethodDescriptor() {
+        return method;
     }
 
     /** Null unless the call may have compressed requests. */
@@ -236,7 +248,6 @@ final class BudgetedCall extends ForwardingServerCall<InputStream, InputStream> 
         @Override
         public void onMessage(InputStream delivered) {
             InputStream message = reader.contentOf(delivered);
-            MethodDescriptor<?, ?> method = getMethodDescriptor();
             var schema = (ProtoMethodDescriptorSupplier) Objects.requireNonNull(method.getSchemaDescriptor());
             try {
                 long decodedBytes = DecodedSize.estimate(

@@ -8,13 +8,12 @@ import io.flotilla.model.wire.MessageBytes;
 import io.flotilla.model.wire.OutgoingMarshaller;
 import io.grpc.CompressorRegistry;
 import io.grpc.DecompressorRegistry;
-import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
-import io.grpc.ServerCall;
-import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.ServerInterceptors;
+import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
 import io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.InternalProtocolNegotiator;
 import io.grpc.netty.InternalProtocolNegotiators;
@@ -27,14 +26,15 @@ import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.util.AsciiString;
 import java.io.InputStream;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 
 /**
  * Puts a gRPC server under a {@link MemoryBudget}. Thread-safe; holds nothing to close.
@@ -100,28 +100,40 @@ public final class ClientTransport {
                 .protocolNegotiator(new Negotiator(InternalProtocolNegotiators.serverPlaintext(), kafka));
     }
 
+    @SuppressWarnings("unchecked") // UNPARSED makes every request and response an InputStream
     private static ServerServiceDefinition budgeted(
             ServerServiceDefinition service, List<ServerInterceptor> interceptors) {
-        Set<String> chunked = service.getServiceDescriptor().getMethods().stream()
-                .filter(method -> method.getResponseMarshaller() instanceof OutgoingMarshaller)
-                .map(MethodDescriptor::getFullMethodName)
-                .collect(Collectors.toSet());
-        return ServerInterceptors.intercept(
-                ServerInterceptors.intercept(
-                        ServerInterceptors.useMarshalledMessages(service, MessageBytes.UNPARSED), interceptors),
-                new ServerInterceptor() {
-                    @Override
-                    @SuppressWarnings("unchecked") // UNPARSED makes Q and R InputStream
-                    public <Q, R> ServerCall.Listener<Q> interceptCall(
-                            ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-                        BudgetedCall budgeted = new BudgetedCall(
-                                (ServerCall<InputStream, InputStream>) call,
-                                ClientConnection.opening(),
-                                chunked.contains(call.getMethodDescriptor().getFullMethodName()));
-                        return (ServerCall.Listener<Q>)
-                                budgeted.start((ServerCallHandler<InputStream, InputStream>) next, headers);
-                    }
-                });
+        var unparsed = ServerInterceptors.intercept(
+                ServerInterceptors.useMarshalledMessages(service, MessageBytes.UNPARSED), interceptors);
+        var descriptor = ServiceDescriptor.newBuilder(
+                        service.getServiceDescriptor().getName())
+                .setSchemaDescriptor(service.getServiceDescriptor().getSchemaDescriptor());
+        List<ServerMethodDefinition<?, ?>> methods = new ArrayList<>();
+        for (ServerMethodDefinition<?, ?> original : service.getMethods()) {
+            boolean chunked = original.getMethodDescriptor().getResponseMarshaller() instanceof OutgoingMarshaller;
+            var method = (ServerMethodDefinition<InputStream, InputStream>) Objects.requireNonNull(
+                    unparsed.getMethod(original.getMethodDescriptor().getFullMethodName()));
+            MethodDescriptor<InputStream, InputStream> declared = method.getMethodDescriptor();
+            MethodDescriptor<InputStream, InputStream> registered = withRequestStream(declared);
+            descriptor.addMethod(registered);
+            methods.add(ServerMethodDefinition.create(
+                    registered,
+                    (call, headers) -> new BudgetedCall(call, declared, ClientConnection.opening(), chunked)
+                            .start(method.getServerCallHandler(), headers)));
+        }
+        var definition = ServerServiceDefinition.builder(descriptor.build());
+        methods.forEach(definition::addMethod);
+        return definition.build();
+    }
+
+    /** gRPC would hold the only request of a method until the client half-closes, outside the budget. */
+    private static <Q, R> MethodDescriptor<Q, R> withRequestStream(MethodDescriptor<Q, R> method) {
+        return method.toBuilder()
+                .setType(
+                        method.getType().serverSendsOneMessage()
+                                ? MethodDescriptor.MethodType.CLIENT_STREAMING
+                                : MethodDescriptor.MethodType.BIDI_STREAMING)
+                .build();
     }
 
     /** Closes every socket. Clients see UNAVAILABLE and retry; gRPC's own shutdown would make them see CANCELLED. */
