@@ -8,7 +8,7 @@
 #   --base IMAGE   use this base image instead of building one; it needs bash, useradd and Java 25 or later
 #   --base-only    build only the base image
 #   --fresh-base   rebuild the base image even if it exists
-#   --cds          add a class data sharing archive (115 MB), so that containers start faster; this is the default
+#   --cds          add a class data sharing archive (140 MB), so that containers start faster; this is the default
 #   --no-cds       leave the archive out, for a smaller image and a faster build
 #   --context DIR  only copy the files of the image into the new directory DIR, for the Dockerfile in the root
 #
@@ -57,7 +57,7 @@ make_base() {
   # Remove files that a node does not need, but keep the licences.
   find "$root"/usr/share/doc -type f -not -name copyright -delete
   rm -rf "$root"/var/cache/apt/* "$root"/var/lib/apt/lists/* "$root"/usr/share/man/* "$root"/usr/share/locale/* \
-    "$root"/var/log/*
+    "$root"/var/log/* "$root"/usr/lib/jvm/*/lib/server/classes*_coh.jsa
   say "base: Debian $(du -sm --exclude="$root/usr/lib/jvm" "$root" | cut -f1) MB, Java runtime $(du -sm "$root/usr/lib/jvm" | cut -f1) MB"
   tar -C "$root" --one-file-system -c . | docker import --change 'ENV LANG=C.UTF-8' - "$1" >/dev/null
   say "base: $1 built in $(seconds_since "$started") s"

@@ -63,5 +63,9 @@ mkdir -p "${old%/*}"
 exec 9>"$old.lock"
 if command -v flock >/dev/null; then flock 9; fi
 if ! [ -d "$old/lib" ]; then compile >&2; fi
-if $image; then FLOTILLA_LIB=$old/lib "$old/scripts/build-image.sh" --tag flotilla:release >&2; fi
+if $image; then
+  # The release's own base has an older Java, which cannot run the chaos workloads.
+  "$FLOTILLA_SCRIPTS/build-image.sh" --base-only >&2
+  FLOTILLA_LIB=$old/lib "$old/scripts/build-image.sh" --tag flotilla:release --base "flotilla-base:$BASE_RELEASE" >&2
+fi
 say "$old"
