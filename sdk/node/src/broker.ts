@@ -44,6 +44,12 @@ export interface Send {
 
 const unchanged = (bytes: Buffer) => bytes;
 
+/** What a channel to one host needs. */
+export interface Security {
+  credentials: grpc.ChannelCredentials;
+  options: grpc.ChannelOptions;
+}
+
 /** One channel. */
 export class Broker {
   readonly address: string;
@@ -62,12 +68,12 @@ export class Broker {
   fenced: string[] = [];
   readonly #closed = newStop();
 
-  constructor(readonly target: Target, readonly turn: number, credentials: grpc.ChannelCredentials) {
+  constructor(readonly target: Target, readonly turn: number, security: Security) {
     this.address = target.address;
     const name = { "grpc.default_authority": target.address, "grpc.ssl_target_name_override": target.host };
-    const options = { ...CHANNEL_OPTIONS, "grpc.enable_http_proxy": Number(target.proxied) };
+    const options = { ...CHANNEL_OPTIONS, ...security.options, "grpc.enable_http_proxy": Number(target.proxied) };
     const named = target.uri.startsWith("dns:");
-    this.client = new grpc.Client(target.uri, credentials, named ? options : { ...options, ...name });
+    this.client = new grpc.Client(target.uri, security.credentials, named ? options : { ...options, ...name });
   }
 
   get closed(): AbortSignal {

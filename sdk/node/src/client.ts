@@ -157,7 +157,9 @@ export class Client {
     if (!definition) throw new FlotillaError("INVALID_REQUEST", `flotilla.v1 has no service '${name}'`);
     const Stub = makeGenericClientConstructor(definition, name);
     const metadata = await this.#connection.metadata();
-    return { stub: new Stub(this.#connection.broker().address, this.#connection.credentials), metadata };
+    const { address, host } = this.#connection.broker().target;
+    const { credentials, options } = this.#connection.security(host);
+    return { stub: new Stub(address, credentials, options), metadata };
   }
 
   /** Lets the running workers and loops end after their current job or record. Does not wait for that. */

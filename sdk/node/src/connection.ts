@@ -1,8 +1,10 @@
 import { X509Certificate, createPrivateKey, randomInt } from "node:crypto";
 import { readFileSync } from "node:fs";
+import { isIP } from "node:net";
+import { checkServerIdentity } from "node:tls";
 import * as grpc from "@grpc/grpc-js";
 import { Addresses } from "./addresses.js";
-import { Broker, CONNECT_MS, PROBE_MS, Patience, Silence, type Send } from "./broker.js";
+import { Broker, CONNECT_MS, PROBE_MS, Patience, Silence, type Security, type Send } from "./broker.js";
 import { CONNECTION_FAILED, FlotillaError, checkOptions, closed, isUnanswered, known } from "./errors.js";
 import type { OnError } from "./records.js";
 import { newStop, sleep } from "./timing.js";
@@ -57,7 +59,7 @@ export class Connection {
   readonly streamPatience = new Patience();
   grantsLeases = true;
   readonly retryTimeoutMs: number;
-  readonly credentials: grpc.ChannelCredentials;
+  readonly security: (host: string) => Security;
   readonly #addresses: Addresses;
   readonly #options: ConnectOptions;
   /** Every open channel. One that is no longer current stays open until its calls have ended. */
@@ -72,7 +74,7 @@ export class Connection {
     this.#addresses = new Addresses(addresses);
     this.#turn = randomInt(this.#addresses.length);
     this.#options = options;
-    this.credentials = credentials(options);
+    this.security = security(options);
     this.retryTimeoutMs = Number(options.retryTimeoutMs) || Infinity;
   }
 
@@ -107,7 +109,8 @@ export class Connection {
 
   #connect(turn: number): Broker {
     if (this.closed.signal.aborted) throw closed();
-    const broker = new Broker(this.#addresses.target(turn), turn, this.credentials);
+    const target = this.#addresses.target(turn);
+    const broker = new Broker(target, turn, this.security(target.host));
     this.#brokers.add(broker);
     broker.closed.addEventListener("abort", () => this.#brokers.delete(broker));
     return broker;
@@ -251,7 +254,7 @@ function usesTls({ tls, ca, cert, user, token }: ConnectOptions): boolean {
   return tls ?? Boolean(ca || cert || user || token);
 }
 
-function credentials(options: ConnectOptions): grpc.ChannelCredentials {
+function security(options: ConnectOptions): (host: string) => Security {
   const read = (what: string, value: string | Buffer | undefined, parse: (pem: Buffer) => unknown) => {
     if (!value) return null;
     const isPath = typeof value === "string" && !value.includes("-----BEGIN");
@@ -267,12 +270,18 @@ function credentials(options: ConnectOptions): grpc.ChannelCredentials {
   try {
     if (options.password && !options.user) throw new Error("password is set, but user is not");
     if (options.key && !options.cert) throw new Error("key is set, but cert is not");
-    if (!usesTls(options)) return grpc.credentials.createInsecure();
-    return grpc.credentials.createSsl(
-      read("the CA", options.ca, (pem) => new X509Certificate(pem)),
-      read("an unencrypted key", options.key || options.cert, createPrivateKey),
-      read("the certificate", options.cert, (pem) => new X509Certificate(pem)),
-    );
+    if (!usesTls(options)) return () => ({ credentials: grpc.credentials.createInsecure(), options: {} });
+    const ca = read("the CA", options.ca, (pem) => new X509Certificate(pem));
+    const key = read("an unencrypted key", options.key || options.cert, createPrivateKey);
+    const cert = read("the certificate", options.cert, (pem) => new X509Certificate(pem));
+    const named = { credentials: grpc.credentials.createSsl(ca, key, cert), options: {} };
+    return (host) => {
+      if (!isIP(host)) return named;
+      // gRPC always sends a server name, and Node refuses an IP address as one. The certificate must still name it.
+      const verify: grpc.VerifyOptions = { checkServerIdentity: (_, peer) => checkServerIdentity(host, peer) };
+      const credentials = grpc.credentials.createSsl(ca, key, cert, verify);
+      return { credentials, options: { "grpc.ssl_target_name_override": "flotilla.invalid" } };
+    };
   } catch (error) {
     throw new FlotillaError("INVALID_CONFIG", (error as Error).message);
   }

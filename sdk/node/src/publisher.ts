@@ -3,7 +3,7 @@ import type { Connection } from "./connection.js";
 import { FlotillaError, closed } from "./errors.js";
 import { RECORD_OVERHEAD_BYTES, Topic, type Outgoing, type Result } from "./lanes.js";
 import { sizeOf, unstored, type OnError, type Published } from "./records.js";
-import { Deferred, settles } from "./timing.js";
+import { settles } from "./timing.js";
 import type { PublishRecord } from "./wire.js";
 
 const LOG_INTERVAL_MS = 1_000;
@@ -17,10 +17,10 @@ process.on("exit", () => atRisk.forEach((publisher) => publisher.onExit()));
 export class Publisher {
   readonly #topics = new Map<string, Topic>();
   /** Each waits for the `left` records whose number is at most `last`. */
-  readonly #flushes = new Set<{ last: number; left: number; done: Deferred }>();
+  readonly #flushes = new Set<{ last: number; left: number; done: PromiseWithResolvers<void> }>();
   readonly #log: FailureLog;
   #usedBytes = 0;
-  #room = new Deferred();
+  #room = Promise.withResolvers<void>();
   #lastNumber = 0;
   #buffered = 0;
   /** The buffered records whose caller does not wait for the result. */
@@ -84,7 +84,7 @@ export class Publisher {
     }
     if (this.#usedBytes <= this.bufferBytes) {
       this.#room.resolve();
-      this.#room = new Deferred();
+      this.#room = Promise.withResolvers<void>();
     }
     records.forEach(({ record, settle }, index) => {
       const result = results[index];
@@ -114,7 +114,7 @@ export class Publisher {
 
   /** Resolves to the number of the records so far that have no outcome. */
   async #wait(timeoutMs: number): Promise<number> {
-    const flush = { last: this.#lastNumber, left: this.#buffered, done: new Deferred() };
+    const flush = { last: this.#lastNumber, left: this.#buffered, done: Promise.withResolvers<void>() };
     this.#flushes.add(flush);
     if (flush.left > 0) await settles(flush.done.promise, timeoutMs);
     this.#flushes.delete(flush);

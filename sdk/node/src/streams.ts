@@ -3,7 +3,7 @@ import { status, type ClientDuplexStream, type Metadata, type ServiceError } fro
 import type { Broker } from "./broker.js";
 import { Retry, type Activity, type Connection } from "./connection.js";
 import { CONNECTION_FAILED, FlotillaError, known } from "./errors.js";
-import { Deferred, newStop, onAbort, settles } from "./timing.js";
+import { newStop, onAbort, settles } from "./timing.js";
 import type { Method } from "./wire.js";
 
 const READ_AHEAD_RESPONSES = 8;
@@ -31,8 +31,8 @@ export class Stream<Q, R> {
   readonly #broker: Broker;
   readonly #call: ClientDuplexStream<Q, R>;
   readonly #responses: R[] = [];
-  readonly #status = new Deferred();
-  #changed = new Deferred();
+  readonly #status = Promise.withResolvers<void>();
+  #changed = Promise.withResolvers<void>();
   #ended = false;
   #cancelled = false;
   /** How long the application has waited since the last response of any kind. */
@@ -98,7 +98,7 @@ export class Stream<Q, R> {
   /** Resolves to undefined at the end of the stream, and after the timeout. */
   async receive(timeoutMs = Infinity): Promise<R | undefined> {
     for (let leftMs = timeoutMs; leftMs > 0 && this.#responses.length === 0 && !this.#ended; leftMs -= 1_000) {
-      if (await settles((this.#changed = new Deferred()).promise, Math.min(leftMs, 1_000))) break;
+      if (await settles((this.#changed = Promise.withResolvers<void>()).promise, Math.min(leftMs, 1_000))) break;
       this.#onSilence(Math.min(leftMs, 1_000));
       await nextTurn(); // After a blocked event loop, a timer fires before the responses that have arrived are read.
     }
@@ -154,7 +154,7 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
   protected processed = 0;
   /** A loop that has an end must not look complete after a stop of the client, or an abort. */
   protected endless = true;
-  readonly #finished = new Deferred();
+  readonly #finished = Promise.withResolvers<void>();
   #started = false;
   #running = true;
 

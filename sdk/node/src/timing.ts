@@ -3,11 +3,6 @@ import { setTimeout as delay } from "node:timers/promises";
 
 const TIMER_MS_MAX = 2 ** 31 - 1;
 
-export class Deferred<T = void> {
-  resolve!: (value: T) => void;
-  readonly promise = new Promise<T>((resolve) => (this.resolve = resolve));
-}
-
 /** An AbortController that any number of requests may wait on. */
 export function newStop(): AbortController {
   const controller = new AbortController();

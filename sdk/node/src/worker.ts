@@ -2,7 +2,7 @@ import { inspect, types } from "node:util";
 import { MESSAGE_BYTES_MAX, Retry, type Activity, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, checkRange, fromMessage, known } from "./errors.js";
 import { ConsumedRecord } from "./records.js";
-import { Deferred, newStop, onAbort, settles, sleep } from "./timing.js";
+import { newStop, onAbort, settles, sleep } from "./timing.js";
 import { streams, type Acknowledgement, type Consumed, type ResponseOf } from "./wire.js";
 
 /** A stop waits for the pending Receive: cancelling it could leave a job locked. */
@@ -103,13 +103,13 @@ function idOf(job: Job): string {
  */
 export class Worker implements Activity {
   readonly #stopping = newStop();
-  readonly #finished = new Deferred();
+  readonly #finished = Promise.withResolvers<void>();
   readonly #renewed = new Map<string, { job: Job; lost: AbortController; lockedAt: number }>();
   readonly #subscription: Subscription;
   readonly #concurrency: number;
   readonly #lockMs: number;
   #running = 0;
-  #freed = new Deferred();
+  #freed = Promise.withResolvers<void>();
   #warning = "";
 
   constructor(
@@ -136,11 +136,12 @@ export class Worker implements Activity {
     void this.#renew(renewals.signal);
     try {
       while (!this.#stopping.signal.aborted) {
-        await (this.#running < this.#concurrency ? this.#receive() : (this.#freed = new Deferred()).promise);
+        if (this.#running < this.#concurrency) await this.#receive();
+        else await (this.#freed = Promise.withResolvers<void>()).promise;
       }
     } finally {
       this.stop();
-      while (this.#running > 0) await (this.#freed = new Deferred()).promise;
+      while (this.#running > 0) await (this.#freed = Promise.withResolvers<void>()).promise;
       renewals.abort();
       removeListener();
       this.connection.activities.delete(this);
