@@ -27,7 +27,7 @@ test_lib=$FLOTILLA_ROOT/testing/simulator/target/flotilla/lib
 prepare_simulator
 # shellcheck disable=SC2046  # a list of options
 exec env FLOTILLA_LOG_LEVEL="${FLOTILLA_LOG_LEVEL:-OFF}" \
-  "$(java_command)" -Xmx1500m -XX:ReservedCodeCacheSize=768m -XX:+UseParallelGC -XX:ParallelGCThreads=1 \
+  "$(java_command)" -Xms1500m -Xmx1500m -XX:ReservedCodeCacheSize=768m -XX:+UseSerialGC \
   -XX:+UseTransparentHugePages -XX:+EnableDynamicAgentLoading -Djdk.attach.allowAttachSelf=true \
   $(patience 20) \
   -cp "$simulator_classpath:$test_lib/*" \

@@ -56,12 +56,13 @@ if [ -n "$mutant" ]; then
 fi
 classpath=$simulator_classpath
 [ -z "${FLOTILLA_SIM_PATCH:-}" ] || classpath="$FLOTILLA_SIM_PATCH:$classpath"
-# A seed needs little memory, and its garbage is young: one collector thread beside each worker would only be in its way.
+# A seed needs little memory, and its garbage is young, so one collector thread is enough. It must not be the parallel collector:
+# that changes Runtime.maxMemory() as it runs, which the nodes register, so that a seed would not repeat.
 # It walks over all logs again and again, which is a third faster on huge pages.
 # What nodes log is no news here: what counts is checked.
 # shellcheck disable=SC2046  # a list of options
 exec env FLOTILLA_LOG_LEVEL="${FLOTILLA_LOG_LEVEL:-OFF}" \
-  "$(java_command)" -Xmx1200m -XX:+UseParallelGC -XX:ParallelGCThreads=1 -XX:+UseTransparentHugePages \
+  "$(java_command)" -Xms1200m -Xmx1200m -XX:+UseSerialGC -XX:+UseTransparentHugePages \
   $(patience 20) \
   -cp "$classpath" \
   io.flotilla.chaos.Main simulate --corpus "$corpus" "${arguments[@]}"
