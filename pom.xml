@@ -46,6 +46,8 @@
       -->-XX:Tier4BackEdgeThreshold=800000 -XX:Tier3DelayOn=0 -XX:Tier3DelayOff=0</test.jvm.c2>
     <!-- Tests block in CompletableFuture's default executor. On two cores, it has only one thread. -->
     <test.jvm.pool>-Djava.util.concurrent.ForkJoinPool.common.parallelism=16</test.jvm.pool>
+    <!-- As in scripts/flotilla. Without the first, Netty uses other buffers than a node does. -->
+    <test.jvm.access>--sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</test.jvm.access>
     <!-- The JVMs that run a module's test classes. Modules with many tests use two. -->
     <test.forks>1</test.forks>
     <!-- For each test and lifecycle method without a @Timeout. Long runs raise it: -Dtest.timeout=12h. -->
@@ -290,7 +292,7 @@
           <version>3.7.0</version>
           <configuration>
             <!-- Without C2 the code cache would default to 48 MB. -->
-            <argLine>-XX:ReservedCodeCacheSize=240m ${test.jvm.arguments} ${test.jvm.pool}</argLine>
+            <argLine>-XX:ReservedCodeCacheSize=240m ${test.jvm.arguments} ${test.jvm.pool} ${test.jvm.access}</argLine>
             <forkCount>${test.forks}</forkCount>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <systemPropertyVariables>

@@ -114,6 +114,7 @@ measured_commit() {
 launcher=() heap=(-Xmx256m) kafka_version=''
 bench() {
   "${launcher[@]}" "$(java_command)" "${heap[@]}" -Dflotilla.bench.commit="$(measured_commit)" -Dflotilla.bench.kafka="$kafka_version" \
+    --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED \
     -cp "$target/flotilla/lib/*:$FLOTILLA_LIB/*" io.flotilla.bench.Main "$@"
 }
 

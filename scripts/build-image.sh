@@ -13,7 +13,7 @@
 #   --context DIR  only copy the files of the image into the new directory DIR, for the Dockerfile in the root
 #
 # The base image is a minimal Debian 13 with a Java runtime, built by debootstrap from this machine's apt mirror. Building it
-# requires root and takes a minute or two. The container engine caches it as flotilla-base:trixie.
+# requires root and takes a minute or two. The container engine caches it as flotilla-base.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -92,7 +92,7 @@ if [ -z "$base" ]; then
   # The lock keeps concurrent runs from building the same base image twice.
   exec 9>"${TMPDIR:-/tmp}/flotilla-base.lock"
   flock 9
-  base=flotilla-base:$BASE_RELEASE
+  base=$BASE_IMAGE
   if $fresh_base || ! has_image "$base"; then make_base "$base"; fi
   exec 9>&-
 else

@@ -195,9 +195,9 @@ ensure_debian_packages() {
   DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=300 install -y -qq "${missing[@]}" >/dev/null
 }
 
-# The Debian release of the base image.
+# The base image of build-image.sh, and its Debian release.
 # shellcheck disable=SC2034  # for the scripts that build or use it
-BASE_RELEASE=trixie
+BASE_RELEASE=trixie BASE_IMAGE=flotilla-base:trixie-java$JAVA_MAJOR_MIN
 
 # debian_mirror: where apt finds the main archive of this machine's own Debian release.
 # Linux only: the base image.

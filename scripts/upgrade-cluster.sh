@@ -194,8 +194,12 @@ for id in $(found_ids); do
 done
 
 if [ $((${#interrupted[@]} + ${#pending[@]})) -gt 0 ]; then
-  for id in "${interrupted[@]}" "${pending[@]}"; do require_supported "$id"; done
   each_host ensure_java "${reachable[@]}" || die "no node was restarted"
+  for id in "${interrupted[@]}" "${pending[@]}"; do
+    require_supported "$id"
+    on_host "${node_at[$id]}" check_options "${FLOTILLA_OPTS:-${old_options[$id]}}" ||
+      die "no node was restarted: Java on ${node_at[$id]} refuses the options of node $id; set FLOTILLA_OPTS without that one"
+  done
   [ ${#interrupted[@]} -gt 0 ] || require_in_sync
   make_package
   each_host copy_package "${reachable[@]}" || die "no node was restarted"

@@ -66,6 +66,6 @@ if ! [ -d "$old/lib" ]; then compile >&2; fi
 if $image; then
   # The release's own base has an older Java, which cannot run the chaos workloads.
   "$FLOTILLA_SCRIPTS/build-image.sh" --base-only >&2
-  FLOTILLA_LIB=$old/lib "$old/scripts/build-image.sh" --tag flotilla:release --base "flotilla-base:$BASE_RELEASE" >&2
+  FLOTILLA_LIB=$old/lib "$old/scripts/build-image.sh" --tag flotilla:release --base "$BASE_IMAGE" >&2
 fi
 say "$old"

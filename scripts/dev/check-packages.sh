@@ -113,7 +113,7 @@ inside() { docker exec "$container" bash -euo pipefail -c "$1" || die "failed in
 await_boot() { inside 'timeout 120 bash -c "until systemctl is-active -q multi-user.target; do sleep 0.2; done 2>/dev/null"'; }
 
 start_container() {
-  local base=flotilla-base:$BASE_RELEASE
+  local base=$BASE_IMAGE
   local apt=(apt-get -qq -y -o Dir::Etc::SourceList="$work/sources.list" -o Dir::Etc::SourceParts=- -o Dir::State::Lists="$work/lists"
     -o Dir::State::status="$work/status" -o Dir::Cache="$work" -o Dir::Cache::archives=debs -o APT::Sandbox::User=root)
   "$FLOTILLA_SCRIPTS/build-image.sh" --base-only

@@ -36,12 +36,14 @@ predates_1_1() { grep -Eq '^flotilla (0|1\.0)\.' <<<"$1"; }
 # require_recent_peers: exits if a running node is older than 1.1.0.
 # Linux only: --hosts.
 require_recent_peers() {
-  local id running
+  local id running version
   for id in $(found_ids); do
     [ "${node_state[$id]}" = running ] || continue
     running=$(on_host "${node_at[$id]}" settings "$id" | sed -n 1p) || continue
     if [ -z "$running" ] || [[ $running == */"$package_name"/* ]]; then continue; fi
-    if predates_1_1 "$(on_host "${node_at[$id]}" tool "$running" --version)"; then
+    version=$(on_host "${node_at[$id]}" tool "$running" --version) ||
+      die "nothing was started: cannot read the version of node $id on ${node_at[$id]}"
+    if predates_1_1 "$version"; then
       die "nothing was started: node $id on ${node_at[$id]} runs a version before 1.1.0, and this version must not run beside it." \
         "Use the scripts of the cluster's version, or upgrade as docs/operate/upgrading.md says"
     fi

@@ -57,7 +57,7 @@
               <groups>${test.process.tags}</groups>
               <excludedGroups combine.self="override"/>
               <!-- Each test starts several JVMs. This one generates their load, and needs C2. -->
-              <argLine>-Xmx1g ${test.jvm.c2} ${test.jvm.pool}</argLine>
+              <argLine>-Xmx1g ${test.jvm.c2} ${test.jvm.pool} ${test.jvm.access}</argLine>
               <skipTests>${skipProcessTests}</skipTests>
               <systemPropertyVariables><maven.repo.local>${settings.localRepository}</maven.repo.local></systemPropertyVariables>
             </configuration>

@@ -19,8 +19,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
 /**
- * A training run for class data sharing: starts a small cluster in this process and runs common commands against it.
- * With -XX:ArchiveClassesAtExit the JVM archives the loaded classes, which speeds up later starts. Run by
+ * A training run for the class archive: starts a small cluster in this process and runs common commands against it.
+ * With -XX:AOTCacheOutput the JVM archives the loaded classes, which speeds up later starts. Run by
  * scripts/archive-classes.sh. The nodes stop when the process exits.
  */
 @Command(

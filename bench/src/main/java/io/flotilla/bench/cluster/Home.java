@@ -31,6 +31,7 @@ public record Home(Path flotillaLib, Path benchLib, Path kafka, Path work, List<
                 "-XX:InitiatingHeapOccupancyPercent=35",
                 "-XX:+ExplicitGCInvokesConcurrent"));
         command.add(KEEP_COMPILER_THREADS);
+        command.addAll(List.of("--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED"));
         command.addAll(jvmOptions);
         command.addAll(List.of(arguments));
         return command;

@@ -76,6 +76,9 @@ class UpgradeHostsTest {
             assertThat(upgrade().output()).contains("host3: found only Java 17", "no node was restarted");
             succeeded(HOSTS.on(3, "rm .bashrc"));
 
+            assertThat(upgradeWithOptions("-XX:-UseBiasedLocking").output())
+                    .contains("UseBiasedLocking", "no node was restarted: Java on host1 refuses");
+
             Result broken = upgrade("--package", brokenPackage(release).toString());
             assertThat(broken.exitCode()).as(broken.output()).isEqualTo(1);
             assertThat(broken.output())
@@ -101,6 +104,14 @@ class UpgradeHostsTest {
             producer.destroyForcibly();
             consumer.destroyForcibly();
         }
+    }
+
+    private Result upgradeWithOptions(String options) throws IOException {
+        Path script = Files.writeString(
+                folder.resolve("upgrade.sh"),
+                "#!/bin/sh\nFLOTILLA_OPTS=%s exec '%s/upgrade-cluster.sh' \"$@\"\n".formatted(options, Shell.SCRIPTS));
+        assertThat(script.toFile().setExecutable(true)).isTrue();
+        return HOSTS.script(script.toString(), "--hosts", HOSTS.names());
     }
 
     /** A package with a launcher and an invalid jar. */

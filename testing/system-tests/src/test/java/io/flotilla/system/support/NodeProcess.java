@@ -83,10 +83,7 @@ public final class NodeProcess extends ForkedNode {
         Path archive = distribution().resolveSibling("classes.jsa");
         if (Files.isReadable(archive)) {
             options.addAll(List.of(
-                    "-XX:SharedArchiveFile=" + archive,
-                    "-Xlog:cds=off",
-                    "-Xlog:cds+dynamic=off",
-                    "-Xlog:class+path=off"));
+                    "-XX:SharedArchiveFile=" + archive, "-Xlog:cds=off", "-Xlog:aot=off", "-Xlog:class+path=off"));
         }
         return options;
     }
