@@ -73,7 +73,8 @@ class UpgradeHostsTest {
             assertThat(partial.output()).contains("nothing was changed: controller 3 is on none of these hosts");
 
             succeeded(HOSTS.on(3, OLDER_JAVA));
-            assertThat(upgrade().output()).contains("host3: found only Java 17", "no node was restarted");
+            assertThat(upgrade().output())
+                    .contains("host3: upgrade-cluster.sh: found only Java 17", "no node was restarted");
             succeeded(HOSTS.on(3, "rm .bashrc"));
 
             assertThat(upgradeWithOptions("-XX:-UseBiasedLocking").output())
