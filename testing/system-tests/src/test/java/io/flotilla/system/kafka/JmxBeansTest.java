@@ -220,7 +220,7 @@ class JmxBeansTest {
             throws Exception {
         Path java = Files.writeString(
                 Files.createDirectory(folder.resolve("bin")).resolve("java"),
-                "#!/bin/sh\necho 'openjdk version \"17.0.1\"' \"$@\"\n");
+                "#!/bin/sh\necho 'openjdk version \"25.0.1\"' \"$@\"\n");
 
         Shell.Run run = Shell.run(
                 Map.of("JAVA_HOME", folder.toString()),
