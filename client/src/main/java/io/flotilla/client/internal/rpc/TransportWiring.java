@@ -45,7 +45,12 @@ public final class TransportWiring implements AutoCloseable {
         this.security = tls.map(SecureChannels::new);
         var threads = new DefaultThreadFactory("flotilla-client-io", true);
         this.clientId = clientId;
-        this.events = Epoll.isAvailable() ? new EpollEventLoopGroup(1, threads) : new NioEventLoopGroup(1, threads);
+        // For a conditional expression, javac would name the common superclass, which Netty 4.1 lacks.
+        if (Epoll.isAvailable()) {
+            this.events = new EpollEventLoopGroup(1, threads);
+        } else {
+            this.events = new NioEventLoopGroup(1, threads);
+        }
     }
 
     public ChannelPool channels() {
