@@ -71,6 +71,8 @@
 
     <!-- The transport and the schema. -->
     <grpc.version>1.86.0</grpc.version>
+    <!-- For the modules that applications depend on. Later releases need Netty 4.2, and an application may have 4.1. -->
+    <grpc.client.version>1.85.1</grpc.client.version>
     <protobuf.version>4.37.1</protobuf.version>
     <!-- Generated code refuses a runtime older than its protoc, and an application chooses the client's runtime. -->
     <protoc.version>4.33.5</protoc.version>

@@ -12,6 +12,7 @@
   <description>The Java client: Producer, Consumer, Admin.</description>
 
   <properties>
+    <grpc.version>${grpc.client.version}</grpc.version>
     <skipJavadoc>false</skipJavadoc>
   </properties>
 

@@ -12,6 +12,7 @@
   <description>Pure types that every module shares: ids, record batches, the metadata image, errors, ports.</description>
 
   <properties>
+    <grpc.version>${grpc.client.version}</grpc.version>
     <skipJavadoc>false</skipJavadoc>
   </properties>
 

@@ -12,6 +12,7 @@
   <description>The .proto files and the stubs generated from them.</description>
 
   <properties>
+    <grpc.version>${grpc.client.version}</grpc.version>
     <skipJavadoc>false</skipJavadoc>
     <buf.classifier>linux-x86_64</buf.classifier>
   </properties>
