@@ -73,7 +73,8 @@
     <grpc.version>1.86.0</grpc.version>
     <!-- For the modules that applications depend on. Later releases need Netty 4.2, and an application may have 4.1. -->
     <grpc.client.version>1.85.1</grpc.client.version>
-    <protobuf.version>4.37.1</protobuf.version>
+    <!-- Stubs that are compiled against 4.37 call a method that earlier runtimes lack, such as that of Spring Boot 4.2. -->
+    <protobuf.version>4.36.2</protobuf.version>
     <!-- Generated code refuses a runtime older than its protoc, and an application chooses the client's runtime. -->
     <protoc.version>4.33.5</protoc.version>
     <!-- Compiles the generated code. The adapter must have the version that maven-compiler-plugin uses. -->
