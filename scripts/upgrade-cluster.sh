@@ -198,7 +198,7 @@ if [ $((${#interrupted[@]} + ${#pending[@]})) -gt 0 ]; then
   for id in "${interrupted[@]}" "${pending[@]}"; do
     require_supported "$id"
     on_host "${node_at[$id]}" check_options "${FLOTILLA_OPTS:-${old_options[$id]}}" ||
-      die "no node was restarted: Java on ${node_at[$id]} refuses the options of node $id; set FLOTILLA_OPTS without that one"
+      die "no node was restarted: Java on ${node_at[$id]} refuses the options of node $id; set FLOTILLA_OPTS to the others, or to ' '"
   done
   [ ${#interrupted[@]} -gt 0 ] || require_in_sync
   make_package

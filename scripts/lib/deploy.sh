@@ -39,7 +39,9 @@ require_recent_peers() {
   local id running version
   for id in $(found_ids); do
     [ "${node_state[$id]}" = running ] || continue
-    running=$(on_host "${node_at[$id]}" settings "$id" | sed -n 1p) || continue
+    running=$(on_host "${node_at[$id]}" settings "$id" | sed -n 1p) ||
+      die "nothing was started: cannot inspect node $id on ${node_at[$id]}; run this again"
+    [ -n "$running" ] || say "warning: node $id runs from no installed package, so its version is unknown; it must be 1.1.0 or later" >&2
     if [ -z "$running" ] || [[ $running == */"$package_name"/* ]]; then continue; fi
     version=$(on_host "${node_at[$id]}" tool "$running" --version) ||
       die "nothing was started: cannot read the version of node $id on ${node_at[$id]}"
