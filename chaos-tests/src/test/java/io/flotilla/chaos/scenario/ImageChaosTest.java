@@ -16,7 +16,8 @@ import org.junit.jupiter.api.Test;
 /** The image is small and unprivileged, and the compose file starts a working cluster from it. */
 @Tag("chaos")
 class ImageChaosTest {
-    private static final long BYTES_BEYOND_DEBIAN_MAX = 430_000_000;
+    private static final long BYTES_BEYOND_DEBIAN_MAX = 300_000_000;
+    private static final long BYTES_WITH_ARCHIVE_MAX = 430_000_000;
     private static final long DEBIAN_BYTES = 115_000_000;
 
     /** A loopback address that is unlikely to be in use. */
@@ -36,9 +37,19 @@ class ImageChaosTest {
     void isSmall() throws IOException, InterruptedException {
         long bytes = Long.parseLong(docker("image", "inspect", "--format", "{{.Size}}", ImageUnderTest.NAME)
                 .trim());
+        long archiveBytes = Long.parseLong(docker(
+                        "run",
+                        "--rm",
+                        "--network",
+                        "none",
+                        ImageUnderTest.NAME,
+                        "stat",
+                        "-c%s",
+                        "/opt/flotilla/classes.jsa")
+                .trim());
 
-        assertThat(bytes - DEBIAN_BYTES).isLessThan(BYTES_BEYOND_DEBIAN_MAX);
-        docker("run", "--rm", "--network", "none", ImageUnderTest.NAME, "test", "-s", "/opt/flotilla/classes.jsa");
+        assertThat(bytes - DEBIAN_BYTES).isLessThan(BYTES_WITH_ARCHIVE_MAX);
+        assertThat(bytes - archiveBytes - DEBIAN_BYTES).isLessThan(BYTES_BEYOND_DEBIAN_MAX);
     }
 
     @Test
