@@ -27,7 +27,7 @@ done
 ensure_tools
 
 work=$(mktemp -d)
-home="$work/a home" container=flotilla-packages-$$ at=(--bootstrap-server 127.0.0.1:24092)
+home="$work/a home" container=flotilla-packages-$$ at=(--bootstrap-server 127.0.0.1:11192)
 chmod 755 "$work"
 clean_up() {
   if [ -d "$home" ]; then unprivileged bin/stop-cluster.sh --kill || true; fi
@@ -52,7 +52,7 @@ check_tar() {
   tar -xzf "$dist"/*.tar.gz -C "$home" --no-same-owner
   unprivileged bin/flotilla config check config/server.properties
   unprivileged bin/flotilla config check config/kraft/server.properties
-  unprivileged bin/start-cluster.sh --base-port 24092 --timeout 180
+  unprivileged bin/start-cluster.sh --base-port 11192 --timeout 180
   cat "$home"/flotilla-*/docs/*/*.md >"$file"
   unprivileged bin/kafka-topics.sh "${at[@]}" --create --topic carried --partitions 1 --replication-factor 3
   unprivileged bin/flotilla console-producer "${at[@]}" --topic carried <"$file"
@@ -80,7 +80,7 @@ check_maven_example() {
   local project=$work/project artifact
   mkdir -p "$project/src/main/java"
   code_block "$FLOTILLA_ROOT/docs/develop/java-client.md" xml | sed "s#/path/to/dist#$dist#" >"$project/pom.xml"
-  code_block "$FLOTILLA_ROOT/docs/develop/java-client.md" java | sed 's/:9092/:24092/' >"$project/src/main/java/Example.java"
+  code_block "$FLOTILLA_ROOT/docs/develop/java-client.md" java | sed 's/:9092/:11192/' >"$project/src/main/java/Example.java"
   maven "$project" compile exec:java | tee "$work/example.log"
   grep -q 'order-17 paid' "$work/example.log" || die "the example of docs/develop/java-client.md did not print its record"
   for artifact in {client,proto,test-kit}'/*/*-'{sources,javadoc}.jar; do

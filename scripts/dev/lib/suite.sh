@@ -131,17 +131,18 @@ run_mutants() {
 }
 
 tests_lane() {
-  if $checks; then step "tests" run_other_tests; fi
-  together console_lane packages_lane
-}
-
-console_lane() {
-  long_step "web console" logged scripts/dev/check-console.sh
+  together system_lane products_lane
   # Not in idle_lane, because a mutant's test has a deadline.
   long_step "mutants with a test" run_mutants -l
 }
 
-packages_lane() { long_step "packages" logged scripts/dev/check-packages.sh; }
+system_lane() { if $checks; then step "tests" run_other_tests; fi; }
+
+# These run beside the in-process tests, which mostly wait. Their ports are fixed, and lie below those of FreePorts.
+products_lane() {
+  long_step "packages" logged scripts/dev/check-packages.sh
+  long_step "web console" logged scripts/dev/check-console.sh
+}
 
 # These only compute, so they use the CPU time that the tests leave while they wait.
 idle_lane() {

@@ -7,7 +7,7 @@ import { click, dialogClosed, field, MARKUP, newPage, page, row, rows, see, seeR
 import { Cluster, eventually } from "./cluster.js";
 
 const PASSWORD = "correct hörse";
-const cluster = new Cluster(23192);
+const cluster = new Cluster(10192);
 const base = `https://${cluster.http(1)}/`;
 const { publicKey, privateKey } = generateKeyPairSync("rsa", { modulusLength: 2048 });
 const open = (path) => page.goto(`${base}#/${path}`);

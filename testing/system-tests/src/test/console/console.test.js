@@ -7,7 +7,7 @@ import { Cluster, eventually } from "./cluster.js";
 
 // A cursor of 4,000 partitions exceeds the usual 4 KiB of a request line. WIDE_PARTITIONS=10000 is the largest topic.
 const WIDE_PARTITIONS = Number(process.env.WIDE_PARTITIONS ?? 4000);
-const cluster = new Cluster(23092);
+const cluster = new Cluster(10092);
 const open = (path, node = 1) => page.goto(`http://${cluster.http(node)}/#/${path}`);
 
 before(async () => {

@@ -5,7 +5,7 @@ import { newPage, page, row, see, shoot } from "./browser.js";
 import { Cluster } from "./cluster.js";
 
 const BROKER = 4;
-const cluster = new Cluster(23592);
+const cluster = new Cluster(10592);
 
 before(async () => {
   await cluster.start("--controllers", "3", "--brokers", "1");

@@ -5,7 +5,7 @@ import { after, before, test } from "node:test";
 import { click, dialogClosed, field, MARKUP, newPage, page, row, rows, see, shoot } from "./browser.js";
 import { Cluster, eventually } from "./cluster.js";
 
-const cluster = new Cluster(23492);
+const cluster = new Cluster(10492);
 const open = (path) => page.goto(`http://${cluster.http(1)}/#/${path}`);
 const stat = (label, value) => page.locator(".stats .card", { hasText: label }).getByText(value, { exact: true }).waitFor();
 const lock = (value) => cluster.client("kv", "lock", "/locks/scheduler", `--value=${value}`, "--", "sh", "-c", "while kill -0 $PPID; do sleep 1; done");

@@ -3,8 +3,8 @@ import { after, before, test } from "node:test";
 import { MARKUP, newPage, page, row, see, shoot } from "./browser.js";
 import { Cluster, eventually } from "./cluster.js";
 
-const source = new Cluster(23692);
-const standby = new Cluster(23792);
+const source = new Cluster(10692);
+const standby = new Cluster(10792);
 const mirror = (...args) => standby.flotilla("mirror", "--name=old", ...args);
 
 before(async () => {

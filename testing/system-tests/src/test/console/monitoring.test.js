@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { Cluster, eventually, ROOT } from "./cluster.js";
 
-const PROMETHEUS = "127.0.0.1:23390";
-const cluster = new Cluster(23292);
+const PROMETHEUS = "127.0.0.1:10390";
+const cluster = new Cluster(10292);
 const read = (file) => readFileSync(join(ROOT, file), "utf8");
 const { panels } = JSON.parse(read("monitoring/grafana-dashboard.json"));
 const queries = ({ targets = [] }) =>
@@ -127,7 +127,7 @@ test("the balance panels show a reassignment that changes a preferred leader", a
 });
 
 test("a mirror whose source is down reports failing partitions", async (context) => {
-  const source = new Cluster(23892);
+  const source = new Cluster(10892);
   context.after(() => source.close());
   await source.start("--nodes", "1");
   await source.api("topics", { name: "copied", partitions: 1 });

@@ -35,7 +35,7 @@ flags {
   value: true
 }`;
 
-const cluster = new Cluster(23392);
+const cluster = new Cluster(10392);
 const startMs = Math.floor(Date.now() / 1000) * 1000 - 300_000;
 const open = (topic) => page.goto(`http://${cluster.http(1)}/#/topics/${topic}/records`);
 const column = (label) => page.locator(`td[data-label="${label}"]`).allTextContents();

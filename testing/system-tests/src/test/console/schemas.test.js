@@ -11,7 +11,7 @@ const PAID = { name: "paid", type: "boolean", default: false };
 /** Looks like the end of the value, and like another value. */
 const TRICKY = `${MARKUP}"},"value_json":[\\`;
 
-const cluster = new Cluster(24192);
+const cluster = new Cluster(11092);
 const open = (path) => page.goto(`http://${cluster.http(1)}/#/topics/${path}`);
 const column = (label) => page.locator(`td[data-label="${label}"]`).allTextContents();
 const lines = async (selector) => (await page.locator(selector).allTextContents()).join("").replace(/^(.) +/gm, "$1");

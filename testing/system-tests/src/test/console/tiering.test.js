@@ -3,7 +3,7 @@ import { after, before, test } from "node:test";
 import { newPage, page, row, see, shoot } from "./browser.js";
 import { Cluster, eventually } from "./cluster.js";
 
-const cluster = new Cluster(23992);
+const cluster = new Cluster(10992);
 const timers = ["--set", "remote.log.manager.task.interval.ms=200", "--set", "log.retention.check.interval.ms=200"];
 
 before(async () => {
