@@ -52,7 +52,7 @@ has_versions() {
   has sdk/python/pyproject.toml "version = \"$3\""
 }
 
-stand_in build.sh </dev/null
+stand_in build.sh <<<'! printenv BUILD'
 cat >mvnw <<'END'
 #!/usr/bin/env bash
 for argument; do
@@ -105,12 +105,14 @@ say 'org.a:* 1.2.10.Final' >.ci/excused-patches
 save "give no reason"
 refused 'expected GROUP:ARTIFACT VERSION REASON' "$version"
 git reset --quiet --hard HEAD~
+BUILD='compilation failed' refused 'compilation failed' "$version"
+[ ! -s "run/release-$version/kafka-suites.tsv" ] || die "release.sh ran Kafka's suites on the jars of an earlier build"
 ! COMMIT=untested scripts/dev/release.sh "$version" >"$log" 2>&1 || die "release.sh released a commit that was made during the tests"
 has "$log" 'the checkout changed during the tests'
 SUITES='FAILED FetchRequestTest' PASS=Forgotten refused 'FAILED FetchRequestTest' "$version"
 TESTS='FAILED KvLogTest' PASS='A B' CASES='C D' refused "release.sh --resume $version" "$version"
 first=$(git rev-parse --short=10 HEAD)
-git commit --quiet --allow-empty --message fix
+! COMMIT=fix TESTS=failing PASS=Stale CASES=Stale scripts/dev/release.sh --resume "$version" >"$log" 2>&1 || die "release.sh ignored a failure"
 second=$(git rev-parse --short=10 HEAD)
 
 mkdir -p cli/target/flotilla/lib

@@ -54,7 +54,7 @@ check_checkout() {
 
 # An item that ran twice counts for the later commit.
 report_tests() {
-  say "the tests passed on these commits:"
+  say "the tests passed, or failed as Kafka's suites list it, on these commits:"
   awk -F '\t' '
     FILENAME ~ /tsv$/ && /^#/ { commit = substr($0, 3); next }
     FILENAME ~ /tsv$/ { passed["kafka-case " $2] = commit; next }
@@ -69,13 +69,20 @@ run_tests() {
   tested=$(git rev-parse HEAD)
   $resume || rm -rf "$results"
   mkdir -p "$results"
+  rm -rf "$results.before" && cp -R "$results" "$results.before"
   # Kafka's suites run in any case, so that one run finds all that needs a fix.
   scripts/test.sh --all --keep-going --results "$results/tests.txt" || passed=false
+  # If that build failed, the jars are those of an earlier one.
+  scripts/build.sh
   # The suites ignore this line. A result belongs to the commit above it.
   say "# $(git rev-parse --short=10 HEAD)" >>"$results/kafka-suites.tsv"
   scripts/kafka-suites.sh --results "$results/kafka-suites.tsv" || passed=false
+  if [ "$(git rev-parse HEAD && git status --porcelain)" != "$tested" ]; then
+    rm -rf "$results" && mv "$results.before" "$results"
+    die "the checkout changed during the tests, so their results were discarded; repeat the command"
+  fi
+  rm -rf "$results.before"
   $passed || die "some tests failed; commit a fix, and then run: release.sh --resume $new"
-  [ "$(git rev-parse HEAD && git status --porcelain)" = "$tested" ] || die "the checkout changed during the tests; repeat the command"
   report_tests
 }
 
