@@ -152,11 +152,14 @@ host_install_java() {
     die "$JRE_PACKAGE is installed, but $(java_command) is Java $major; correct JAVA_HOME, or run: update-alternatives --config java"
 }
 
-# host_check_options OPTIONS: fails if this host's Java refuses one. It leaves out those that would take the node's ports or files.
+# host_check_options OPTIONS: fails if this host's Java refuses one. It leaves out those that would take the node's ports, files or memory.
 host_check_options() {
   local word options=() output
   for word in $1; do
-    case $word in -XX:[+-]* | -Djava.security.manager*) options+=("$word") ;; esac
+    case $word in
+      -XX:*Size=*) ;;
+      -XX:[+-]* | -XX:*=[0-9] | -XX:*=[0-9]*[0-9] | -Djava.security.manager*) options+=("$word") ;;
+    esac
   done
   [ ${#options[@]} -gt 0 ] || return 0
   output=$("$(java_command)" -Xmx32m -XX:+UnlockExperimentalVMOptions "${options[@]}" -version 2>&1) || die "$output"

@@ -79,6 +79,8 @@ class UpgradeHostsTest {
 
             assertThat(upgradeWithOptions("-XX:-UseBiasedLocking").output())
                     .contains("UseBiasedLocking", "no node was restarted: Java on host1 refuses");
+            assertThat(upgradeWithOptions("-XX:MaxRAMFraction=2").output())
+                    .contains("MaxRAMFraction", "no node was restarted: Java on host1 refuses");
 
             Result broken = upgrade("--package", brokenPackage(release).toString());
             assertThat(broken.exitCode()).as(broken.output()).isEqualTo(1);
