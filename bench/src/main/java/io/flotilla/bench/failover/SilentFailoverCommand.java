@@ -123,7 +123,7 @@ public final class SilentFailoverCommand extends Runner {
                 });
                 spec.commandLine().getErr().println(line);
             }
-            Fault.FREEZE.recover(cluster, node);
+            cluster.thaw(node);
         }
     }
 

@@ -10,7 +10,6 @@ import io.grpc.ManagedChannel;
 import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -36,10 +35,8 @@ public final class StubConsumer implements LoadConsumer {
         try {
             var subscribe = Subscribe.newBuilder()
                     .setGroup(UUID.randomUUID().toString())
-                    .addTopics(topic);
-            // By name, so that the jars of version 1.0.0 can be measured too.
-            Optional.ofNullable(Subscribe.getDescriptor().findFieldByName("max_grown_batch_records"))
-                    .ifPresent(field -> subscribe.setField(field, GROWN_BATCH_RECORDS));
+                    .addTopics(topic)
+                    .setMaxGrownBatchRecords(GROWN_BATCH_RECORDS);
             call.write(ConsumeRequest.newBuilder().setSubscribe(subscribe).build());
             ConsumeResponse response;
             do {
