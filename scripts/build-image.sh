@@ -8,7 +8,7 @@
 #   --base IMAGE   use this base image instead of building one; it needs bash, useradd and Java 25 or later
 #   --base-only    build only the base image
 #   --fresh-base   rebuild the base image even if it exists
-#   --cds          add a class data sharing archive (140 MB), so that containers start faster; this is the default
+#   --cds          add the class archive, an AOT cache (140 MB), so that containers start faster; this is the default
 #   --no-cds       leave the archive out, for a smaller image and a faster build
 #   --context DIR  only copy the files of the image into the new directory DIR, for the Dockerfile in the root
 #
