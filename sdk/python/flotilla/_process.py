@@ -16,6 +16,8 @@ from typing import Any, Generic, Protocol, TypeVar
 # How long a fork waits for running requests, and then for gRPC's threads. The latter passes at most once.
 _IDLE_SECONDS, _SHUTDOWN_SECONDS = 1, 5
 _GRPC_THREADS = {b"default-executo", b"event_engine", b"grpc_global_tim", b"lifeguard", b"timer_manager"}
+# It outlives the others, and holds a lock that the child's first channel needs.
+_GRPC_THREADS.add(b"grpc_shutdown")
 _GEVENT_THREADS = 1_000
 _gevent_pid = 0
 
