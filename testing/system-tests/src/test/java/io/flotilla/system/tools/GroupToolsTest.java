@@ -181,6 +181,10 @@ class GroupToolsTest {
             Command deleted = run("consumer-groups --delete --group living");
             assertThat(deleted.code()).isOne();
             assertThat(deleted.output()).contains("NON_EMPTY_GROUP");
+            Await.until(
+                    "the member has committed every record",
+                    TIMEOUT,
+                    () -> !describe("living").offsets().isEmpty() && lag("living") == 0);
         } finally {
             member.toHandle().destroy(); // unlike Process.destroy, keeps the output readable
         }
