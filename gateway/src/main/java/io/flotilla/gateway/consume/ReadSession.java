@@ -348,9 +348,8 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         if (progressBytes + delivery.bytes() > messageBytesMax) {
             sendProgress(RegionBytes.NONE);
         }
-        if (delivery.skippedBytes() > 0) {
-            progress.setSkippedRecords(progress.getSkippedRecords() + delivery.skippedRecords())
-                    .addAllUnreadableRecords(delivery.unreadable());
+        if (delivery.skippedRecords() > 0) {
+            progress.setSkippedRecords(progress.getSkippedRecords() + delivery.skippedRecords());
             skippedBytes += delivery.skippedBytes();
             sink.onSkipped(delivery.skippedBytes());
         }
@@ -367,9 +366,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             }
         }
         recordsLeft -= delivery.recordCount();
-        if (filter == null
-                || delivery.recordCount() > 0
-                || !delivery.unreadable().isEmpty()) {
+        if (filter == null || delivery.recordCount() > 0) {
             progress.addAllRecords(delivery.largeRecord()).setUnknownFields(delivery.encodedRecord());
             sendProgress(delivery.takeRecords());
         }

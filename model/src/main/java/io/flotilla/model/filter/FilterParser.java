@@ -96,7 +96,7 @@ final class FilterParser {
         if (lexer.is(".")) {
             throw lexer.error("only $value has fields; compare the whole key, or use LIKE");
         }
-        return operands.key();
+        return Operands.KEY;
     }
 
     private int value() {
@@ -107,7 +107,7 @@ final class FilterParser {
             }
             path.add(lexer.advance());
         }
-        return operands.value(path);
+        return path.isEmpty() ? Operands.VALUE : operands.field(path);
     }
 
     private int header() {
@@ -165,7 +165,7 @@ final class FilterParser {
             lexer.expect("AND");
             condition = new Condition.Junction(Truth.FALSE, List.of(low, comparison(operand, AT_MOST)));
         } else if (lexer.accept("LIKE")) {
-            condition = like(operand);
+            condition = new Condition.Like(operand, pattern());
         } else {
             throw lexer.expected(negated ? "IN, BETWEEN or LIKE" : "a comparison, IN, BETWEEN, LIKE or IS", "");
         }
@@ -194,7 +194,7 @@ final class FilterParser {
         return new Condition.NumberComparison(operand, order, number);
     }
 
-    private Condition like(int operand) {
+    private LikePattern pattern() {
         int position = lexer.position();
         if (lexer.kind() != Kind.TEXT) {
             throw lexer.expected("a pattern in single quotes", "");
@@ -208,8 +208,7 @@ final class FilterParser {
             escape = lexer.advance().codePointAt(0);
         }
         try {
-            return new Condition.Like(
-                    operand, new LikePattern(pattern, escape), pattern.startsWith("%") && pattern.endsWith("%"));
+            return new LikePattern(pattern, escape);
         } catch (IllegalArgumentException e) {
             throw FilterLexer.errorAt(position, String.valueOf(e.getMessage()));
         }

@@ -127,11 +127,9 @@ final class RecordPage implements ResponseSink<ReadResponse> {
 
     private ByteString end(boolean atEnd) {
         String scanned = search == null ? "" : ",\"scanned\":" + search.scannedRecords();
-        String leftOut = search != null && filtered
-                ? RecordJson.leftOut(search.skippedRecords(), search.unreadableRecords())
-                : "";
+        String skipped = search != null && filtered ? ",\"skipped\":" + search.skippedRecords() : "";
         return ByteString.copyFromUtf8(
-                "],\"cursor\":\"" + cursor.encode() + "\",\"at_end\":" + atEnd + scanned + leftOut + "}\n");
+                "],\"cursor\":\"" + cursor.encode() + "\",\"at_end\":" + atEnd + scanned + skipped + "}\n");
     }
 
     @Override

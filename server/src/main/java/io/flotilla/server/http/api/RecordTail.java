@@ -48,9 +48,7 @@ final class RecordTail implements ResponseSink<ReadResponse> {
     public void send(ReadResponse response) {
         cursor.advance(response.getNextOffsetsMap());
         Optional<LargeRecordJson> large = LargeRecordJson.of(response, base64);
-        String leftOut =
-                filtered ? RecordJson.leftOut(response.getSkippedRecords(), response.getUnreadableRecordsList()) : "";
-        String end = "]" + leftOut + "}\n";
+        String end = filtered ? "],\"skipped\":" + response.getSkippedRecords() + "}\n" : "]}\n";
         if (large.isPresent()) {
             sendEvent("id: " + cursor.encode(), large.get(), end);
         } else {

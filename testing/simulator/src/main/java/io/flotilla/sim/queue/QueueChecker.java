@@ -66,8 +66,7 @@ public final class QueueChecker implements Predicate {
         this.orders = source == Source.ORDERS
                 ? Optional.of(new DeliveredOrSkipped(cluster, logs, this::count))
                 : Optional.empty();
-        orders.ifPresent(
-                predicates::add); // first, since it tells RecordsAccounted which records are skipped or unreadable
+        orders.ifPresent(predicates::add); // first, since it tells RecordsAccounted which records are skipped
         predicates.addAll(List.of(
                 jobs,
                 new AcceptStands(logs),

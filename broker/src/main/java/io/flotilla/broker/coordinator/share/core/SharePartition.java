@@ -245,11 +245,6 @@ public final class SharePartition {
         return parking.isEnabled() && !parking.isFull();
     }
 
-    /** How many unreadable records the next scan may add. They stay resident, each with its reason. */
-    public int unreadableLimit() {
-        return Math.min(parking.failureLimit(), RecordFailures.REASONS_MAX - records.deadLettering.size());
-    }
-
     /** As {@link #onScanned}, for records that no consumer needs yet. It parks them, so no scan limit applies. */
     public void onScannedAhead(List<ScannedRecord> scanned, long end, int leaderEpoch, EventTime now) {
         progress.onScannedAhead(scanSettings());
@@ -266,30 +261,18 @@ public final class SharePartition {
             previous = record.offset();
         }
         if (end > progress.nextOffset()) {
-            List<ShareRecord> deliverable = new ArrayList<>(scanned.size());
-            for (ScannedRecord record : scanned) {
-                if (record.offset() >= progress.nextOffset() && record.problem() != null) {
-                    failures.addUnreadable(ShareRecord.of(record, now.wallMs()), record.problem());
-                } else if (record.offset() >= progress.nextOffset()) {
-                    deliverable.add(ShareRecord.of(record, now.wallMs()));
-                }
-            }
-            target.accept(deliverable);
+            target.accept(scanned.stream()
+                    .filter(record -> record.offset() >= progress.nextOffset())
+                    .map(record -> ShareRecord.of(record, now.wallMs()))
+                    .toList());
             progress.onScanned(end, leaderEpoch);
         }
     }
 
-    /**
-     * Makes a finished record deliverable again, with a delivery count of 0. False if it is not finished, or is still
-     * unreadable and so fails again.
-     */
+    /** Makes a finished record deliverable again, with a delivery count of 0. False if it is not finished. */
     public boolean reopen(ScannedRecord record, EventTime now) {
         boolean finished = progress.isFinished(record.offset());
-        if (finished && record.problem() != null) {
-            failures.addUnreadable(ShareRecord.of(record, now.wallMs()), record.problem());
-            progress.onClientChange();
-            return false;
-        } else if (finished) { // its age and TTL start again
+        if (finished) { // its age and TTL start again
             var reopened = new ShareRecord(
                     record.offset(), record.batchOffset(), now.wallMs(), record.keyHash(), record.sizeBytes());
             reopened.reopened = parking.isEnabled();
@@ -302,7 +285,7 @@ public final class SharePartition {
 
     /** The rescan for {@link #expireParked}; null if no page needs one, or too many dead letters are pending. */
     public @Nullable Rescan nextExpiryRescan(EventTime now) {
-        int limit = Math.min(SharePages.OFFSETS, parking.failureLimit());
+        int limit = Math.min(SharePages.OFFSETS, parking.expiryLimit());
         if (!failures.hasTtl() || limit <= 0) {
             return null;
         }
