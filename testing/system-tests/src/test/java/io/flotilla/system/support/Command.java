@@ -106,6 +106,7 @@ public record Command(int code, String output) {
         List<String> command = new ArrayList<>();
         command.add(ProcessHandle.current().info().command().orElse("java"));
         command.addAll(NodeProcess.quickStart());
+        command.addAll(List.of("--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED"));
         command.addAll(List.of("-Xmx256m", "-XX:+UseSerialGC", "-cp", classpath, main));
         command.addAll(List.of(args));
         return new ProcessBuilder(command);
