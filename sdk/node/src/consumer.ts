@@ -28,6 +28,8 @@ export interface ReadOptions {
 export interface ReadSource extends Source<ConsumedRecord> {
   /** The number of records that the filter has left out so far. */
   readonly skipped: number;
+  /** The number of records so far that the filter could not read. The first is logged. */
+  readonly unreadable: number;
 }
 
 export interface ConsumeOptions {
@@ -86,6 +88,7 @@ function position(start: unknown = "earliest"): Subscribe["position"] {
 /** The records of a topic, without a group. A failure neither repeats nor skips any. */
 export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> {
   skipped = 0;
+  unreadable = 0;
   readonly #request: ReadRequest;
   #mustConfirmFilter = false;
   #start: ReadRequest;
@@ -111,12 +114,19 @@ export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> 
     return new Stream(this.connection, streams.Read, { ...this.#request, ...this.#start }, metadata);
   }
 
-  protected decode({ records, nextOffsets, topicId, filtered, skippedRecords }: ReadResponse): ConsumedRecord[] {
+  protected decode(response: ReadResponse): ConsumedRecord[] {
+    const { records, nextOffsets, topicId, filtered, skippedRecords, unreadableRecords } = response;
     if (this.#mustConfirmFilter && !filtered) {
       throw new FlotillaError("UNSUPPORTED_VERSION", "the broker ignored the filter; upgrade it to version 1.1");
     }
     this.#mustConfirmFilter = false;
     this.skipped += skippedRecords;
+    const [first] = unreadableRecords;
+    if (first && this.unreadable === 0) {
+      const place = `offset ${first.offset} of ${this.#request.topic}-${first.partition}`;
+      this.connection.warn(`The filter cannot read ${place}: ${first.reason}. Further such records are only counted`);
+    }
+    this.unreadable += unreadableRecords.length;
     if (topicId.length > 0) this.#request.topicId = topicId;
     if (Object.keys(nextOffsets).length > 0) {
       // The original start would skip the first records of a new partition.

@@ -94,6 +94,16 @@ test("a filter selects records and counts the others", async () => {
   await rejects(take(client.read(name, { filter: "a=" })), { reason: "INVALID_REQUEST", message: /position 3/ });
 });
 
+test("a filter reports the records that it cannot read", async (t) => {
+  await fill(3);
+  const warnings = [];
+  const logging = await connect(servers, { logger: { warn: (message) => warnings.push(message) } });
+  t.after(() => logging.close());
+  const reader = logging.read(name, { filter: "$value = 0 OR $value > '2027-01-01'" });
+  deepEqual([(await take(reader)).map((record) => record.text), reader.skipped, reader.unreadable], [["0"], 0, 2]);
+  match(warnings.join(), /cannot read offset 1 of .*-0: \$value is not a time/);
+});
+
 test("a read fails if the broker ignores its filter", async (t) => {
   const broker = new Server();
   t.after(() => broker.forceShutdown());

@@ -63,6 +63,7 @@ class Reader(Source[Record]):
     ) -> None:
         super().__init__(connection)
         self._skipped = 0
+        self._unreadable = 0
         self._must_confirm_filter = False
         self._request = ReadRequest(
             topic=topic, partition=partition, stop_at_end=not follow, max_message_bytes=MESSAGE_BYTES_MAX, decode=decode
@@ -80,6 +81,11 @@ class Reader(Source[Record]):
         """The number of records that the filter has left out so far."""
         return self._skipped
 
+    @property
+    def unreadable(self) -> int:
+        """The number of records so far that the filter could not read. The first is logged."""
+        return self._unreadable
+
     def _open(self) -> Stream:
         self._must_confirm_filter = bool(self._request.filter)
         return Stream(self._connection, "Read", self._request)
@@ -92,6 +98,11 @@ class Reader(Source[Record]):
             raise Error("UNSUPPORTED_VERSION", "the broker ignored the filter; upgrade it to version 1.1")
         self._must_confirm_filter = False
         self._skipped += response.skipped_records
+        if response.unreadable_records and not self._unreadable:
+            first = response.unreadable_records[0]
+            place = f"offset {first.offset} of {self._request.topic}-{first.partition}"
+            log.warning("The filter cannot read %s: %s. Further such records are only counted", place, first.reason)
+        self._unreadable += len(response.unreadable_records)
         self._request.topic_id = self._request.topic_id or response.topic_id
         if response.next_offsets:
             self._request.ClearField("start")  # It would skip the first records of a new partition.

@@ -130,6 +130,13 @@ class ClientTest(unittest.TestCase):
         with self.fails("INVALID_REQUEST: invalid filter at position 3"):
             list(self.client.read(self.name, filter="a="))
 
+    def test_filter_reports_the_records_that_it_cannot_read(self) -> None:
+        self.fill(3)
+        reader = self.client.read(self.name, filter="$value = 0 OR $value > '2027-01-01'")
+        with self.assertLogs("flotilla") as logs:
+            self.assertEqual(([record.text for record in reader], reader.skipped, reader.unreadable), (["0"], 0, 2))
+        self.assertIn(f"cannot read offset 1 of {self.name}-0: $value is not a time", "".join(logs.output))
+
     def test_read_fails_if_the_broker_ignores_its_filter(self) -> None:
         def read(request: bytes, context: object) -> Iterator[bytes]:
             yield ReadResponse(next_offsets={0: 0}).SerializeToString()

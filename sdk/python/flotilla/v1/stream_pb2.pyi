@@ -265,7 +265,7 @@ class ReadRequest(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, str]] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., offsets: _Optional[_Mapping[int, int]] = ..., max_records: _Optional[int] = ..., stop_at_end: bool = ..., max_message_bytes: _Optional[int] = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., topic_id: _Optional[bytes] = ..., decode: bool = ..., filter: _Optional[str] = ...) -> None: ...
 
 class ReadResponse(_message.Message):
-    __slots__ = ["filtered", "next_offsets", "records", "skipped_records", "topic_id"]
+    __slots__ = ["filtered", "next_offsets", "records", "skipped_records", "topic_id", "unreadable_records"]
     class NextOffsetsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -278,12 +278,14 @@ class ReadResponse(_message.Message):
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
+    UNREADABLE_RECORDS_FIELD_NUMBER: _ClassVar[int]
     filtered: bool
     next_offsets: _containers.ScalarMap[int, int]
     records: _containers.RepeatedCompositeFieldContainer[ConsumedRecord]
     skipped_records: int
     topic_id: bytes
-    def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next_offsets: _Optional[_Mapping[int, int]] = ..., topic_id: _Optional[bytes] = ..., filtered: bool = ..., skipped_records: _Optional[int] = ...) -> None: ...
+    unreadable_records: _containers.RepeatedCompositeFieldContainer[UnreadableRecord]
+    def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next_offsets: _Optional[_Mapping[int, int]] = ..., topic_id: _Optional[bytes] = ..., filtered: bool = ..., skipped_records: _Optional[int] = ..., unreadable_records: _Optional[_Iterable[_Union[UnreadableRecord, _Mapping]]] = ...) -> None: ...
 
 class ReceiveRequest(_message.Message):
     __slots__ = ["compact", "decode", "group", "lock_ms", "max_message_bytes", "max_records", "queues", "topics", "wait_ms"]
@@ -422,6 +424,16 @@ class TransactTopic(_message.Message):
     records: _containers.RepeatedCompositeFieldContainer[PublishRecord]
     topic: str
     def __init__(self, topic: _Optional[str] = ..., records: _Optional[_Iterable[_Union[PublishRecord, _Mapping]]] = ...) -> None: ...
+
+class UnreadableRecord(_message.Message):
+    __slots__ = ["offset", "partition", "reason"]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    PARTITION_FIELD_NUMBER: _ClassVar[int]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    offset: int
+    partition: int
+    reason: str
+    def __init__(self, partition: _Optional[int] = ..., offset: _Optional[int] = ..., reason: _Optional[str] = ...) -> None: ...
 
 class Position(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -102,8 +102,8 @@ paths:
                 type: string
                 description: >-
                   A message event has a cursor as its id and {"records":[...]}, possibly empty, as its data. With a
-                  filter, the data also has skipped, the records left out since the previous event. An error event with
-                  {"error":{...}}, or an end event after max_records, ends the stream.
+                  filter, the data also has skipped, the records left out since the previous event, and unreadable as
+                  in a page. An error event with {"error":{...}}, or an end event after max_records, ends the stream.
         default: {$ref: "#/components/responses/Failure"}
   /v1/topics/{topic}/newest:
     parameters:
@@ -1369,6 +1369,16 @@ components:
         at_end: {type: boolean, description: False if more records may be available now.}
         scanned: {type: integer, description: With contains or filter; how many records this page searched.}
         skipped: {type: integer, description: With filter; how many of those it left out.}
+        unreadable:
+          type: array
+          description: With filter; the records that it could not read, which are neither returned nor skipped. Absent if there are none.
+          items:
+            type: object
+            required: [partition, offset, reason]
+            properties:
+              partition: {type: integer}
+              offset: {type: integer, format: int64}
+              reason: {type: string}
     Record:
       type: object
       required: [partition, offset, timestamp_ms, headers]

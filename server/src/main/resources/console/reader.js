@@ -4,7 +4,8 @@ import { ApiError, get, parse, send, url } from "./api.js";
 /** @import {Offsets} from "./api.js" */
 /** @typedef {{partition: number, offset: number, timestamp_ms: number, key: string | null, value: string | null, headers: {key: string, value: string | null}[]} & DecodedFields} StoredRecord */
 /** @typedef {{key_json?: string, value_json?: string, key_schema_id?: number, schema_id?: number, decode_error?: string}} DecodedFields The JSON replaces the bytes. */
-/** @typedef {{records: StoredRecord[], cursor: string, at_end: boolean, scanned?: number}} RecordPage */
+/** @typedef {{partition: number, offset: number, reason: string}} Unreadable */
+/** @typedef {{records: StoredRecord[], cursor: string, at_end: boolean, scanned?: number, unreadable?: Unreadable[]}} RecordPage */
 /** @typedef {Record<string, string>} Query */
 
 export const PAGE_RECORDS = 100;
@@ -27,10 +28,24 @@ async function read(path, query, signal) {
   }
 }
 
+/** Counts the records that a filter could not read, and keeps the first. */
+export class UnreadableRecords {
+  count = 0;
+  /** @type {Unreadable | undefined} */
+  first;
+
+  /** @param {Unreadable[]} records */
+  add(records) {
+    this.count += records.length;
+    this.first ??= records[0];
+  }
+}
+
 /** Steps through a topic, forwards from a start or backwards from its newest records. */
 export class TopicReader {
   /** The records that the broker has read so far. */
   scanned = 0;
+  unreadable = new UnreadableRecords();
   atEnd = false;
   #cursor = "";
 
@@ -54,6 +69,7 @@ export class TopicReader {
     this.#cursor = page.cursor;
     this.atEnd = page.at_end;
     this.scanned += page.scanned ?? page.records.length;
+    this.unreadable.add(page.unreadable ?? []);
     return page.records;
   }
 
@@ -81,12 +97,14 @@ export class TopicReader {
     /** @type {RecordPage} */
     let page = { records: [], cursor: range.cursor, at_end: range.records === 0 };
     const records = [];
+    const unreadable = [];
     while (!page.at_end) {
       page = await this.#page({ cursor: page.cursor, end_cursor: range.end_cursor }, RANGE_RECORDS_MAX, signal);
       records.push(...page.records);
+      unreadable.push(...(page.unreadable ?? []));
     }
     records.reverse().sort((a, b) => b.timestamp_ms - a.timestamp_ms);
-    return { records, cursor: range.cursor, at_end: range.at_start, scanned: range.records };
+    return { records, cursor: range.cursor, at_end: range.at_start, scanned: range.records, unreadable };
   }
 
   /** @param {Query} range @param {number} size @param {AbortSignal} signal @returns {Promise<RecordPage>} */
@@ -101,7 +119,7 @@ export class TopicReader {
  * @param {string} topic
  * @param {Query} scope
  * @param {AbortSignal} signal
- * @param {{onRecords: (records: StoredRecord[], skipped: number) => void, onConnected: (connected: boolean) => void}} listener
+ * @param {{onRecords: (records: StoredRecord[], skipped: number, unreadable: Unreadable[]) => void, onConnected: (connected: boolean) => void}} listener
  */
 export async function tail(topic, scope, signal, listener) {
   let cursor = "";
@@ -115,7 +133,7 @@ export async function tail(topic, scope, signal, listener) {
         const event = parse(data);
         if (event.error) throw new ApiError(event, ["LEADER_NOT_AVAILABLE", "NETWORK_EXCEPTION"].includes(event.error.reason) ? 503 : 400);
         cursor = id;
-        listener.onRecords(event.records, event.skipped ?? 0);
+        listener.onRecords(event.records, event.skipped ?? 0, event.unreadable ?? []);
       }
     } catch (error) {
       if (error instanceof ApiError && error.status !== 503) throw error;

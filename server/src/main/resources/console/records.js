@@ -3,7 +3,7 @@ import { Decoding } from "./decoding.js";
 import { button, card, div, field, h, muted, select } from "./dom.js";
 import { count, plural, time } from "./format.js";
 import { text } from "./payload.js";
-import { PAGE_RECORDS, tail, TopicReader } from "./reader.js";
+import { PAGE_RECORDS, tail, TopicReader, UnreadableRecords } from "./reader.js";
 import { failureReason, showRecord } from "./record.js";
 import { Table } from "./table.js";
 
@@ -134,7 +134,7 @@ class RecordBrowser {
       return;
     }
     const end = reader.start ? "reached the end" : "reached the oldest";
-    this.status.textContent = `${this.summary(reader)}${reader.atEnd ? `; ${end}` : ""}.`;
+    this.status.textContent = `${this.summary(reader)}${reader.atEnd ? `; ${end}` : ""}.${unreadableNote(reader.unreadable)}`;
     this.more.textContent = reader.searches ? "Search further" : reader.start ? "Read more" : "Older";
     this.more.hidden = reader.atEnd;
   }
@@ -150,14 +150,16 @@ class RecordBrowser {
     const wanted = this.search.value.toLowerCase();
     let scheduled = false;
     let skipped = 0;
-    const tailing = () => `Tailing the newest ${PAGE_RECORDS} records${skipped ? `; the filter has skipped ${count(skipped)}` : ""}.`;
+    const unreadable = new UnreadableRecords();
+    const tailing = () => `Tailing the newest ${PAGE_RECORDS} records${skipped ? `; the filter has skipped ${count(skipped)}` : ""}.${unreadableNote(unreadable)}`;
     const stopped = await this.run("Connecting…", (signal) =>
       tail(this.topic, { ...this.scope(), ...this.filterQuery() }, signal, {
         onConnected: (connected) => (this.status.textContent = connected ? tailing() : "Reconnecting…"),
-        onRecords: (arrived, newlySkipped) => {
+        onRecords: (arrived, newlySkipped, newlyUnreadable) => {
           if (signal.aborted) return;
           skipped += newlySkipped;
-          if (newlySkipped) this.status.textContent = tailing();
+          unreadable.add(newlyUnreadable);
+          if (newlySkipped || newlyUnreadable.length) this.status.textContent = tailing();
           this.records = arrived.filter((record) => matches(record, wanted)).reverse().concat(this.records).slice(0, PAGE_RECORDS);
           if (scheduled) return;
           scheduled = true;
@@ -214,6 +216,10 @@ class RecordBrowser {
 
 /** @param {StoredRecord} record */
 const headers = (record) => record.headers.length > 0 && muted(plural(record.headers.length, "header"));
+
+/** @param {UnreadableRecords} records */
+const unreadableNote = ({ count: total, first }) =>
+  first ? ` The filter could not read ${plural(total, "record")}, such as offset ${first.offset} of partition ${first.partition}: ${first.reason}.` : "";
 
 /** The tail's filter. @param {StoredRecord} record @param {string} wanted in lower case */
 const matches = (record, wanted) =>

@@ -149,6 +149,11 @@ test("a filter selects the records of a search and a tail, and its error shows t
   await cluster.api("topics/filtered/records", { records: [{ value: "{}" }, { key: "k4", value: '{"n":4}' }] });
   await seeKeys(["k4"]);
   await see("the filter has skipped 1.");
+  await cluster.api("topics/filtered/records", { records: [{ value: '{"n":' }] });
+  const unreadable = "The filter could not read 1 record, such as offset 5 of partition 0: $value.n cannot be read: the JSON is malformed.";
+  await see(unreadable);
+  await click("Read");
+  await see(`reached the oldest. ${unreadable}`);
   await field("Filter").fill("a '<b>x</b>'");
   await click("Read");
   await see(/invalid filter at position 3: .*<b>x<\/b>/);

@@ -12,18 +12,24 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
+import io.flotilla.proto.v1.UnreadableRecord;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads a topic without a group, through a broker that can filter and decode its records. After a failure it resumes
  * through the next bootstrap server, and neither repeats nor skips a record. Not thread-safe. The caller must close it.
  */
 public final class TopicReader implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(TopicReader.class);
+
     /** A broker responds at least every 10 s, unless a quota holds it back. */
     private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(25);
 
@@ -42,6 +48,8 @@ public final class TopicReader implements AutoCloseable {
     private int broker = ClientWiring.random().nextInt();
     private long heardNanos;
     private long skippedRecords;
+    private long unreadableRecords;
+    private @Nullable Consumer<UnreadableRecord> unreadableListener;
     private boolean atEnd;
 
     /** Creates a reader from key-value pairs, such as {@link java.util.Properties}, with the keys of {@link Admin}. */
@@ -99,11 +107,26 @@ public final class TopicReader implements AutoCloseable {
         }
         request.putAllOffsets(response.getNextOffsetsMap());
         skippedRecords += response.getSkippedRecords();
+        response.getUnreadableRecordsList().forEach(this::report);
         if (request.getMaxRecords() > 0) {
             request.setMaxRecords(request.getMaxRecords() - response.getRecordsCount());
             atEnd = request.getMaxRecords() == 0;
         }
         return response.getRecordsList();
+    }
+
+    private void report(UnreadableRecord record) {
+        unreadableRecords++;
+        if (unreadableListener != null) {
+            unreadableListener.accept(record);
+        } else if (unreadableRecords == 1) {
+            LOG.warn(
+                    "The filter cannot read offset {} of {}-{}: {}. Further such records are only counted",
+                    record.getOffset(),
+                    request.getTopic(),
+                    record.getPartition(),
+                    record.getReason());
+        }
     }
 
     private void onFailure(FlotillaError error) {
@@ -135,6 +158,19 @@ public final class TopicReader implements AutoCloseable {
     /** The records that the filter has left out so far. */
     public long skippedRecords() {
         return skippedRecords;
+    }
+
+    /** The records so far that the filter could not read. They are neither returned nor skipped. */
+    public long unreadableRecords() {
+        return unreadableRecords;
+    }
+
+    /**
+     * Makes {@link #poll} pass each unreadable record to the listener, which must not throw, instead of logging the
+     * first.
+     */
+    public void onUnreadable(Consumer<UnreadableRecord> listener) {
+        unreadableListener = listener;
     }
 
     /** By partition, the offsets at which a later read continues this one. */

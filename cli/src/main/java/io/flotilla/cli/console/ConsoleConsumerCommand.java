@@ -219,9 +219,12 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
         long startNanos = CLOCK.nanos();
         long idleSinceNanos = startNanos;
         boolean noted = false;
+        reader.onUnreadable(record -> err.println("warning: the filter cannot read offset " + record.getOffset()
+                + " of partition " + record.getPartition() + ": " + record.getReason()));
         try (reader) {
             while (!interrupted && !reader.isAtEnd() && processed < maxMessages) {
                 long skippedBefore = reader.skippedRecords();
+                long unreadableBefore = reader.unreadableRecords();
                 List<ConsumedRecord> records = reader.poll(POLL);
                 long nowNanos = CLOCK.nanos();
                 for (ConsumedRecord record : records) {
@@ -233,10 +236,11 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
                 // The timeout is for a read that has started. If it cannot start, the reader fails.
                 if (!records.isEmpty()
                         || reader.skippedRecords() > skippedBefore
+                        || reader.unreadableRecords() > unreadableBefore
                         || reader.nextOffsets().isEmpty()) {
                     idleSinceNanos = nowNanos;
                 } else if (hasTimedOut(nowNanos - idleSinceNanos)) {
-                    return;
+                    break;
                 }
                 if (!noted && processed == 0 && skippedBefore > 0 && nowNanos - startNanos >= FILTER_NOTE_NANOS) {
                     noted = true;
@@ -246,6 +250,10 @@ public final class ConsoleConsumerCommand implements Callable<Integer> {
         } finally {
             err.println("Processed a total of " + processed + " messages");
             err.println("The filter skipped " + reader.skippedRecords() + " messages");
+        }
+        if (reader.unreadableRecords() > 0) {
+            throw new CommandFailure("the filter could not read " + reader.unreadableRecords()
+                    + " messages; to see one, give its --partition and --offset without --filter");
         }
     }
 

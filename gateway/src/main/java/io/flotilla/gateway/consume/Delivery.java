@@ -4,11 +4,11 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.UnknownFieldSet;
 import com.google.protobuf.UnsafeByteOperations;
-import io.flotilla.gateway.consume.FeedFilter.Verdict;
 import io.flotilla.gateway.stream.ConsumeMemory;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.gateway.stream.ResponseArrays;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.filter.Verdict;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.payload.ConsumedRecordWriter;
 import io.flotilla.model.record.payload.RecordReader;
@@ -16,6 +16,7 @@ import io.flotilla.model.wire.RegionBytes;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.ReadResponse;
+import io.flotilla.proto.v1.UnreadableRecord;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -69,6 +70,7 @@ final class Delivery {
     private long bytes;
     private long decompressedBytes;
     private long filteredBytes;
+    private final List<UnreadableRecord> unreadable = new ArrayList<>();
     private int skippedRecords;
     private long skippedBytes;
     private boolean outOfMemory;
@@ -116,8 +118,10 @@ final class Delivery {
      */
     boolean add(PartitionPosition partition, ConsumedRecordWriter writer, RecordReader stored, int epoch) {
         Verdict verdict = filter == null ? Verdict.SELECTED : filter.test(stored, this);
-        if (verdict != Verdict.SELECTED) {
-            return verdict == Verdict.SKIPPED && skip(partition, stored, epoch);
+        if (verdict == null) {
+            return false;
+        } else if (!verdict.isSelected()) {
+            return leaveOut(partition, stored, epoch, verdict.problem());
         }
         boolean manyHeaders = stored.overheadBytes() > DECODED_HEADERS_BYTES_MAX;
         if (manyHeaders && (bytes > 0 || !makeRoom(stored.sizeBytes()))) {
@@ -239,14 +243,30 @@ final class Delivery {
         return true;
     }
 
-    private boolean skip(PartitionPosition partition, RecordReader stored, int epoch) {
-        if (last != null && last.partition == partition) {
+    /** @param problem why the filter cannot read the record; null if it has skipped it */
+    private boolean leaveOut(PartitionPosition partition, RecordReader stored, int epoch, @Nullable String problem) {
+        UnreadableRecord report = problem == null
+                ? null
+                : UnreadableRecord.newBuilder()
+                        .setPartition(partition.name.partition())
+                        .setOffset(stored.offset())
+                        .setReason(problem)
+                        .build();
+        int size = report == null ? 0 : ConsumedRecordWriter.fieldBytes(report.getSerializedSize());
+        if (report != null && bytes > 0 && bytes + size + PARTITION_OVERHEAD_BYTES > targetBytes) {
+            return false;
+        } else if (last != null && last.partition == partition) {
             partition.offset = stored.offset() + 1;
             partition.epoch = epoch;
         } else if (!skipTo(partition, stored.offset() + 1, epoch)) {
             return false;
         }
-        skippedRecords++;
+        if (report == null) {
+            skippedRecords++;
+        } else {
+            unreadable.add(report);
+        }
+        bytes += size;
         skippedBytes += stored.sizeBytes() + FILTERED_RECORD_BYTES;
         return true;
     }
@@ -295,6 +315,11 @@ final class Delivery {
         return skippedRecords;
     }
 
+    List<UnreadableRecord> unreadable() {
+        return unreadable;
+    }
+
+    /** Includes the unreadable records. */
     long skippedBytes() {
         return skippedBytes;
     }

@@ -2,7 +2,6 @@ package io.flotilla.gateway.consume;
 
 import com.google.common.base.Throwables;
 import io.flotilla.broker.coordinator.share.ScanFilter;
-import io.flotilla.broker.coordinator.share.ScanFilter.EncodedValue;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.gateway.json.FilterSchemas;
 import io.flotilla.gateway.json.JsonContext;
@@ -12,13 +11,15 @@ import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.filter.Fields;
 import io.flotilla.model.filter.FilterInput;
 import io.flotilla.model.filter.RecordFilter;
+import io.flotilla.model.filter.Verdict;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.schema.api.SchemaLimits;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -40,8 +41,8 @@ final class FeedFilter {
     /** Forgotten with each fetch response, since a schema may be registered before the next. Workers read it. */
     private final Set<SchemaKey> unknownSchemas = ConcurrentHashMap.newKeySet();
 
-    /** The next record's schema, which the cache may evict before that record is tried again. */
-    private @Nullable Lookup lookup;
+    /** The next record's schemas, which the cache may evict before that record is tried again. Workers read it. */
+    private final Map<SchemaKey, Lookup> lookups = new ConcurrentHashMap<>();
 
     private boolean waitingForRegistry;
 
@@ -50,13 +51,6 @@ final class FeedFilter {
 
     /** Kept, because its record may have to wait for a later response. */
     private @Nullable Match last;
-
-    enum Verdict {
-        SELECTED,
-        SKIPPED,
-        /** The stream advances when the record can be tested again. */
-        PENDING
-    }
 
     private record Lookup(SchemaKey key, CompletableFuture<ResolvedSchema> schema) {}
 
@@ -76,10 +70,14 @@ final class FeedFilter {
         return waitingForRegistry;
     }
 
-    /** Tests the current record of {@code stored}, which must stay current while the verdict is pending. */
+    /**
+     * Tests the current record of {@code stored}. Returns null while the verdict is pending. The record must then stay
+     * current, and the stream advances when it can be tested again.
+     */
+    @Nullable
     Verdict test(RecordReader stored, Delivery delivery) {
         if (waitingForRegistry || !worker.isDone()) {
-            return Verdict.PENDING;
+            return null;
         }
         Match match = last;
         if (match == null || match.record != stored || match.offset != stored.offset()) {
@@ -94,17 +92,17 @@ final class FeedFilter {
         } else if (match.missing != null) {
             last = null;
             await(match.missing);
-            return Verdict.PENDING;
+            return null;
         } else if (match.needsWorker) {
             last = runOnWorker(new Match(stored, /* inline= */ false));
-            return Verdict.PENDING;
+            return null;
         }
-        lookup = null;
-        return match.selected ? Verdict.SELECTED : Verdict.SKIPPED;
+        lookups.clear();
+        return match.verdict;
     }
 
     private Match runOnWorker(Match match) {
-        long heapBytes = filter.readsFields() ? RecordDecoder.heapBytes(match.record.sizeBytes()) : 0;
+        long heapBytes = filter.mayDecode() ? RecordDecoder.heapBytes(match.record.sizeBytes()) : 0;
         worker = json.convert(json.decoding(), heapBytes, lease -> {
                     match.run();
                     lease.release();
@@ -119,14 +117,14 @@ final class FeedFilter {
         return match;
     }
 
-    /** Only a schema that does not exist makes the fields unknown. Any other failure ends the read. */
+    /** Only a schema that does not exist makes the record unreadable. Any other failure ends the read. */
     private void await(Lookup missing) {
         waitingForRegistry = true;
         var unused = missing.schema()
                 .whenComplete((schema, failure) -> session.execute(() -> {
                     waitingForRegistry = false;
                     if (failure == null) {
-                        lookup = missing;
+                        lookups.put(missing.key(), missing);
                     } else {
                         onLookupFailed(missing.key(), StatusErrors.ofFailure(failure));
                     }
@@ -154,14 +152,13 @@ final class FeedFilter {
         }
     }
 
-    /** One attempt to match a record. {@code selected} holds only if it lacked neither a schema nor a worker. */
+    /** One attempt to match a record. {@code verdict} holds only if it lacked neither a schema nor a worker. */
     private final class Match implements FilterInput {
         final RecordReader record;
         final long offset;
         private final boolean inline;
-        private final @Nullable Lookup known = lookup;
         long readBytes;
-        boolean selected;
+        Verdict verdict = Verdict.SKIPPED;
         boolean needsWorker;
 
         @Nullable
@@ -177,7 +174,7 @@ final class FeedFilter {
         }
 
         void run() {
-            selected = filter.matches(this);
+            verdict = filter.test(this);
         }
 
         private boolean mayRead(int bytes) {
@@ -208,29 +205,19 @@ final class FeedFilter {
         }
 
         @Override
-        public @Nullable ByteBuffer valueJson() {
-            if (!mayRead(record.sizeBytes())) {
-                return null;
-            }
-            EncodedValue encoded = ScanFilter.encodedValue(record);
-            if (encoded == null) {
-                return record.value();
-            }
-            ResolvedSchema schema = unknownSchemas.contains(encoded.schema()) ? null : find(encoded.schema());
+        public void decode(SchemaKey key, ByteBuffer payload, Fields fields) {
+            ResolvedSchema schema = needsWorker || missing != null || unknownSchemas.contains(key) ? null : find(key);
             if (schema == null) {
-                return null;
+                fields.failWithout(key);
+            } else {
+                readBytes += FilterSchemas.decoder(schema).readFields(payload, fields);
             }
-            int bytesMax = inline ? RecordDecoder.INLINE_JSON_BYTES_MAX : SchemaLimits.JSON_BYTES_MAX;
-            ByteBuffer decoded = FilterSchemas.decoder(schema).toJson(encoded.payload(), bytesMax);
-            needsWorker = inline && decoded == null; // perhaps due to the lower limit
-            readBytes += decoded == null ? 0 : decoded.remaining();
-            return decoded;
         }
 
         private @Nullable ResolvedSchema find(SchemaKey key) {
-            Lookup found = known != null && known.key().equals(key)
-                    ? known
-                    : new Lookup(key, json.schemas().resolve(key, session.caller));
+            Lookup known = lookups.get(key);
+            Lookup found =
+                    known != null ? known : new Lookup(key, json.schemas().resolve(key, session.caller));
             ResolvedSchema schema = CompletableFutures.resultNow(found.schema());
             missing = schema == null ? found : null;
             return schema;

@@ -348,8 +348,9 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         if (progressBytes + delivery.bytes() > messageBytesMax) {
             sendProgress(RegionBytes.NONE);
         }
-        if (delivery.skippedRecords() > 0) {
-            progress.setSkippedRecords(progress.getSkippedRecords() + delivery.skippedRecords());
+        if (delivery.skippedBytes() > 0) {
+            progress.setSkippedRecords(progress.getSkippedRecords() + delivery.skippedRecords())
+                    .addAllUnreadableRecords(delivery.unreadable());
             skippedBytes += delivery.skippedBytes();
             sink.onSkipped(delivery.skippedBytes());
         }
@@ -366,7 +367,9 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             }
         }
         recordsLeft -= delivery.recordCount();
-        if (filter == null || delivery.recordCount() > 0) {
+        if (filter == null
+                || delivery.recordCount() > 0
+                || !delivery.unreadable().isEmpty()) {
             progress.addAllRecords(delivery.largeRecord()).setUnknownFields(delivery.encodedRecord());
             sendProgress(delivery.takeRecords());
         }

@@ -6,6 +6,9 @@ import com.google.protobuf.ByteString;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.ReadResponse;
+import io.flotilla.proto.v1.UnreadableRecord;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,12 +22,16 @@ public final class RecordSearch {
     private static final int SCANNED_RECORDS_MAX = 100_000;
     private static final long SCANNED_BYTES_MAX = 32 << 20;
 
+    /** The response that reaches this can add more. */
+    private static final int UNREADABLE_MAX = 100;
+
     private final byte[] text;
 
     /** For each length of a partial match, the length of its longest proper prefix that is also its suffix. */
     private final int[] fallback;
 
     private final LongConsumer onScannedBytes;
+    private final List<UnreadableRecord> unreadable = new ArrayList<>();
     private long scannedRecords;
     private long scannedBytes;
     private long skippedRecords;
@@ -53,7 +60,7 @@ public final class RecordSearch {
         ReadResponse.Builder matches = ReadResponse.newBuilder();
         for (ConsumedRecord record : response.getRecordsList()) {
             if (matches.getRecordsCount() == matchesMax) {
-                return matches.build();
+                return withUnreadable(matches, response);
             }
             scannedRecords++;
             matches.putNextOffsets(record.getPartition(), record.getOffset() + 1);
@@ -70,7 +77,18 @@ public final class RecordSearch {
         });
         skippedRecords += response.getSkippedRecords();
         scannedRecords += response.getSkippedRecords();
-        return matches.putAllNextOffsets(response.getNextOffsetsMap()).build();
+        return withUnreadable(matches.putAllNextOffsets(response.getNextOffsetsMap()), response);
+    }
+
+    /** Keeps the unreadable records that the page has passed. */
+    private ReadResponse withUnreadable(ReadResponse.Builder matches, ReadResponse response) {
+        for (UnreadableRecord record : response.getUnreadableRecordsList()) {
+            if (record.getOffset() < matches.getNextOffsetsOrDefault(record.getPartition(), 0)) {
+                unreadable.add(record);
+                scannedRecords++;
+            }
+        }
+        return matches.build();
     }
 
     public void onScanned(long bytes) {
@@ -83,13 +101,20 @@ public final class RecordSearch {
         return skippedRecords;
     }
 
+    /** Those of the scanned records that the read's filter could not read. */
+    public List<UnreadableRecord> unreadableRecords() {
+        return unreadable;
+    }
+
     public long scannedRecords() {
         return scannedRecords;
     }
 
     /** Whether the page must end, so that one request does a bounded amount of work. */
     public boolean isAtLimit() {
-        return scannedRecords >= SCANNED_RECORDS_MAX || scannedBytes >= SCANNED_BYTES_MAX;
+        return scannedRecords >= SCANNED_RECORDS_MAX
+                || scannedBytes >= SCANNED_BYTES_MAX
+                || unreadable.size() >= UNREADABLE_MAX;
     }
 
     private boolean matches(ConsumedRecord record) {

@@ -11,7 +11,7 @@ import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.schema.api.SchemaException;
-import java.nio.ByteBuffer;
+import io.flotilla.schema.api.SchemaLimits;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -51,19 +51,18 @@ public record FilterSchemas(SchemaSource source, Clock clock) implements ValueSc
         return source.resolve(key, BROKER.until(clock.nanos() + TIMEOUT_NANOS));
     }
 
-    /** Whether a failed look-up makes a value's fields unknown. */
+    /** Whether a failed look-up makes a key or value unreadable. */
     public static boolean isUnknown(FlotillaError error) {
         return error.code() == ErrorCode.SCHEMA_NOT_FOUND || error.code() == ErrorCode.INVALID_SCHEMA;
     }
 
     public static Decoder decoder(ResolvedSchema schema) {
-        return (payload, bytesMax) -> {
+        return (payload, fields) -> {
             try {
-                return payload.remaining() > bytesMax
-                        ? null
-                        : ByteBuffer.wrap(schema.parsed().decode(payload, bytesMax));
+                return schema.parsed().readFields(payload, fields);
             } catch (SchemaException e) {
-                return null;
+                fields.fail(e.getMessage());
+                return SchemaLimits.filterWorkMax(payload.remaining()); // it does not tell how far it got
             }
         };
     }

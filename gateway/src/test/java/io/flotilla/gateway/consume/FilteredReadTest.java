@@ -56,7 +56,8 @@ class FilteredReadTest {
         assertThat(sink.responses.get(0).getFiltered()).isTrue();
         assertThat(offsets(sink)).containsExactly(1L, 3L);
         assertThat(nextOffsets(sink)).isEqualTo(Map.of(0, 5L, 1, 4L));
-        assertThat(skipped(sink)).isEqualTo(7);
+        assertThat(skipped(sink)).isEqualTo(3);
+        assertThat(unreadable(sink)).as("the binary values").hasSize(4);
         assertThat(read(filter("")).responses).noneMatch(ReadResponse::getFiltered);
     }
 
@@ -210,6 +211,48 @@ class FilteredReadTest {
     }
 
     @Test
+    void unreadableRecordsAreReportedAndNotSkipped() {
+        append(order(9, 7), order(1, 6), "{".getBytes(UTF_8), order(1, 7));
+
+        var sink = read(filter("$value.n = 7").setStopAtEnd(true));
+
+        assertThat(sink.status).isEqualTo("OK");
+        assertThat(offsets(sink)).containsExactly(3L);
+        assertThat(skipped(sink)).isOne();
+        assertThat(unreadable(sink))
+                .containsExactly(
+                        "0: $value.n cannot be read: schema 9 is not in the registry",
+                        "2: $value.n cannot be read: the JSON is malformed");
+    }
+
+    @Test
+    void reportsOfUnreadableRecordsNeverMakeAResponseTooLarge() {
+        String name = "\"" + "€".repeat(300) + "\"";
+        append(Collections.nCopies(500, "{").toArray(String[]::new));
+
+        for (String field : List.of("n", name)) {
+            var sink =
+                    read(filter("$value." + field + " = 7").setStopAtEnd(true).setMaxMessageBytes(1_024));
+
+            assertThat(unreadable(sink)).hasSize(500);
+            assertThat(sink.responses).allMatch(response -> response.getSerializedSize() <= 1_024);
+        }
+    }
+
+    @Test
+    void aKeyIsDecodedBesideTheValue() {
+        registry.register("orders-key", 2, "\"string\"");
+        var batch = new RecordBatchBuilder(Codec.NONE, 0);
+        for (char key : "aba".toCharArray()) {
+            batch.add(0, new byte[] {0, 0, 0, 0, 2, 2, (byte) key}, batch.recordCount() == 2 ? null : order(1, 7));
+        }
+        gateway.leader.append(0, batch.build());
+
+        assertThat(offsets(read(filter("$key = 'a' AND ($value.n = 7 OR $value IS NULL)"))))
+                .containsExactly(0L, 2L);
+    }
+
+    @Test
     void aSchemaThatWasUnknownSelectsOnceItIsRegistered() {
         IntStream.range(2, 50).forEach(id -> append(order(id, 7)));
         var sink = read(filter("$value.n = 7"));
@@ -224,7 +267,7 @@ class FilteredReadTest {
     @ParameterizedTest
     @EnumSource(names = {"REQUEST_TIMED_OUT", "TOPIC_AUTHORIZATION_FAILED"})
     void aReadWaitsForTheRegistryAndFailsAtTheRecordThatNeedsIt(ErrorCode code) {
-        append(new byte[] {9}, order(1, 7));
+        append(new byte[] {'9'}, order(1, 7));
         CompletableFuture<Boolean> available = registry.pause();
         var sink = read(filter("$value.n = 7").setStopAtEnd(true));
         assertThat(sink.status).isEqualTo("open");
@@ -284,6 +327,13 @@ class FilteredReadTest {
         Map<Integer, Long> merged = new HashMap<>();
         sink.responses.forEach(response -> merged.putAll(response.getNextOffsetsMap()));
         return merged;
+    }
+
+    private static List<String> unreadable(ConsumeFixture.Sink<ReadResponse> sink) {
+        return sink.responses.stream()
+                .flatMap(response -> response.getUnreadableRecordsList().stream())
+                .map(record -> record.getOffset() + ": " + record.getReason())
+                .toList();
     }
 
     private static long skipped(ConsumeFixture.Sink<ReadResponse> sink) {

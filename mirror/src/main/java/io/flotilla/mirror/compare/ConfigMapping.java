@@ -136,15 +136,15 @@ public final class ConfigMapping {
                                 && !key.defaultValue().equals(entry.value()));
     }
 
-    /** A field of a record whose schema id is unknown never matches. */
+    /** A filter cannot read a key or value whose schema id is unknown. */
     public static void checkFilterWithoutSchemas(String group, Map<String, String> configs, Findings findings) {
         String filter = GroupConfigKey.SHARE_FILTER.valueIn(configs);
-        if (!filter.isEmpty() && RecordFilter.parse(filter).readsFields()) {
+        if (!filter.isEmpty() && RecordFilter.parse(filter).mayDecode()) {
             findings.note(
                     "group " + group,
-                    "its filter reads fields of the value, and no schemas are copied, so it may skip every record"
+                    "its filter reads the key or the value, and no schemas are copied, so it cannot read any record"
                             + " that has a schema",
-                    "add --source-registry URL, unless the values are plain JSON");
+                    "add --source-registry URL, unless the records have no schema");
         }
     }
 

@@ -15,6 +15,14 @@ final class Decimal {
 
     static final int EXPONENT_DIGITS_MAX = 4;
 
+    static final ByteBuffer NAN = Operands.utf8("NaN");
+
+    private static final ByteBuffer INFINITY = Operands.utf8("Infinity");
+    private static final ByteBuffer NEGATIVE_INFINITY = Operands.utf8("-Infinity");
+
+    /** Exceeds the exponent of any number in a record. */
+    private static final int EXPONENT_OF_INFINITY = 1 << 30;
+
     private final int sign;
     private final int exponent;
 
@@ -29,9 +37,17 @@ final class Decimal {
 
     /** Accepts an optional sign, digits with an optional point, and an optional exponent. Null for other text. */
     static @Nullable Decimal parse(ByteBuffer text) {
-        if (text.remaining() > LENGTH_MAX) {
-            return null;
-        }
+        return text.remaining() > LENGTH_MAX ? null : parseFinite(text);
+    }
+
+    /** For a text that is known to be a number: it may have any length, or be infinite. */
+    static @Nullable Decimal parseNumber(ByteBuffer text) {
+        return text.equals(INFINITY) || text.equals(NEGATIVE_INFINITY)
+                ? new Decimal(text.equals(INFINITY) ? 1 : -1, EXPONENT_OF_INFINITY, new byte[0])
+                : parseFinite(text);
+    }
+
+    private static @Nullable Decimal parseFinite(ByteBuffer text) {
         var bytes = new byte[text.remaining()];
         text.get(text.position(), bytes);
         int start = skipSign(bytes, 0);

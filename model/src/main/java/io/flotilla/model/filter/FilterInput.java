@@ -1,5 +1,6 @@
 package io.flotilla.model.filter;
 
+import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.record.payload.RecordReader.HeaderVisitor;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
@@ -14,8 +15,13 @@ public interface FilterInput {
 
     void forEachHeader(HeaderVisitor visitor);
 
-    /** The value as JSON: decoded if it names a schema, and null if that fails. Called at most once per match. */
-    default @Nullable ByteBuffer valueJson() {
-        return value();
+    /**
+     * Sets the fields of a key or value that names a schema, or {@link Fields#fail fails} them. Called at most once for
+     * each.
+     *
+     * @param payload what follows the schema's id
+     */
+    default void decode(SchemaKey schema, ByteBuffer payload, Fields fields) {
+        fields.failWithout(schema);
     }
 }

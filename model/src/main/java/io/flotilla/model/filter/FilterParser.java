@@ -96,7 +96,7 @@ final class FilterParser {
         if (lexer.is(".")) {
             throw lexer.error("only $value has fields; compare the whole key, or use LIKE");
         }
-        return Operands.KEY;
+        return operands.key();
     }
 
     private int value() {
@@ -107,7 +107,7 @@ final class FilterParser {
             }
             path.add(lexer.advance());
         }
-        return path.isEmpty() ? Operands.VALUE : operands.field(path);
+        return operands.value(path);
     }
 
     private int header() {
@@ -165,7 +165,7 @@ final class FilterParser {
             lexer.expect("AND");
             condition = new Condition.Junction(Truth.FALSE, List.of(low, comparison(operand, AT_MOST)));
         } else if (lexer.accept("LIKE")) {
-            condition = new Condition.Like(operand, pattern());
+            condition = like(operand);
         } else {
             throw lexer.expected(negated ? "IN, BETWEEN or LIKE" : "a comparison, IN, BETWEEN, LIKE or IS", "");
         }
@@ -194,7 +194,7 @@ final class FilterParser {
         return new Condition.NumberComparison(operand, order, number);
     }
 
-    private LikePattern pattern() {
+    private Condition like(int operand) {
         int position = lexer.position();
         if (lexer.kind() != Kind.TEXT) {
             throw lexer.expected("a pattern in single quotes", "");
@@ -208,7 +208,8 @@ final class FilterParser {
             escape = lexer.advance().codePointAt(0);
         }
         try {
-            return new LikePattern(pattern, escape);
+            return new Condition.Like(
+                    operand, new LikePattern(pattern, escape), pattern.startsWith("%") && pattern.endsWith("%"));
         } catch (IllegalArgumentException e) {
             throw FilterLexer.errorAt(position, String.valueOf(e.getMessage()));
         }

@@ -4,27 +4,24 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.HexFormat;
-import java.util.LinkedHashMap;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds fields in a JSON object (RFC 8259) in one pass, without recursion. It copies only names and wanted strings that
- * have escapes. Each call has an instance of its own.
+ * Finds fields in JSON (RFC 8259) in one pass, without recursion. It also accepts NaN and Infinity, as Python writes
+ * them. It copies only names and wanted strings that have escapes. Each call has an instance of its own.
  */
 final class JsonFields {
-    /** A value that is nested deeper has no fields. */
+    /** A value that is nested deeper is unreadable. */
     static final int DEPTH_MAX = 1_000;
 
-    private static final ByteBuffer CONTAINER = ByteBuffer.allocate(0);
-    private static final String BYTE_ORDER_MARK = "\u00EF\u00BB\u00BF";
+    private static final ByteBuffer BYTE_ORDER_MARK = Operands.utf8("\uFEFF");
     private static final String ESCAPES = "\"\\/bfnrt";
     private static final String ESCAPED = "\"\\/\b\f\n\r\t";
     private static final String REPLACEMENT_CHARACTER = "\uFFFD";
     private static final int END = -1;
 
     private final ByteBuffer json;
-    private final @Nullable ByteBuffer[] found;
+    private final @Nullable FieldValue[] found;
     private int at;
 
     /** The number of open objects and arrays. */
@@ -36,7 +33,7 @@ final class JsonFields {
     /** The innermost open container that the filter names, and its depth. */
     private Field parent;
 
-    private int parentDepth = 1;
+    private int parentDepth;
 
     /** By operand, how many elements of an open array have begun. */
     private final int[] elements;
@@ -44,68 +41,68 @@ final class JsonFields {
     /** Whether the last string has an escape. */
     private boolean hasEscape;
 
-    /** A wanted field, and those below it by name. */
-    static final class Field {
-        private final int operand;
-        private final Field parent;
-        private final Map<ByteBuffer, Field> children = new LinkedHashMap<>();
-
-        Field(int operand, @Nullable Field parent) {
-            this.operand = operand;
-            this.parent = parent == null ? this : parent;
-        }
-
-        int operand() {
-            return operand;
-        }
-
-        Map<ByteBuffer, Field> children() {
-            return children;
-        }
-    }
-
-    private JsonFields(ByteBuffer json, Field root, @Nullable ByteBuffer[] found) {
+    private JsonFields(ByteBuffer json, Field root, @Nullable FieldValue[] found) {
         this.json = json;
         this.found = found;
         this.elements = new int[found.length];
         this.parent = root;
-        this.at = json.position();
+        this.at = start(json);
     }
 
     /**
-     * Sets the text of each field below the root, by operand: the content of a string, a number or boolean as it is
-     * written, or a marker for {@link #isContainer}. Sets none unless the whole value is valid.
+     * Sets the root and each field below it, by operand. Returns null, or else what is wrong with the JSON; the fields
+     * are then incomplete.
      */
-    static void read(@Nullable ByteBuffer json, Field root, @Nullable ByteBuffer[] found) {
-        if (json != null) {
-            var reader = new JsonFields(json, root, found);
-            reader.accept(BYTE_ORDER_MARK);
-            if (!(reader.acceptToken('{') && reader.members() && reader.nextToken() == END)) {
-                reader.clearBelow(root);
-            }
+    static @Nullable String read(ByteBuffer json, Field root, @Nullable FieldValue[] found) {
+        var reader = new JsonFields(json, root, found);
+        if (reader.value(root) && reader.members() && reader.nextToken() == END) {
+            return null;
         }
+        return reader.depth > DEPTH_MAX
+                ? "the JSON is nested more than " + DEPTH_MAX + " levels deep"
+                : "the JSON is malformed";
     }
 
-    @SuppressWarnings("ReferenceEquality") // the marker equals an empty string
-    static boolean isContainer(@Nullable ByteBuffer text) {
-        return text == CONTAINER;
+    static boolean startsAsObject(ByteBuffer json) {
+        int first = start(json);
+        return first < json.limit() && json.get(first) == '{';
+    }
+
+    /** The position after any byte order mark and white space. */
+    private static int start(ByteBuffer json) {
+        int at = json.position();
+        if (json.remaining() >= 3 && json.slice(at, 3).equals(BYTE_ORDER_MARK)) {
+            at += 3;
+        }
+        while (at < json.limit() && isSpace(json.get(at))) {
+            at++;
+        }
+        return at;
+    }
+
+    private static boolean isSpace(int next) {
+        return next == ' ' || next == '\n' || next == '\r' || next == '\t';
+    }
+
+    private boolean isContainer(Field field) {
+        FieldValue value = found[field.operand];
+        return value != null && value.isContainer();
     }
 
     private void clearBelow(Field field) {
         for (Field child : field.children().values()) {
-            if (isContainer(found[child.operand()])) {
+            if (isContainer(child)) {
                 clearBelow(child);
             }
-            found[child.operand()] = null;
+            found[child.operand] = null;
         }
     }
 
     /**
-     * Consumes the rest of the outermost object. This and the following methods return whether what they consume is
-     * valid.
+     * Consumes the rest of the open objects and arrays. This and the following methods return whether what they consume
+     * is valid.
      */
     private boolean members() {
-        depth = 1;
         boolean isFirst = true;
         while (depth > 0) {
             int before = depth;
@@ -130,9 +127,7 @@ final class JsonFields {
 
     /** An element's name is its index, as in a JSON Pointer (RFC 6901). */
     private boolean element() {
-        boolean isNamed = depth == parentDepth && !parent.children().isEmpty();
-        return value(
-                isNamed ? parent.children().get(Operands.utf8(Integer.toString(elements[parent.operand()]++))) : null);
+        return value(depth == parentDepth ? parent.element(elements[parent.operand]++) : null);
     }
 
     private boolean member() {
@@ -140,7 +135,7 @@ final class JsonFields {
         if (start == END || !string()) {
             return false;
         }
-        Field field = depth == parentDepth ? parent.children().get(content(start)) : null;
+        Field field = depth == parentDepth ? parent.child(content(start)) : null;
         return acceptToken(':') && value(field);
     }
 
@@ -148,7 +143,7 @@ final class JsonFields {
     private boolean value(@Nullable Field field) {
         int first = nextToken();
         int start = at;
-        if (field != null && isContainer(found[field.operand()])) {
+        if (field != null && isContainer(field)) {
             clearBelow(field); // the last of several equal names counts
         }
         if (first == '{' || first == '[') {
@@ -156,8 +151,8 @@ final class JsonFields {
             depth++;
             arrays.set(depth, first == '[');
             if (field != null) {
-                found[field.operand()] = CONTAINER;
-                elements[field.operand()] = 0;
+                found[field.operand] = FieldValue.JSON_CONTAINER;
+                elements[field.operand] = 0;
                 parent = field;
                 parentDepth = depth;
             }
@@ -168,18 +163,25 @@ final class JsonFields {
             case 't' -> accept("true");
             case 'f' -> accept("false");
             case 'n' -> accept("null");
+            case 'N' -> accept("NaN");
             default -> number();
         };
         if (valid && field != null) {
-            found[field.operand()] =
-                    first == 'n' ? null : first == '"' ? content(start) : json.slice(start, at - start);
+            found[field.operand] = switch (first) {
+                case 'n' -> null;
+                case '"' -> FieldValue.untyped(content(start));
+                case 't', 'f' -> FieldValue.string(json.slice(start, at - start));
+                default -> FieldValue.jsonNumber(json.slice(start, at - start));
+            };
         }
         return valid;
     }
 
     private boolean number() {
         accept('-');
-        if (!(accept('0') || digits()) || (accept('.') && !digits())) {
+        if (accept("Infinity")) {
+            return true;
+        } else if (!(accept('0') || digits()) || (accept('.') && !digits())) {
             return false;
         } else if (accept('e') || accept('E')) {
             at += peek() == '+' || peek() == '-' ? 1 : 0;
@@ -267,7 +269,7 @@ final class JsonFields {
     /** Skips white space, and returns the next byte without consuming it. */
     private int nextToken() {
         int next = peek();
-        while (next == ' ' || next == '\n' || next == '\r' || next == '\t') {
+        while (isSpace(next)) {
             at++;
             next = peek();
         }

@@ -1,5 +1,6 @@
 package io.flotilla.model.filter;
 
+import io.flotilla.model.id.SchemaKey;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -10,39 +11,54 @@ import org.jspecify.annotations.Nullable;
 
 /** Numbers the parts of a record that one filter names. Only its parser changes it. */
 final class Operands {
-    static final int KEY = 0;
-    static final int VALUE = 1;
-
-    private enum Source {
+    enum Source {
         KEY,
         VALUE,
-        HEADERS,
-        FIELDS
+        HEADER,
+        FIELD
     }
 
     /** By operand. */
-    private final List<Source> sources = new ArrayList<>(List.of(Source.KEY, Source.VALUE));
+    private final List<Source> sources = new ArrayList<>();
+
+    /** By operand, for error messages. */
+    private final List<String> names = new ArrayList<>();
 
     private final Map<ByteBuffer, Integer> headers = new LinkedHashMap<>();
-    private final JsonFields.Field root = new JsonFields.Field(VALUE, null);
+
+    final Field key = new Field(add(Source.KEY, "$key"), null);
+    final Field value = new Field(add(Source.VALUE, "$value"), null);
+
+    /** The operands of the headers that can name a schema; -1 unless the filter names the key or the value. */
+    int keySchemaHeader = -1;
+
+    int valueSchemaHeader = -1;
 
     int header(String name) {
-        return headers.computeIfAbsent(utf8(name), bytes -> add(Source.HEADERS));
+        return headers.computeIfAbsent(utf8(name), bytes -> add(Source.HEADER, "header " + name));
     }
 
-    /** @param path at least one name */
-    int field(List<String> path) {
-        JsonFields.Field field = root;
+    int key() {
+        keySchemaHeader = header(SchemaKey.KEY_HEADER);
+        return key.operand;
+    }
+
+    /** @param path empty for the whole value */
+    int value(List<String> path) {
+        valueSchemaHeader = header(SchemaKey.VALUE_HEADER);
+        Field field = value;
         for (String name : path) {
-            JsonFields.Field parent = field;
-            field = parent.children()
-                    .computeIfAbsent(utf8(name), bytes -> new JsonFields.Field(add(Source.FIELDS), parent));
+            field = field.addChild(name, () -> add(Source.FIELD, ""));
         }
-        return field.operand();
+        if (!path.isEmpty()) {
+            names.set(field.operand, "$value." + String.join(".", path));
+        }
+        return field.operand;
     }
 
-    private int add(Source source) {
+    private int add(Source source, String name) {
         sources.add(source);
+        names.add(name);
         return sources.size() - 1;
     }
 
@@ -50,71 +66,25 @@ final class Operands {
         return ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    boolean hasFields() {
-        return !root.children().isEmpty();
+    boolean namesKeyOrValue() {
+        return keySchemaHeader >= 0 || valueSchemaHeader >= 0;
     }
 
-    Values of(FilterInput record) {
-        return new Values(record);
+    int count() {
+        return sources.size();
     }
 
-    /** The operands of one record. Each source is read at its first use, in one pass for all its operands. */
-    final class Values {
-        private final FilterInput record;
-        private final @Nullable ByteBuffer[] texts = new ByteBuffer[sources.size()];
+    Source source(int operand) {
+        return sources.get(operand);
+    }
 
-        /** A bit for each source. */
-        private int sourcesRead;
+    String name(int operand) {
+        return names.get(operand);
+    }
 
-        /** The last number, which IN and BETWEEN need several times. */
-        private int numberOperand = -1;
-
-        private @Nullable Decimal number;
-
-        private Values(FilterInput record) {
-            this.record = record;
-        }
-
-        boolean isNull(int operand) {
-            return read(operand) == null;
-        }
-
-        /** Null also for a JSON object or array. */
-        @Nullable
-        ByteBuffer text(int operand) {
-            ByteBuffer text = read(operand);
-            return JsonFields.isContainer(text) ? null : text;
-        }
-
-        @Nullable
-        Decimal number(int operand) {
-            if (numberOperand != operand) {
-                ByteBuffer text = text(operand);
-                number = text == null ? null : Decimal.parse(text);
-                numberOperand = operand;
-            }
-            return number;
-        }
-
-        private @Nullable ByteBuffer read(int operand) {
-            Source source = sources.get(operand);
-            if ((sourcesRead & (1 << source.ordinal())) == 0) {
-                sourcesRead |= 1 << source.ordinal();
-                switch (source) {
-                    case KEY -> texts[KEY] = record.key();
-                    case VALUE -> texts[VALUE] = record.value();
-                    case HEADERS -> record.forEachHeader(this::onHeader);
-                    case FIELDS -> JsonFields.read(record.valueJson(), root, texts);
-                }
-            }
-            return texts[operand];
-        }
-
-        private void onHeader(ByteBuffer name, @Nullable ByteBuffer value) {
-            Integer operand = headers.get(name);
-            if (operand != null) {
-                texts[operand] = value;
-            }
-        }
+    /** Null if the filter does not name the header. */
+    @Nullable
+    Integer ofHeader(ByteBuffer name) {
+        return headers.get(name);
     }
 }

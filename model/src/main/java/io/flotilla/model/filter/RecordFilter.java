@@ -36,14 +36,14 @@ public final class RecordFilter {
         }
     }
 
-    /** Whether the filter names a field of the value, and so may call {@link FilterInput#valueJson}. */
-    public boolean readsFields() {
-        return operands.hasFields();
+    /** Whether the filter names the key, the value or a field, and so may call {@link FilterInput#decode}. */
+    public boolean mayDecode() {
+        return operands.namesKeyOrValue();
     }
 
-    /** As in SQL, a record for which the condition is unknown does not match. */
-    public boolean matches(FilterInput record) {
-        return condition.test(operands.of(record)) == Condition.Truth.TRUE;
+    /** As in SQL, a record for which the condition is unknown is not selected. */
+    public Verdict test(FilterInput record) {
+        return new Evaluation(operands, record).decide(condition);
     }
 
     @Override

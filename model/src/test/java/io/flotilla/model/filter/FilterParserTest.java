@@ -76,9 +76,9 @@ class FilterParserTest {
         assertThat(onSmallStack(() -> RecordFilter.validate(nested(500)))).contains(error);
         assertThat(onSmallStack(() -> RecordFilter.validate(nested(64) + " OR " + nested(64))))
                 .isEmpty();
-        assertThat(onSmallStack(() ->
-                        RecordFilter.parse("NOT ".repeat(254) + "a = 1").matches(TestRecord.withHeaders("a", "1"))))
-                .isTrue();
+        assertThat(onSmallStack(
+                        () -> RecordFilter.parse("NOT ".repeat(254) + "a = 1").test(TestRecord.withHeaders("a", "1"))))
+                .isEqualTo(Verdict.SELECTED);
     }
 
     private static String nested(int depth) {

@@ -190,6 +190,8 @@ class RecordFilterTest {
             {"\\ud83d":1,"a":2}                  | $value.a = 2
             {"a":1,"a":2,"b":1,"b":null}         | $value.a = 2 AND $value.b IS NULL
             {"a":{"b":{"c":1}},"a":{"d":2}}      | $value.a.b.c IS NULL AND $value.a.d = 2
+            {"a":NaN,"b":1}                      | $value.a IS NOT NULL AND $value.b = 1
+            {"a":Infinity,"b":-Infinity}         | $value.a > 1e9999 AND $value.b < -1e9999
             {"a":{"b":1},"a":3}                  | $value.a.b IS NULL AND $value.a = 3
             """)
     void readsFields(String json, String filter) {
@@ -231,20 +233,23 @@ class RecordFilterTest {
                 "\"\\u12\"}",
                 "\"\\u12",
                 "\"\\",
-                "NaN}"
+                "nan}"
             })
-    void invalidJsonHasNoFields(String end) {
-        assertThat(withValue("{\"a\":{\"b\":1},\"c\":" + end).test("$value.a IS NULL AND $value.a.b IS NULL"))
-                .isEqualTo(Truth.TRUE);
+    void malformedJsonIsUnreadable(String end) {
+        assertThat(withValue("{\"a\":{\"b\":1},\"c\":" + end)
+                        .verdict("$value.a.b = 1")
+                        .problem())
+                .isEqualTo("$value.a.b cannot be read: the JSON is malformed");
     }
 
     @Test
-    void jsonThatIsTooDeepHasNoFields() throws Exception {
+    void jsonThatIsTooDeepIsUnreadable() throws Exception {
         assertThat(onSmallStack(() -> nested(JsonFields.DEPTH_MAX).test("$value.a = 1")))
                 .isEqualTo(Truth.TRUE);
-        assertThat(onSmallStack(() -> nested(JsonFields.DEPTH_MAX + 1).test("$value.a = 1")))
-                .isEqualTo(Truth.UNKNOWN);
-        assertThat(onSmallStack(() -> nested(100_000).test("$value.a = 1"))).isEqualTo(Truth.UNKNOWN);
+        for (int depth : List.of(JsonFields.DEPTH_MAX + 1, 100_000)) {
+            assertThat(onSmallStack(() -> nested(depth).verdict("$value.a = 1")).problem())
+                    .contains("nested more than 1000 levels");
+        }
     }
 
     @Test
@@ -293,15 +298,15 @@ class RecordFilterTest {
 
     @Test
     void readsEachPartOnceAndOnlyIfNeeded() {
-        assertThat(partsRead("a = 1 OR b = 1 OR $value.a = 2 OR $value.b = 2")).containsExactly("headers", "json");
+        assertThat(partsRead("a = 1 OR b = 1 OR $value.a = 2 OR $value.b = 2")).containsExactly("headers", "value");
         assertThat(partsRead("$key IS NULL OR $value.a = 1")).containsExactly("key");
-        assertThat(RecordFilter.parse("$value = 'x'").readsFields()).isFalse();
-        assertThat(RecordFilter.parse("$value.a = 'x'").readsFields()).isTrue();
+        assertThat(RecordFilter.parse("a = 'x'").mayDecode()).isFalse();
+        assertThat(RecordFilter.parse("$value.a = 'x'").mayDecode()).isTrue();
     }
 
     private static List<String> partsRead(String filter) {
         List<String> parts = new ArrayList<>();
-        RecordFilter.parse(filter).matches(new FilterInput() {
+        RecordFilter.parse(filter).test(new FilterInput() {
             @Override
             public ByteBuffer key() {
                 return read("key");
@@ -310,11 +315,6 @@ class RecordFilterTest {
             @Override
             public ByteBuffer value() {
                 return read("value");
-            }
-
-            @Override
-            public ByteBuffer valueJson() {
-                return read("json");
             }
 
             @Override

@@ -12,6 +12,8 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -44,6 +46,7 @@ class SqliteAgreementTest {
     private static final String BOOLEAN = "CASE lower(%s) WHEN 'true' THEN TRUE WHEN 'false' THEN FALSE END";
 
     private final Random random = new Random(SEED);
+    private final Set<Integer> malformed = new TreeSet<>();
     private final List<String> operands = Stream.of(
                     HEADERS.stream(), FIELDS.stream().map("$value"::concat), OTHERS.stream())
             .flatMap(each -> each)
@@ -83,9 +86,16 @@ class SqliteAgreementTest {
             RecordFilter filter = RecordFilter.parse(filters.get(i).filter());
             RecordFilter negation = RecordFilter.parse("NOT (" + filter + ")");
             for (int id = 0; id < RECORDS; id++) {
+                TestRecord record = records.get(id);
+                if (malformed.contains(id)
+                        && filter.toString().contains("$value.")
+                        && (filter.test(record).problem() != null
+                                || negation.test(record).problem() != null)) {
+                    continue; // SQLite takes the fields of malformed JSON for null
+                }
                 char result = rows.get(i).charAt(id);
                 Truth expected = result == '?' ? Truth.UNKNOWN : Truth.of(result == '1');
-                assertThat(records.get(id).test(filter, negation))
+                assertThat(record.test(filter, negation))
                         .as("seed %d, record %d, filter %s", SEED, id, filter)
                         .isEqualTo(expected);
                 counts.merge(expected, 1, Integer::sum);
@@ -148,7 +158,10 @@ class SqliteAgreementTest {
         String json = object(3);
         String value = switch (random.nextInt(12)) {
             case 0 -> textOrNull();
-            case 1 -> json.substring(0, json.length() - 1);
+            case 1 -> {
+                malformed.add(id);
+                yield json.substring(0, json.length() - 1);
+            }
             default -> json;
         };
         script.append("INSERT INTO records VALUES (%d, %s, %s);\n".formatted(id, quote(key), quote(value)));

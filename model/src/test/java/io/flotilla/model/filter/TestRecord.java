@@ -33,14 +33,18 @@ record TestRecord(ByteBuffer key, ByteBuffer value, List<RecordHeader> headers) 
         headers.forEach(header -> visitor.visit(bytes(header.key()), header.value()));
     }
 
+    Verdict verdict(String filter) {
+        return RecordFilter.parse(filter).test(this);
+    }
+
     Truth test(String filter) {
         return test(RecordFilter.parse(filter), RecordFilter.parse("NOT (" + filter + ")"));
     }
 
     /** A condition is unknown if neither it nor its negation matches. */
     Truth test(RecordFilter filter, RecordFilter negation) {
-        boolean matches = filter.matches(this);
-        boolean negationMatches = negation.matches(this);
+        boolean matches = filter.test(this).isSelected();
+        boolean negationMatches = negation.test(this).isSelected();
         if (matches && negationMatches) {
             throw new AssertionError(filter + " and its negation both match");
         }

@@ -1,5 +1,6 @@
 package io.flotilla.schema.api;
 
+import io.flotilla.model.filter.Fields;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -48,6 +49,13 @@ public interface ParsedSchema {
      * @param bytesMax fails as soon as the JSON would be longer
      */
     byte[] decode(ByteBuffer payload, int bytesMax);
+
+    /**
+     * Sets the fields that a filter names, with their types. The buffer's position does not change.
+     *
+     * @return the work done, in bytes and values; at most about {@link SchemaLimits#filterWorkMax}
+     */
+    int readFields(ByteBuffer payload, Fields fields);
 
     /** The full name of the Protobuf message that {@link #decode} reads; empty for the other formats. */
     default String messageName(ByteBuffer payload) {

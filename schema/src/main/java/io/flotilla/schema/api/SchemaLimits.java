@@ -24,4 +24,9 @@ public final class SchemaLimits {
     public static final int INCOMPATIBILITIES_MAX = 20;
 
     private SchemaLimits() {}
+
+    /** The values that a filter visits in a payload of this size. A few bytes of Avro can hold billions of nulls. */
+    public static int filterWorkMax(int payloadBytes) {
+        return (int) Math.min(Integer.MAX_VALUE, (64 << 10) + 16L * payloadBytes);
+    }
 }

@@ -22,7 +22,8 @@ import org.apache.avro.Schema;
 
 /**
  * Builds the types and the canonical form of one schema. Avro's own parser logs users' text, consults the class path
- * for logical types and has no limits. The types get no properties, so nothing can act on {@code java-class}.
+ * for logical types and has no limits. The types get none of the user's properties, so nothing can act on
+ * {@code java-class}.
  *
  * <p>The canonical form is frozen. It has full names, a bare name for a primitive without properties, and sorted
  * aliases. It omits what Avro's Java library omits when a serializer prints the schema for a look-up: ascending order,
@@ -113,7 +114,8 @@ final class AvroParser {
             }
         }
         LogicalValues.annotate(schema, node);
-        heapBytes += node.has("logicalType") ? 2 * TYPE_BYTES : TYPE_BYTES;
+        ConnectTimes.annotate(schema, node);
+        heapBytes += node.has("logicalType") || node.has(ConnectTimes.NAME) ? 2 * TYPE_BYTES : TYPE_BYTES;
         return new Parsed(schema, canonical);
     }
 

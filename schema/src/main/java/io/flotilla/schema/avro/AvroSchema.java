@@ -1,5 +1,6 @@
 package io.flotilla.schema.avro;
 
+import io.flotilla.model.filter.Fields;
 import io.flotilla.schema.api.AbstractSchema;
 import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
@@ -84,5 +85,10 @@ public final class AvroSchema extends AbstractSchema {
     @Override
     public byte[] decode(ByteBuffer payload, int bytesMax) {
         return AvroDecoder.decode(root, unions, payload, bytesMax);
+    }
+
+    @Override
+    public int readFields(ByteBuffer payload, Fields fields) {
+        return AvroFields.read(root, payload, fields);
     }
 }

@@ -1,6 +1,7 @@
 package io.flotilla.schema.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.flotilla.model.filter.Fields;
 import io.flotilla.schema.api.AbstractSchema;
 import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
@@ -65,6 +66,12 @@ public final class JsonSchema extends AbstractSchema {
         byte[] line = JsonReader.minify(json).getBytes(StandardCharsets.UTF_8);
         checkLength(line.length, bytesMax);
         return line;
+    }
+
+    @Override
+    public int readFields(ByteBuffer payload, Fields fields) {
+        fields.setJson(fields.root(), payload);
+        return payload.remaining();
     }
 
     private static void checkLength(int bytes, int bytesMax) {

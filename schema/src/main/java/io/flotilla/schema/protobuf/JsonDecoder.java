@@ -27,13 +27,23 @@ final class JsonDecoder implements Appendable {
     }
 
     static byte[] write(ByteBuffer bytes, Descriptor type, AnyTypes types, int bytesMax) throws IOException {
+        return write(parse(bytes, type, types), types, bytesMax);
+    }
+
+    /** Refuses a message that would take too much heap or stack, when it is parsed or printed. */
+    static Message parse(ByteBuffer bytes, Descriptor type, AnyTypes types) throws IOException {
+        return new JsonDecoder(types, 0).parse(type, UnsafeByteOperations.unsafeWrap(bytes), 0);
+    }
+
+    /** @param message from {@link #parse}, or a part of one */
+    static byte[] write(Message message, AnyTypes types, int bytesMax) throws IOException {
         JsonDecoder decoder = new JsonDecoder(types, bytesMax);
         JsonFormat.printer()
                 .usingTypeRegistry(types.registry())
                 .preservingProtoFieldNames()
                 .alwaysPrintFieldsWithNoPresence()
                 .omittingInsignificantWhitespace()
-                .appendTo(decoder.parse(type, UnsafeByteOperations.unsafeWrap(bytes), 0), decoder);
+                .appendTo(message, decoder);
         byte[] json = decoder.json.toString().getBytes(UTF_8);
         decoder.checkLength(json.length);
         return json;

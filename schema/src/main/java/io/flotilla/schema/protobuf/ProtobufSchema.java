@@ -9,6 +9,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.ExtensionRegistry;
 import com.google.protobuf.Message;
+import io.flotilla.model.filter.Fields;
 import io.flotilla.schema.api.AbstractSchema;
 import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
@@ -178,6 +179,17 @@ public final class ProtobufSchema extends AbstractSchema {
             ByteBuffer message = payload.slice();
             Descriptor type = readType(message);
             return JsonDecoder.write(message, type, types, bytesMax);
+        } catch (IOException | RuntimeException e) {
+            throw refusal("the record does not match its Protobuf schema", e);
+        }
+    }
+
+    @Override
+    public int readFields(ByteBuffer payload, Fields fields) {
+        try {
+            ByteBuffer message = payload.slice();
+            Descriptor type = readType(message);
+            return ProtobufFields.read(message, type, types, fields);
         } catch (IOException | RuntimeException e) {
             throw refusal("the record does not match its Protobuf schema", e);
         }

@@ -1,5 +1,6 @@
 package io.flotilla.schema.avro;
 
+import io.flotilla.model.filter.Fields;
 import io.flotilla.model.filter.FilterInput;
 import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.id.SchemaKey;
@@ -9,7 +10,6 @@ import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.schema.api.ParsedSchema;
-import io.flotilla.schema.api.SchemaLimits;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.nio.ByteBuffer;
@@ -25,7 +25,6 @@ final class FilterBenchmark {
     private static final int BATCHES = 1_000;
     private static final int RECORDS = 100;
     private static final ParsedSchema SCHEMA = AvroSchema.parse(DecodeBenchmark.SCHEMA, List.of());
-    private static final ByteBuffer SCHEMA_HEADER = ByteBuffer.wrap(utf8(SchemaKey.VALUE_HEADER));
     private static final String JSON = """
             {"id":"7f9c24e8-3b12-4fef-91e0-56a2d5a246ec","customer_id":48213377,"created_at":1799082000123,\
             "state":"PAID","total":"184.35","address":"Hauptstraße 128, 10827 Berlin, Germany","note":null,\
@@ -48,10 +47,12 @@ final class FilterBenchmark {
                 .array();
         var onHeaders = RecordFilter.parse("type IN ('refunded', 'paid') AND region LIKE 'eu-%'");
         var onField = RecordFilter.parse("$value.labels.region = 'eu-central'");
+        var onTime = RecordFilter.parse("$value.created_at >= '2027-01-01T00:00:00Z'");
         for (int round = 0; round < ROUNDS; round++) {
             measure("headers", onHeaders, utf8(JSON));
             measure("JSON field", onField, utf8(JSON));
             measure("Avro field", onField, avro);
+            measure("Avro time", onTime, avro);
         }
     }
 
@@ -67,7 +68,7 @@ final class FilterBenchmark {
         for (int i = 0; i < BATCHES; i++) {
             RecordReader reader = RecordReader.of(BatchView.at(batch, batch.position()));
             while (reader.next()) {
-                matches += filter.matches(new Input(reader)) ? 1 : 0;
+                matches += filter.test(new Input(reader)).isSelected() ? 1 : 0;
             }
         }
         long nanos = (threads.getCurrentThreadCpuTime() - start) / (BATCHES * RECORDS);
@@ -98,15 +99,9 @@ final class FilterBenchmark {
             reader.forEachHeader(visitor);
         }
 
-        /** Looks for a schema id where a broker does: in a header, and then in the value. */
         @Override
-        public ByteBuffer valueJson() {
-            ByteBuffer value = reader.value();
-            ByteBuffer[] id = {value};
-            reader.forEachHeader((name, bytes) -> id[0] = name.equals(SCHEMA_HEADER) ? bytes : id[0]);
-            return SchemaKey.readValid(id[0]) == null
-                    ? value
-                    : ByteBuffer.wrap(SCHEMA.decode(value, SchemaLimits.JSON_BYTES_MAX));
+        public void decode(SchemaKey schema, ByteBuffer payload, Fields fields) {
+            SCHEMA.readFields(payload, fields);
         }
     }
 }

@@ -4,7 +4,9 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
 import io.flotilla.model.filter.RecordFilter;
+import io.flotilla.model.filter.Verdict;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -18,10 +20,13 @@ import java.util.stream.Stream;
 public final class FieldsFuzz {
     private static final List<String> PATHS = List.of("a", "b", "a.a", "a.b", "b.a.b", "a.1", "a.1.a", "a.2.0");
 
+    private static final String STARTS_AS_OBJECT = "(?s)[ \\t\\r\\n]*\\{.*";
+
     /** Keeps a filter with a literal for each path within its limit. */
     private static final int LITERAL_LENGTH_MAX = 30;
 
     private static final JsonFactory JSON = JsonFactory.builder()
+            .enable(JsonReadFeature.ALLOW_NON_NUMERIC_NUMBERS)
             .streamReadConstraints(StreamReadConstraints.builder()
                     .maxNumberLength(Integer.MAX_VALUE)
                     .build())
@@ -32,9 +37,13 @@ public final class FieldsFuzz {
     /** Jazzer's entry point. */
     public static void fuzzerTestOneInput(byte[] input) {
         String text = new String(input, StandardCharsets.UTF_8);
+        String json = text.startsWith("\uFEFF") ? text.substring(1) : text;
+        if (json.contains("INF") || json.contains("+Infinity")) {
+            return; // only Jackson takes these for numbers
+        }
         Object document = null;
         try {
-            document = parse(text.startsWith("\uFEFF") ? text.substring(1) : text);
+            document = parse(json);
         } catch (IOException e) {
             if (e.getMessage().matches("(?s)(Broken surrogate pair|Unexpected low surrogate) in field name.*")) {
                 return; // RFC 8259 allows it, and so does a filter
@@ -42,14 +51,18 @@ public final class FieldsFuzz {
         }
         var filter = new StringJoiner(" AND ");
         for (String path : PATHS) {
-            Object field = document;
+            Object field = json.matches(STARTS_AS_OBJECT) ? document : null;
             for (String name : path.split("\\.", -1)) {
                 field = field instanceof Map<?, ?> object ? object.get(name) : null;
             }
             // Jackson saw U+FFFD in place of malformed UTF-8, which a filter compares as bytes.
             filter.add("$value." + path + predicate(field, text.indexOf('\uFFFD') < 0));
         }
-        if (!RecordFilter.parse(filter.toString()).matches(new UniformRecord(ByteBuffer.wrap(input)))) {
+        Verdict verdict = RecordFilter.parse(filter.toString()).test(new UniformRecord(ByteBuffer.wrap(input)));
+        boolean agrees = json.matches(STARTS_AS_OBJECT)
+                ? (document == null ? verdict.problem() != null : verdict.isSelected())
+                : !verdict.isSkipped(); // text has no fields, and binary data is unreadable
+        if (!agrees) {
             throw new AssertionError("Jackson disagrees on " + filter);
         }
     }

@@ -40,9 +40,9 @@ public final class FilterFuzz {
         boolean withinLimits = RecordFilter.validate(negation).isEmpty();
         for (byte[] bytes : List.of(JSON, input, new byte[] {'1'}, new byte[0])) {
             var record = new UniformRecord(ByteBuffer.wrap(bytes));
-            if (RecordFilter.parse(text).matches(record)
+            if (RecordFilter.parse(text).test(record).isSelected()
                     && withinLimits
-                    && RecordFilter.parse(negation).matches(record)) {
+                    && RecordFilter.parse(negation).test(record).isSelected()) {
                 throw new AssertionError("the filter and its negation both match");
             }
         }

@@ -72,7 +72,9 @@ final class DeadLetterWriter {
             state.failures().cancelDeadLetters(context.now());
             if (state.failures().hasDeadLetters()) {
                 busy = true;
-                onFailure("the topic is retained for the group; set errors.deadletterqueue.topic.name");
+                DeadLetter first = state.failures().deadLetters(1).getFirst();
+                onFailure("offset " + first.offset() + " waits for a dead-letter topic ("
+                        + first.message().split(":", 2)[0] + "); set errors.deadletterqueue.topic.name");
             }
             context.wake();
             return;

@@ -4,6 +4,7 @@ import com.google.common.hash.Hashing;
 import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 import io.flotilla.broker.coordinator.group.core.EventTime;
+import io.flotilla.broker.coordinator.share.core.DeadLetter;
 import io.flotilla.broker.coordinator.share.core.ScannedRecord;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
@@ -12,6 +13,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
+import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.proto.internal.v1.AcquiredRecords;
 import io.flotilla.proto.internal.v1.DeadLetterSource;
@@ -26,13 +28,16 @@ import io.flotilla.proto.v1.RedriveResponse;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * The steps of a redrive that run on partition leaders. Futures fail with a FlotillaException.
@@ -132,6 +137,8 @@ public final class Redrives {
         Optional.ofNullable(Longs.tryParse(headers.getOrDefault(DeadLetterHeaders.GROUP_EPOCH, "")))
                 .ifPresent(source::setBaseEpoch);
         return Optional.of(source.setLetterOffset(letter.getOffset())
+                .setUnreadable(
+                        headers.getOrDefault(DeadLetterHeaders.MESSAGE, "").startsWith(DeadLetter.UNREADABLE))
                 .setTopic(topic)
                 .setPartition(partition)
                 .setOffset(offset)
@@ -167,6 +174,8 @@ public final class Redrives {
                                         new TreeSet<>(request.getOffsetsList()).headSet(reader.readableEnd(), false),
                                         (part, offsets) ->
                                                 find(part, id, part.scanAt(offsets, config), request, present))
+                                .thenCompose(
+                                        records -> withUnreadableTested(partitions, reader, config, request, records))
                                 .thenApply(records -> new Found(
                                         records,
                                         present,
@@ -178,6 +187,42 @@ public final class Redrives {
                                 ErrorCode.OFFSET_NOT_AVAILABLE,
                                 "a source record is still being dead-lettered, or not yet readable; retry later")
                         .exception()));
+    }
+
+    /** Applies the group's filter again to the records that it could not read, and leaves out those that it skips. */
+    private static CompletableFuture<List<ScannedRecord>> withUnreadableTested(
+            SharePartitionManager partitions,
+            ShareLogReader reader,
+            ShareGroupConfig config,
+            ReopenRecords request,
+            List<ScannedRecord> records) {
+        NavigableSet<Long> unreadable = request.getSourcesList().stream()
+                .filter(source -> source.getUnreadable() && !config.filter().isEmpty())
+                .map(DeadLetterSource::getOffset)
+                .filter(offset -> offset < reader.readableEnd())
+                .collect(Collectors.toCollection(TreeSet::new));
+        return scanFiltered(partitions, reader, config, unreadable, ScanFilter.Loaded.NONE)
+                .thenApply(kept -> Stream.concat(
+                                records.stream().filter(record -> !unreadable.contains(record.offset())), kept.stream())
+                        .toList());
+    }
+
+    private static CompletableFuture<List<ScannedRecord>> scanFiltered(
+            SharePartitionManager partitions,
+            ShareLogReader reader,
+            ShareGroupConfig config,
+            NavigableSet<Long> offsets,
+            ScanFilter.Loaded loaded) {
+        if (offsets.isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        var filter = new ScanFilter(config.filter(), partitions.schemas(), loaded, Integer.MAX_VALUE);
+        return reader.readEach(partitions.readers(), offsets, (part, some) -> part.scanAt(some, config, filter))
+                .thenCompose(kept -> filter.loadMissing(reader.readableEnd())
+                        .thenCompose(next -> scanFiltered(
+                                partitions, reader, config, offsets.tailSet(filter.stopOffset(), true), next))
+                        .thenApply(later ->
+                                Stream.concat(kept.stream(), later.stream()).toList()));
     }
 
     /** Adds the request's sources that match these records to {@code present}, and returns the records. */
@@ -258,10 +303,10 @@ public final class Redrives {
         int count = 0;
         for (ScannedRecord record : found.records()) {
             if (failed.contains(record.offset())) {
-                count +=
-                        (request.getDryRun() ? state.progress().isFinished(record.offset()) : state.reopen(record, now))
-                                ? 1
-                                : 0;
+                boolean reopened = request.getDryRun()
+                        ? record.problem() == null && state.progress().isFinished(record.offset())
+                        : state.reopen(record, now);
+                count += reopened ? 1 : 0;
             }
         }
         return Optional.of(

@@ -3,14 +3,18 @@ package io.flotilla.broker.coordinator.share;
 import io.flotilla.broker.coordinator.share.ValueSchemas.Decoder;
 import io.flotilla.broker.coordinator.share.core.SkippedRecords;
 import io.flotilla.broker.storage.segment.DecompressionLimit;
+import io.flotilla.model.filter.Fields;
 import io.flotilla.model.filter.FilterInput;
 import io.flotilla.model.filter.RecordFilter;
+import io.flotilla.model.filter.Verdict;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.record.payload.RecordReader;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -19,25 +23,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies a group's filter to the records of one scan, in offset order. A reader thread must not wait for the schema
  * registry, so the filter <em>stops</em> at the first record whose schema is not at hand. From there on, it only notes
- * the missing schemas, which {@link #loadMissing} gets for the next scan. One thread at a time.
+ * the missing schemas, which {@link #loadMissing} gets for the next scan. It also stops at an unreadable record for
+ * which the share partition has no room. One thread at a time.
  */
 public final class ScanFilter {
-    private static final ByteBuffer SCHEMA_HEADER = StandardCharsets.US_ASCII.encode(SchemaKey.VALUE_HEADER);
-
     /** Binary values can look like schema ids, and each would otherwise cost a scan of its own. */
     private static final int MISSING_MAX = 256;
 
-    /** Larger values and their JSON are held by one thread at a time. */
-    private static final int SMALL_JSON_BYTES_MAX = 64 << 10;
+    /** Larger values are decoded by one thread at a time, since a parsed message can take 32 MiB. */
+    private static final int SMALL_BYTES_MAX = 64 << 10;
 
-    private static final int JSON_BYTES_MAX = 4 << 20;
-
-    /** The filter also stops after this much JSON, since a few bytes of Avro can expand to megabytes. */
+    /** The filter also stops after this much work, since a few bytes of Avro can hold thousands of values. */
     private static final int DECODED_BYTES_MAX = 8 << 20;
 
-    /** What a failed conversion counts as, since it does not tell how far it got. */
-    private static final int FAILED_CONVERSION_BYTES = 128 << 10;
-
+    private static final int SCHEMAS_PER_RECORD = 2;
     private static final long RUNNING = Long.MAX_VALUE;
 
     private final RecordFilter filter;
@@ -48,53 +47,64 @@ public final class ScanFilter {
     private long stopOffset = RUNNING;
     private long decodedBytes;
 
+    /** How many more unreadable records it may keep; negative once it has stopped for that reason. */
+    private int unreadableLeft;
+
     /**
      * What the registry said of the previous scan's missing schemas.
      *
-     * @param first holds the first one, so that the next scan advances even if the cache has evicted it
+     * @param first holds those of the first record, so that the next scan advances even if the cache has evicted them
      * @param logEnd before the look-ups. A later record may have been written after its schema was registered
      */
     record Loaded(Map<SchemaKey, Decoder> first, Set<SchemaKey> unknown, long logEnd) {
         static final Loaded NONE = new Loaded(Map.of(), Set.of(), 0);
     }
 
-    /** A value that names a schema, without that prefix. */
-    public record EncodedValue(SchemaKey schema, ByteBuffer payload) {}
-
     /** Each scan parses the filter again, so that an idle share partition holds none of its tables. */
-    ScanFilter(String filter, ValueSchemas schemas, Loaded loaded) {
+    ScanFilter(String filter, ValueSchemas schemas, Loaded loaded, int unreadableMax) {
+        this.unreadableLeft = Math.max(0, unreadableMax);
         this.filter = RecordFilter.parse(filter);
         this.schemas = schemas;
         this.loaded = loaded;
     }
 
-    /** Whether the group gets the record. If not, it is {@link #skipped}, unless the filter has stopped. */
-    boolean selects(RecordReader record) {
-        if (decodedBytes >= DECODED_BYTES_MAX) {
+    /** Null if the group does not keep the record. It is then {@link #skipped}, unless the filter has stopped. */
+    @Nullable
+    Verdict test(RecordReader record) {
+        if (decodedBytes >= DECODED_BYTES_MAX || isFull()) {
             stopOffset = Math.min(stopOffset, record.offset());
-            return false;
-        } else if (hasStopped()) {
-            EncodedValue value = missing.size() < MISSING_MAX ? encodedValue(record) : null;
-            if (value != null) {
-                find(value.schema());
-            }
-            return false;
+            return null;
+        } else if (missing.size() >= MISSING_MAX) {
+            return null;
         }
-        boolean matches = filter.matches(new Input(record));
+        var input = new Input(record);
+        Verdict verdict = filter.test(input);
         if (hasMissing()) {
-            stopOffset = record.offset();
-            return false;
-        } else if (!matches) {
+            if (!hasStopped()) { // the next scan needs the schemas of its key and its value together
+                missing.addAll(input.schemasUsed);
+            }
+            stopOffset = Math.min(stopOffset, record.offset());
+            return null;
+        } else if (verdict.isSkipped()) {
             skipped.add(record.offset());
+            return null;
+        } else if (verdict.problem() != null && --unreadableLeft < 0) {
+            stopOffset = record.offset();
+            return null;
         }
-        return matches;
+        return verdict;
+    }
+
+    /** Whether it has stopped at an unreadable record. */
+    boolean isFull() {
+        return unreadableLeft < 0;
     }
 
     boolean hasStopped() {
         return stopOffset != RUNNING;
     }
 
-    /** The first record that was neither selected nor skipped; Long.MAX_VALUE if there is none. */
+    /** The first record that has no verdict; Long.MAX_VALUE if there is none. */
     long stopOffset() {
         return stopOffset;
     }
@@ -110,16 +120,18 @@ public final class ScanFilter {
     /** Asks for one schema at a time, so that the look-ups of other clients do not wait for all of them. */
     CompletableFuture<Loaded> loadMissing(long logEnd) {
         Set<SchemaKey> unknown = new HashSet<>();
-        var all = CompletableFuture.completedFuture(Map.<SchemaKey, Decoder>of());
+        Map<SchemaKey, Decoder> first = new HashMap<>();
+        CompletableFuture<Void> all = CompletableFuture.completedFuture(null);
         for (SchemaKey key : missing) {
-            all = all.thenCompose(first -> schemas.load(key).thenApply(found -> {
+            all = all.thenCompose(previous -> schemas.load(key).thenAccept(found -> {
                 if (found.isEmpty()) {
                     unknown.add(key);
+                } else if (first.size() < SCHEMAS_PER_RECORD) {
+                    first.put(key, found.get());
                 }
-                return found.isPresent() && first.isEmpty() ? Map.of(key, found.get()) : first;
             }));
         }
-        return all.thenApply(first -> new Loaded(first, unknown, logEnd));
+        return all.thenApply(done -> new Loaded(first, unknown, logEnd));
     }
 
     /** Null if the schema is missing. */
@@ -131,41 +143,8 @@ public final class ScanFilter {
         return decoder;
     }
 
-    private @Nullable ByteBuffer decode(EncodedValue value) {
-        Decoder decoder = find(value.schema());
-        if (decoder == null) {
-            return null;
-        }
-        ByteBuffer json = decoder.toJson(value.payload(), SMALL_JSON_BYTES_MAX);
-        if (json == null) {
-            json = DecompressionLimit.run(Long.MAX_VALUE, () -> decoder.toJson(value.payload(), JSON_BYTES_MAX));
-        }
-        decodedBytes += json == null ? FAILED_CONVERSION_BYTES : json.remaining();
-        return json;
-    }
-
-    /** Null unless the value names a schema, in its first bytes or in a header. */
-    public static @Nullable EncodedValue encodedValue(RecordReader record) {
-        ByteBuffer value = record.value();
-        if (value == null) {
-            return null;
-        }
-        @Nullable ByteBuffer[] last = {null};
-        record.forEachHeader((name, bytes) -> last[0] = name.equals(SCHEMA_HEADER) ? bytes : last[0]);
-        ByteBuffer header = last[0];
-        SchemaKey schema = header == null ? null : SchemaKey.readValid(header);
-        if (header == null || schema == null) {
-            schema = SchemaKey.readValid(value);
-        } else if (header.hasRemaining() && value.remaining() <= JSON_BYTES_MAX) { // Protobuf's message indexes
-            value = ByteBuffer.allocate(header.remaining() + value.remaining())
-                    .put(header)
-                    .put(value)
-                    .flip();
-        }
-        return schema == null ? null : new EncodedValue(schema, value);
-    }
-
     private final class Input implements FilterInput {
+        final List<SchemaKey> schemasUsed = new ArrayList<>();
         private final RecordReader record;
 
         Input(RecordReader record) {
@@ -188,14 +167,18 @@ public final class ScanFilter {
         }
 
         @Override
-        public @Nullable ByteBuffer valueJson() {
-            EncodedValue encoded = encodedValue(record);
-            if (encoded == null) {
-                return record.value();
-            }
+        public void decode(SchemaKey schema, ByteBuffer payload, Fields fields) {
+            schemasUsed.add(schema);
             boolean unknown =
-                    record.offset() < loaded.logEnd() && loaded.unknown().contains(encoded.schema());
-            return unknown ? null : decode(encoded);
+                    record.offset() < loaded.logEnd() && loaded.unknown().contains(schema);
+            Decoder decoder = unknown ? null : find(schema);
+            if (decoder == null || hasStopped()) {
+                fields.failWithout(schema);
+            } else {
+                decodedBytes += DecompressionLimit.run(
+                        payload.remaining() > SMALL_BYTES_MAX ? Long.MAX_VALUE : 0,
+                        () -> decoder.readFields(payload, fields));
+            }
         }
     }
 }

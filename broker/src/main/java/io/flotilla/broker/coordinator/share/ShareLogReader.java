@@ -19,6 +19,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.filter.Verdict;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
@@ -258,6 +259,11 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
      * applies no filter: the records were selected, and a missing one counts as lost.
      */
     public List<ScannedRecord> scanAt(NavigableSet<Long> offsets, ShareGroupConfig config) {
+        return scanAt(offsets, config, null);
+    }
+
+    /** Also leaves out those that the filter skips, and those from its stop offset on. */
+    List<ScannedRecord> scanAt(NavigableSet<Long> offsets, ShareGroupConfig config, @Nullable ScanFilter filter) {
         List<ScannedRecord> records = new ArrayList<>();
         Long from = offsets.ceiling(log.view().logStart());
         while (from != null) {
@@ -272,7 +278,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
                     if (first != null && first < end && batch.visible()) {
                         List<ScannedRecord> scanned = new ArrayList<>();
                         int limit = (int) (Objects.requireNonNull(offsets.lower(end)) - first + 1);
-                        scanBatch(batch.view(), first, limit, config, null, scanned);
+                        scanBatch(batch.view(), first, limit, config, filter, scanned);
                         scanned.stream()
                                 .filter(record -> offsets.contains(record.offset()))
                                 .forEach(records::add);
@@ -296,14 +302,17 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
             RecordReader record = RecordReader.of(batch);
             while (target.size() < limit && record.next()) {
                 ByteBuffer key = config.orderedByKey() ? record.key() : null;
-                if (record.offset() >= from && (filter == null || filter.selects(record))) {
+                Verdict verdict =
+                        record.offset() < from ? null : filter == null ? Verdict.SELECTED : filter.test(record);
+                if (verdict != null) {
                     target.add(new ScannedRecord(
                             record.offset(),
                             batch.baseOffset(),
                             batch.appendTimeMs(),
                             dueMs(batch, record, config),
                             key == null ? ScannedRecord.UNORDERED : ScannedRecord.hash(key),
-                            sizeBytes));
+                            sizeBytes,
+                            verdict.problem()));
                 }
             }
             return target;

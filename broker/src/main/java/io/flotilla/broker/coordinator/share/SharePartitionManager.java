@@ -176,6 +176,10 @@ public final class SharePartitionManager {
         return ports.readers();
     }
 
+    ValueSchemas schemas() {
+        return ports.schemas();
+    }
+
     /** Starts a read of a partition that this broker leads, without aborted records. Fails with a FlotillaException. */
     public <R> CompletableFuture<R> read(
             String group, PartitionId id, BiFunction<ShareLogReader, ShareGroupConfig, CompletableFuture<R>> read) {

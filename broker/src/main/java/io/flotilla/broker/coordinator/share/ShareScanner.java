@@ -45,6 +45,11 @@ final class ShareScanner {
     /** For the next scan of new records. */
     private ScanFilter.Loaded loadedSchemas = ScanFilter.Loaded.NONE;
 
+    /** Where the last scan of new records stopped for lack of room for an unreadable record; null if it did not. */
+    private @Nullable Stop stop;
+
+    private record Stop(long offset, ShareGroupConfig config) {}
+
     /** Where the scan in progress reads. */
     enum Status {
         IDLE,
@@ -229,9 +234,12 @@ final class ShareScanner {
         ShareGroupConfig current = config.get();
         long from = state.progress().nextOffset();
         int limit = (int) Math.min(recordsMax, reader.readableEnd() - from);
-        if (limit > 0) {
-            ScanFilter filter =
-                    hasFilter() ? new ScanFilter(current.filter(), context.ports.schemas(), loadedSchemas) : null;
+        if (state.unreadableLimit() <= 0 && new Stop(from, current).equals(stop)) {
+            return false;
+        } else if (limit > 0) {
+            ScanFilter filter = hasFilter()
+                    ? new ScanFilter(current.filter(), context.ports.schemas(), loadedSchemas, state.unreadableLimit())
+                    : null;
             startScan(
                     state,
                     state.scanBytes(limit, limit),
@@ -244,6 +252,7 @@ final class ShareScanner {
                         if (state.progress().nextOffset() == from && current.equals(config.get())) {
                             count(state.progress(), scan);
                             onScanned.accept(scan);
+                            stop = filter != null && filter.isFull() ? new Stop(scan.end(), current) : null;
                             if (filter != null && filter.hasMissing()) {
                                 await(
                                         state,

@@ -4,10 +4,12 @@ import static io.flotilla.broker.membership.metadata.Cluster.ORDERS_0;
 import static io.flotilla.broker.replication.partition.PartitionFixture.EPOCH;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
 
 import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.group.core.GroupQuota;
 import io.flotilla.broker.coordinator.share.AcquireResult;
+import io.flotilla.broker.coordinator.share.DeadLetterSink;
 import io.flotilla.broker.coordinator.share.QueueSweeper;
 import io.flotilla.broker.coordinator.share.SharePartitionManager;
 import io.flotilla.broker.coordinator.share.SharePorts;
@@ -24,6 +26,7 @@ import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.filter.Fields;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.image.FeatureRange;
@@ -39,6 +42,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.IntStream;
@@ -57,6 +61,7 @@ class LeaderFilterTest {
     private final ShareGroups groups = new ShareGroups(GroupQuota.unlimited(), group -> false);
     private final FakeRegistry registry = new FakeRegistry();
     private final Deque<Runnable> reads = new ArrayDeque<>();
+    private final Map<Long, String> deadLetters = new TreeMap<>();
     private int readsMax;
     private int readsRun;
     private MetadataImage image = Cluster.change(Cluster.threeBrokers(), Cluster.orders(Cluster.led(1, EPOCH, 0)))
@@ -70,7 +75,7 @@ class LeaderFilterTest {
                     id -> Optional.of(leader.partition),
                     new LogReaders(reads::add, loop),
                     this::coordinate,
-                    (group, topic, entries) -> new CompletableFuture<>(),
+                    this::writeDeadLetters,
                     registry,
                     new ShareQuota(1 << 20)),
             List.of(loop));
@@ -79,7 +84,7 @@ class LeaderFilterTest {
     LeaderFilterTest() {
         groups.loaded(image);
         configure(GROUP, Map.of("share.filter", "$value.region = 'eu'"));
-        registry.registered.put(SchemaKey.of(7), (payload, bytesMax) -> payload);
+        registry.registered.put(SchemaKey.of(7), LeaderFilterTest::readJson);
     }
 
     @Test
@@ -144,11 +149,13 @@ class LeaderFilterTest {
 
     @Test
     void valuesThatOnlyLookLikeSchemaIdsShareScans() {
+        configure(GROUP, Map.of("share.filter", "$value.region = 'eu'", "errors.deadletterqueue.topic.name", "dead"));
         IntStream.range(100, 1_100).forEach(id -> produce(encoded(id, EU)));
         produce(encoded(7, EU));
 
         assertThat(offsets(receive(GROUP))).containsExactly(1_000L);
-        assertCounts(GROUP, 1, 1_000);
+        assertCounts(GROUP, 1, 0);
+        assertThat(deadLetters).hasSize(1_000);
         assertThat(registry.lookups).hasSize(1_001);
         assertThat(readsRun).as("two scans for each of the small segments").isLessThan(100);
     }
@@ -159,16 +166,16 @@ class LeaderFilterTest {
         registry.response = new CompletableFuture<>();
         var received = receive(GROUP);
         registry.response.complete(true);
-        registry.registered.put(SchemaKey.of(8), (payload, bytesMax) -> payload);
+        registry.registered.put(SchemaKey.of(8), LeaderFilterTest::readJson);
         produce(encoded(8, EU));
 
         assertThat(offsets(settled(received))).containsExactly(1L);
-        assertCounts(GROUP, 1, 1);
+        assertCounts(GROUP, 2, 0);
     }
 
     @Test
     void scanAdvancesAlthoughNoSchemaStaysCached() {
-        registry.registered.put(SchemaKey.of(8), (payload, bytesMax) -> payload);
+        registry.registered.put(SchemaKey.of(8), LeaderFilterTest::readJson);
         produce(encoded(7, US), encoded(8, US), encoded(7, US), encoded(8, EU));
 
         assertThat(offsets(receive(GROUP))).containsExactly(3L);
@@ -176,14 +183,80 @@ class LeaderFilterTest {
 
     @Test
     void scanOfValuesThatExpandEndsEarlyAndResumes() {
-        ByteBuffer large = UTF_8.encode(US + " ".repeat(1 << 20));
-        registry.registered.put(SchemaKey.of(9), (payload, bytesMax) -> bytesMax < large.limit() ? null : large);
+        registry.registered.put(SchemaKey.of(9), (payload, fields) -> 1 << 20);
         produce(Stream.generate(() -> encoded(9, "")).limit(40).toArray(byte[][]::new));
         produce(plain(EU));
 
         assertThat(offsets(receive(GROUP))).containsExactly(40L);
         assertCounts(GROUP, 1, 40);
         assertThat(readsRun).isGreaterThan(5);
+    }
+
+    @Test
+    void unreadableRecordsWaitForADeadLetterTopicAndHoldUpNoOthers() {
+        produce(encoded(404, EU), plain("{\"region\":"), plain(US), plain(EU));
+
+        assertThat(offsets(receive(GROUP))).containsExactly(3L);
+        sweepFor(3);
+        assertCounts(GROUP, 3, 1);
+
+        partitions.unload(GROUP);
+        configure(GROUP, Map.of("share.filter", "$value.region = 'eu'", "errors.deadletterqueue.topic.name", "dead"));
+        sweepFor(5);
+
+        assertThat(deadLetters)
+                .containsOnly(
+                        entry(0L, "unreadable: $value.region cannot be read: schema 404 is not in the registry"),
+                        entry(1L, "unreadable: $value.region cannot be read: the JSON is malformed"));
+        assertCounts(GROUP, 1, 1);
+    }
+
+    @Test
+    void unreadableRecordHoldsUpItsKey() {
+        configure(GROUP, Map.of("share.filter", "$value.region = 'eu'", "share.ordering", "key"));
+        var batch = new RecordBatchBuilder(Codec.NONE, 0);
+        batch.add(0, plain("a"), plain("{"));
+        batch.add(0, plain("a"), plain(EU));
+        batch.add(0, plain("b"), plain(EU));
+        leader.produce(Acks.ALL, batch.build()).get();
+
+        assertThat(offsets(receive(GROUP))).containsExactly(2L);
+    }
+
+    @Test
+    void scansPauseWhileManyUnreadableRecordsWaitAndEachDeadLetterHasItsReason() {
+        retain(GROUP);
+        IntStream.range(0, 30)
+                .forEach(i ->
+                        produce(Stream.generate(() -> plain("{")).limit(100).toArray(byte[][]::new)));
+        produce(plain(EU));
+        sweepFor(3);
+        int readsBefore = readsRun;
+
+        sweepFor(3);
+
+        SharePartitionSummary stored =
+                groups.describe(GROUP, now()).value().partitions().get(0);
+        assertThat((long) stored.deadLettering()).isEqualTo(stored.nextOffset()).isBetween(1L, 1_000L);
+        assertThat(readsRun).isEqualTo(readsBefore);
+
+        configure(GROUP, Map.of("share.filter", "$value.region = 'eu'", "errors.deadletterqueue.topic.name", "dead"));
+        sweepFor(2);
+
+        assertThat(offsets(receive(GROUP))).containsExactly(3_000L);
+        assertThat(deadLetters.values()).hasSize(3_000).allMatch(message -> message.endsWith("is malformed"));
+    }
+
+    @Test
+    void scanAdvancesAlthoughARecordNeedsAnUnknownAndAnUncachedSchema() {
+        configure(GROUP, Map.of("share.filter", "$key = 'a' OR ($key = 'b' AND $value.region = 'eu')"));
+        registry.registered.put(SchemaKey.of(8), LeaderFilterTest::readJson);
+        var batch = new RecordBatchBuilder(Codec.NONE, 0);
+        batch.add(0, encoded(404, "\"b\""), encoded(7, EU));
+        batch.add(0, encoded(8, "\"b\""), encoded(7, EU));
+        leader.produce(Acks.ALL, batch.build()).get();
+
+        assertThat(offsets(receive(GROUP))).containsExactly(1L);
     }
 
     @Test
@@ -293,6 +366,17 @@ class LeaderFilterTest {
     private void retain(String list) {
         var retained = new MetadataRecord.TopicConfigSet(Cluster.ORDERS, "retention.share.groups", Optional.of(list));
         image = Cluster.change(image, retained).after();
+    }
+
+    private static int readJson(ByteBuffer payload, Fields fields) {
+        fields.setJson(fields.root(), payload);
+        return payload.remaining();
+    }
+
+    private CompletableFuture<Void> writeDeadLetters(String group, String topic, List<DeadLetterSink.Entry> entries) {
+        entries.forEach(
+                entry -> deadLetters.put(entry.letter().offset(), entry.letter().message()));
+        return CompletableFuture.completedFuture(null);
     }
 
     private static byte[] plain(String json) {

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.ByteString;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.Header;
+import io.flotilla.proto.v1.UnreadableRecord;
 import io.flotilla.server.http.Json;
 import java.io.IOException;
 import java.util.List;
@@ -27,6 +28,21 @@ final class RecordJson {
                 write(json, record, NO_FIELDS, base64);
             }
         });
+    }
+
+    /** The fields that follow the records of a read with a filter, each after a comma. */
+    static String leftOut(long skipped, List<UnreadableRecord> unreadable) {
+        ByteString objects = Json.values(json -> {
+            for (UnreadableRecord record : unreadable) {
+                json.writeStartObject();
+                json.writeNumberField("partition", record.getPartition());
+                json.writeNumberField("offset", record.getOffset());
+                json.writeStringField("reason", record.getReason());
+                json.writeEndObject();
+            }
+        });
+        return ",\"skipped\":" + skipped
+                + (unreadable.isEmpty() ? "" : ",\"unreadable\":[" + objects.toStringUtf8() + "]");
     }
 
     /** @param leading fields that come before the record's own */

@@ -127,9 +127,11 @@ final class RecordPage implements ResponseSink<ReadResponse> {
 
     private ByteString end(boolean atEnd) {
         String scanned = search == null ? "" : ",\"scanned\":" + search.scannedRecords();
-        String skipped = search != null && filtered ? ",\"skipped\":" + search.skippedRecords() : "";
+        String leftOut = search != null && filtered
+                ? RecordJson.leftOut(search.skippedRecords(), search.unreadableRecords())
+                : "";
         return ByteString.copyFromUtf8(
-                "],\"cursor\":\"" + cursor.encode() + "\",\"at_end\":" + atEnd + scanned + skipped + "}\n");
+                "],\"cursor\":\"" + cursor.encode() + "\",\"at_end\":" + atEnd + scanned + leftOut + "}\n");
     }
 
     @Override

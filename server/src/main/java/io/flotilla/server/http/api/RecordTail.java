@@ -48,7 +48,9 @@ final class RecordTail implements ResponseSink<ReadResponse> {
     public void send(ReadResponse response) {
         cursor.advance(response.getNextOffsetsMap());
         Optional<LargeRecordJson> large = LargeRecordJson.of(response, base64);
-        String end = filtered ? "],\"skipped\":" + response.getSkippedRecords() + "}\n" : "]}\n";
+        String leftOut =
+                filtered ? RecordJson.leftOut(response.getSkippedRecords(), response.getUnreadableRecordsList()) : "";
+        String end = "]" + leftOut + "}\n";
         if (large.isPresent()) {
             sendEvent("id: " + cursor.encode(), large.get(), end);
         } else {

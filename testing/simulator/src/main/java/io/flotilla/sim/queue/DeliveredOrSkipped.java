@@ -2,10 +2,13 @@ package io.flotilla.sim.queue;
 
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.proto.internal.v1.ShareRun;
+import io.flotilla.proto.internal.v1.ShareState;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.EventChanges;
 import io.flotilla.sim.check.NodeView;
+import io.flotilla.sim.queue.OrderFilter.Result;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +20,9 @@ import java.util.stream.Stream;
 
 /**
  * A group delivers or keeps only records that one of its filters selects. It finishes a record without a delivery only
- * if one of them does not, and counts exactly those as skipped. It loses none. The filters that count for a record are
- * those from the oldest metadata that any broker had when the record was published.
+ * if one of them does not, and counts exactly those as skipped. A record that the filter cannot read fails without a
+ * delivery, and no other does. The group loses none. The filters that count for a record are those from the oldest
+ * metadata that any broker had when the record was published.
  */
 final class DeliveredOrSkipped implements QueuePredicate {
     private final ClusterView cluster;
@@ -87,7 +91,7 @@ final class DeliveredOrSkipped implements QueuePredicate {
     @Override
     public void delivered(Delivery delivery) {
         withScanned(delivery.record, scanned -> {
-            check(mayYield(true, scanned), "%s is not selected: %s", delivery, scanned);
+            check(mayYield(Result.SELECTED, scanned), "%s is not selected: %s", delivery, scanned);
             if (!scanned.values(OrderFilter.KEY).contains("")) {
                 count.accept("deliveries through a filter");
             }
@@ -101,17 +105,33 @@ final class DeliveredOrSkipped implements QueuePredicate {
                 "%s has lost %d records",
                 queue,
                 queue.progress().getLost());
-        for (long offset : queue.unfinished().keySet()) {
-            RecordHistory record = queue.record(offset);
-            if (!record.selected) {
+        for (var entry : queue.unfinished().entrySet()) {
+            RecordHistory record = queue.record(entry.getKey());
+            if (!record.selected && hasFailedWithoutDelivery(entry.getValue())) {
+                record.selected = true;
+                record.unreadable = true;
+                count.accept("unreadable records");
+                withScanned(
+                        record,
+                        scanned -> check(
+                                mayYield(Result.UNREADABLE, scanned),
+                                "%s has failed, but is readable: %s",
+                                record,
+                                scanned));
+            } else if (!record.selected) {
                 record.selected = true;
                 withScanned(
                         record,
-                        scanned -> check(mayYield(true, scanned), "%s is kept, but not selected: %s", record, scanned));
+                        scanned -> check(
+                                mayYield(Result.SELECTED, scanned),
+                                "%s is kept, but not selected: %s",
+                                record,
+                                scanned));
             }
         }
-        List<RecordHistory> undelivered =
-                change.finished().stream().filter(each -> !isDelivered(each)).toList();
+        List<RecordHistory> undelivered = change.finished().stream()
+                .filter(each -> !isDelivered(each) && !each.unreadable)
+                .toList();
         List<RecordHistory> skipped =
                 undelivered.stream().filter(each -> !mayBeAcknowledged(each)).toList();
         check(
@@ -127,6 +147,12 @@ final class DeliveredOrSkipped implements QueuePredicate {
         }
     }
 
+    private static boolean hasFailedWithoutDelivery(ShareRun run) {
+        return run.getState() == ShareState.SHARE_STATE_DEAD_LETTERING
+                && run.getDeliveries() == 0
+                && run.getLockId() == 0;
+    }
+
     /** A delivery that the last leader has not stored does not count: the next one may scan with another filter. */
     private static boolean isDelivered(RecordHistory record) {
         return record.storedAsDelivered
@@ -139,7 +165,7 @@ final class DeliveredOrSkipped implements QueuePredicate {
     }
 
     private void checkSkipped(RecordHistory record, Scanned scanned) {
-        check(mayYield(false, scanned), "%s was skipped, but is selected: %s", record, scanned);
+        check(mayYield(Result.SKIPPED, scanned), "%s was skipped, but is selected or unreadable: %s", record, scanned);
         check(!record.selected, "%s was skipped after it had been selected", record);
         count.accept("records skipped");
         if (scanned.values(OrderFilter.KEY).size() == 1) {
@@ -154,7 +180,7 @@ final class DeliveredOrSkipped implements QueuePredicate {
         }
     }
 
-    private boolean mayYield(boolean selected, Scanned scanned) {
+    private boolean mayYield(Result result, Scanned scanned) {
         boolean keepsSchema = logs.committed
                 .partitionOf(InternalTopics.SCHEMAS, "")
                 .map(logs.committed::isIntact)
@@ -163,7 +189,7 @@ final class DeliveredOrSkipped implements QueuePredicate {
                 .map(OrderFilter::of)
                 .anyMatch(
                         filter -> Stream.of(scanned.order, keepsSchema ? scanned.order : scanned.order.withoutSchema())
-                                .anyMatch(order -> filter.selects().test(order) == selected));
+                                .anyMatch(order -> filter.apply(order) == result));
     }
 
     /** Runs the check once the record is known, with the configs until now. */

@@ -4,8 +4,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Predicate;
 
-/** A value of {@code share.filter}, and the orders that it selects. Shares no code with the product's filters. */
-record OrderFilter(String text, Predicate<Order> selects) {
+/**
+ * A value of {@code share.filter}, and the orders that it selects. Shares no code with the product's filters.
+ *
+ * @param needsFields whether the result depends on the order's fields
+ */
+record OrderFilter(String text, Predicate<Order> selects, Predicate<Order> needsFields) {
     static final String KEY = "share.filter";
 
     /**
@@ -18,19 +22,33 @@ record OrderFilter(String text, Predicate<Order> selects) {
             new OrderFilter("region NOT LIKE 'eu-%'", order -> order.region().startsWith("us-")),
             new OrderFilter("regoin = 'eu-west'", order -> false),
             new OrderFilter("$key IN ('c-01', 'c-02')", order -> order.customer() == 1 || order.customer() == 2),
-            new OrderFilter(
-                    "$value.tier = 'gold'",
-                    order -> order.hasFields() && order.tier().equals("gold")),
-            new OrderFilter("NOT $value.amount >= 12", order -> order.hasFields() && order.amount() < 12),
+            new OrderFilter("$value.tier = 'gold'", order -> order.tier().equals("gold"), order -> true),
+            new OrderFilter("NOT $value.amount >= 12", order -> order.amount() < 12, order -> true),
             new OrderFilter(
                     "region IS NULL OR $value.tier IS NULL",
-                    order -> order.region().isEmpty() || !order.hasFields()),
+                    order -> order.region().isEmpty(),
+                    order -> !order.region().isEmpty()),
             new OrderFilter(
                     "$key <> 'c-00' AND $value.amount BETWEEN 20 AND 33",
-                    order -> order.customer() != 0
-                            && order.hasFields()
-                            && order.amount() >= 20
-                            && order.amount() <= 33));
+                    order -> order.customer() != 0 && order.amount() >= 20 && order.amount() <= 33,
+                    order -> order.customer() != 0));
+
+    enum Result {
+        SELECTED,
+        SKIPPED,
+        UNREADABLE
+    }
+
+    private OrderFilter(String text, Predicate<Order> selects) {
+        this(text, selects, order -> false);
+    }
+
+    Result apply(Order order) {
+        if (!order.hasFields() && needsFields.test(order)) {
+            return Result.UNREADABLE;
+        }
+        return selects.test(order) ? Result.SELECTED : Result.SKIPPED;
+    }
 
     /** Never the empty one. */
     static OrderFilter drawn(Random random) {

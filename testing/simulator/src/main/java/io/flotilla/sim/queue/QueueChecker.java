@@ -66,7 +66,8 @@ public final class QueueChecker implements Predicate {
         this.orders = source == Source.ORDERS
                 ? Optional.of(new DeliveredOrSkipped(cluster, logs, this::count))
                 : Optional.empty();
-        orders.ifPresent(predicates::add); // first, since it tells RecordsAccounted which records are skipped
+        orders.ifPresent(
+                predicates::add); // first, since it tells RecordsAccounted which records are skipped or unreadable
         predicates.addAll(List.of(
                 jobs,
                 new AcceptStands(logs),

@@ -29,6 +29,9 @@ final class RecordHistory {
     /** In a run with filters, whether it was stored as unfinished. */
     boolean selected;
 
+    /** Whether it was first stored as failed, because the filter could not read it. */
+    boolean unreadable;
+
     /** Whether it is counted as skipped. */
     boolean skipped;
 

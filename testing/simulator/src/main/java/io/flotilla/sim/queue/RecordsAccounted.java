@@ -7,7 +7,8 @@ import java.util.List;
 
 /**
  * A record is finished only if a worker accepted it, its dead letter is committed, it is counted as dropped or skipped,
- * or the group cannot read it. It fails only if it was rejected, has used up its deliveries, or can expire.
+ * or the group cannot read it. It fails only if it was rejected, is unreadable, has used up its deliveries, or can
+ * expire.
  */
 record RecordsAccounted(QueueLogs logs) implements QueuePredicate {
     @Override
@@ -17,7 +18,10 @@ record RecordsAccounted(QueueLogs logs) implements QueuePredicate {
             if (run.getState() == ShareState.SHARE_STATE_DEAD_LETTERING) {
                 RecordHistory record = queue.record(offset);
                 check(
-                        record.rejected || run.getDeliveries() >= group.deliveriesMax() || group.ttlMs() >= 0,
+                        record.rejected
+                                || record.unreadable
+                                || run.getDeliveries() >= group.deliveriesMax()
+                                || group.ttlMs() >= 0,
                         "%s has failed after %d deliveries, but was not rejected",
                         record,
                         run.getDeliveries());

@@ -16,8 +16,10 @@ import io.flotilla.proto.v1.IsolationLevel;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.system.support.HttpApiSpec;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.InProcessCommand;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
@@ -26,6 +28,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
+import java.net.URLEncoder;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
@@ -35,6 +38,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -147,6 +151,39 @@ class FilteredReadsTest {
         InProcessCommand command = consume(CLUSTER.address(1), "--partition=0", "--offset=90", "--max-messages=2");
         assertThat(command.code()).isZero();
         assertThat(command.output()).contains("a total of 2 messages", "The filter skipped 109 messages");
+    }
+
+    @Test
+    void theConsoleConsumerNamesWhatItCannotReadAndFails() {
+        InProcessCommand command = InProcessCommand.run(
+                "console-consumer",
+                CLUSTER.address(1),
+                "--topic=numbers",
+                "--from-beginning",
+                "--max-messages=1",
+                "--filter=$value = 2 OR $value > '2027-01-01'");
+
+        assertThat(command.code()).isOne();
+        assertThat(command.output())
+                .contains("cannot read offset 1 of partition 0: $value is not a time", "could not read 2 messages");
+    }
+
+    @Test
+    void pagesListEachUnreadableRecordOnce() throws Exception {
+        String query = "max_records=1&filter=" + URLEncoder.encode("$value = 5000 OR $value > '2027-01-01'", UTF_8);
+        var spec = new HttpApiSpec(
+                Scrape.get(CLUSTER.layout().http(1), "/v1/openapi.yaml").body());
+        List<Long> offsets = new ArrayList<>();
+        JsonNode page = null;
+        while (page == null || page.get("records").isEmpty()) {
+            String cursor = page == null ? "" : "&cursor=" + page.get("cursor").asText();
+            page = new ObjectMapper().readTree(page(query + cursor).body());
+            spec.checkResponse("GET", "/v1/topics/numbers/records", 200, page);
+            page.path("unreadable")
+                    .forEach(record -> offsets.add(record.get("offset").asLong()));
+        }
+
+        assertThat(offsets).isEqualTo(LongStream.range(0, 5_000).boxed().toList());
     }
 
     @Test

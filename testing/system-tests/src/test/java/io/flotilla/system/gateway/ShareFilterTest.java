@@ -20,11 +20,15 @@ import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.RedriveRequest;
+import io.flotilla.proto.v1.RedriveResponse;
 import io.flotilla.proto.v1.RegisterSchemaRequest;
 import io.flotilla.proto.v1.Schema;
 import io.flotilla.proto.v1.SchemaType;
 import io.flotilla.proto.v1.ShareGroupsServiceGrpc;
 import io.flotilla.proto.v1.SharePartitionDescription;
+import io.flotilla.schema.SchemaHash;
+import io.flotilla.schema.Schemas;
+import io.flotilla.schema.api.SchemaFormat;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.StatusRuntimeException;
@@ -33,6 +37,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
@@ -65,6 +70,9 @@ class ShareFilterTest {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
     private static final String PAID = "share.filter=type = 'paid'";
+
+    private static final String LATE_SCHEMA = """
+            {"type":"record","name":"Late","fields":[{"name":"n","type":"int"}]}""";
 
     private final String topic = "orders-" + UUID.randomUUID();
     private final QueueClient paid = new QueueClient(CLUSTER.address(1), topic + "-paid");
@@ -334,12 +342,7 @@ class ShareFilterTest {
         paid.configure("share.filter=$value.n = 0 OR $value.n > 9007199254740992");
         other.configure("share.filter=$value.n IS NULL");
         create(1, Map.of());
-        CLUSTER.admin()
-                .schemas()
-                .register(RegisterSchemaRequest.newBuilder()
-                        .setSubject(topic + "-value")
-                        .setSchema(Schema.newBuilder().setType(type).setText(schema))
-                        .build());
+        register(type, schema);
         publish(json("0"), json("9007199254740992"), json("9007199254740993"));
         List<ReceivedRecord> selected = receive(paid);
         assertThat(selected).extracting(each -> each.getRecord().getOffset()).containsExactly(0L, 2L);
@@ -358,9 +361,71 @@ class ShareFilterTest {
         assertThat(receive(paid))
                 .extracting(each -> each.getRecord().getOffset())
                 .containsExactly(3L);
-        assertThat(receive(other))
+        Await.until("the last two are unreadable for both", TIMEOUT, () -> {
+            assertThat(other.receive(other.request().setTopics(0, topic).setWaitMs(100)))
+                    .isEmpty();
+            return deadLettering(paid) == 2 && deadLettering(other) == 2;
+        });
+    }
+
+    @Test
+    void recordWhoseSchemaIsImportedLaterIsADeadLetterAndItsRedriveAppliesTheFilter() {
+        String dead = topic + "-dead";
+        CLUSTER.createTopic(
+                new NewTopic(dead, 1, 1).withConfigs(Map.of("errors.deadletterqueue.group.enable", "true")));
+        paid.configure("share.filter=$value.n = 7", "errors.deadletterqueue.topic.name=" + dead);
+        create(1, Map.of());
+        UUID guid = lateGuid();
+        publish(
+                avro(guid, 6),
+                avro(guid, 7),
+                PublishRecord.newBuilder().setValue(ByteString.copyFromUtf8("{\"n\":7}")));
+        assertThat(work(paid, 1)).containsExactly("{\"n\":7}");
+        awaitCounts(paid, 0, 0);
+
+        var redrive = RedriveRequest.newBuilder().setGroup(paid.name).setTopic(dead);
+        assertThat(shareGroups().redrive(redrive.build()).getReopened()).isZero();
+        awaitCounts(paid, 0, 0);
+
+        register(SchemaType.SCHEMA_TYPE_AVRO, LATE_SCHEMA);
+        RedriveResponse response = shareGroups().redrive(redrive.build());
+
+        assertThat(List.of(response.getReopened(), response.getSkipped())).containsExactly(1, 1);
+        assertThat(receive(paid))
                 .extracting(each -> each.getRecord().getOffset())
-                .containsExactly(4L, 5L);
+                .containsExactly(1L);
+    }
+
+    /** A schema's GUID depends only on its text. */
+    private static UUID lateGuid() {
+        ByteBuffer hash = ByteBuffer.wrap(
+                SchemaHash.of(Schemas.parse(SchemaFormat.AVRO, LATE_SCHEMA, List.of()), new TreeMap<>()));
+        return new UUID(hash.getLong(), hash.getLong());
+    }
+
+    private static PublishRecord.Builder avro(UUID schema, int n) {
+        ByteBuffer value = ByteBuffer.allocate(SchemaKey.GUID_BYTES + 1)
+                .put((byte) 1)
+                .putLong(schema.getMostSignificantBits())
+                .putLong(schema.getLeastSignificantBits())
+                .put((byte) (2 * n));
+        return PublishRecord.newBuilder().setValue(ByteString.copyFrom(value.flip()));
+    }
+
+    private void register(SchemaType type, String schema) {
+        CLUSTER.admin()
+                .schemas()
+                .register(RegisterSchemaRequest.newBuilder()
+                        .setSubject(topic + "-value")
+                        .setSchema(Schema.newBuilder().setType(type).setText(schema))
+                        .build());
+    }
+
+    private long deadLettering(QueueClient group) {
+        var request = DescribeShareGroupRequest.newBuilder().setGroup(group.name);
+        return sum(
+                shareGroups().describeShareGroup(request.build()).getPartitionsList(),
+                SharePartitionDescription::getDeadLettering);
     }
 
     private void create(int partitions, Map<String, String> configs) {

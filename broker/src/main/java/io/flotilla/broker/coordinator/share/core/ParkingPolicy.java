@@ -78,8 +78,8 @@ final class ParkingPolicy {
         return Math.max(0, Math.min(admissionLimit(), room));
     }
 
-    /** How many parked records may expire now. They stay resident for as long as their dead letters take. */
-    int expiryLimit() {
+    /** How many records a scan may fail now. They stay resident for as long as their dead letters take. */
+    int failureLimit() {
         return Math.min(EXPIRING_MAX, residentMax / 4) - records.deadLettering.size();
     }
 

@@ -3,7 +3,9 @@ package io.flotilla.broker.coordinator.share.core;
 import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.share.core.RemovalCounts.Kind;
 import io.flotilla.model.image.ShareGroupConfig;
+import io.flotilla.model.record.share.FailureReasons;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
+import io.flotilla.proto.internal.v1.ShareState;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -11,12 +13,12 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dead-letters, drops or retries the records of a {@link SharePartition} that are rejected, or have passed the delivery
- * limit or the TTL. One thread.
+ * Dead-letters, drops or retries the records of a {@link SharePartition} that are rejected, are unreadable, or have
+ * passed the delivery limit or the TTL. One thread.
  */
 public final class RecordFailures {
     /** Beyond this many pending dead letters, further ones lose the consumer's reason. */
-    private static final int REASONS_MAX = 1_000;
+    static final int REASONS_MAX = 1_000;
 
     /** Keeps a consumer that rejects every dead letter of a queue from spinning. */
     private static final long REJECTED_WAIT_MS = 1_000;
@@ -66,10 +68,21 @@ public final class RecordFailures {
         }
     }
 
+    /** Adds a record that the group's filter cannot read. No policy drops it: it waits for a dead-letter topic. */
+    void addUnreadable(ShareRecord record, String problem) {
+        progress.touchBelow(record.offset + 1);
+        record.cause = DeadLetterCause.DEAD_LETTER_CAUSE_REJECTED;
+        record.reason = records.deadLettering.size() < REASONS_MAX ? FailureReasons.shorten(problem) : "";
+        records.add(record, ShareState.SHARE_STATE_DEAD_LETTERING, 0);
+    }
+
     /** Applies the failure policy to the pending dead letters, if the group no longer has a dead-letter topic. */
     public void cancelDeadLetters(EventTime now) {
         if (applies(FailurePolicy.DROP) || applies(FailurePolicy.RETRY)) {
-            List.copyOf(records.deadLettering).forEach(record -> fail(record, record.cause, "", now));
+            records.deadLettering.stream()
+                    .filter(record -> !record.isUnreadable())
+                    .toList()
+                    .forEach(record -> fail(record, record.cause, "", now));
         }
     }
 

@@ -245,6 +245,11 @@ public final class SharePartition {
         return parking.isEnabled() && !parking.isFull();
     }
 
+    /** How many unreadable records the next scan may add. They stay resident, each with its reason. */
+    public int unreadableLimit() {
+        return Math.min(parking.failureLimit(), RecordFailures.REASONS_MAX - records.deadLettering.size());
+    }
+
     /** As {@link #onScanned}, for records that no consumer needs yet. It parks them, so no scan limit applies. */
     public void onScannedAhead(List<ScannedRecord> scanned, long end, int leaderEpoch, EventTime now) {
         progress.onScannedAhead(scanSettings());
@@ -261,18 +266,30 @@ public final class SharePartition {
             previous = record.offset();
         }
         if (end > progress.nextOffset()) {
-            target.accept(scanned.stream()
-                    .filter(record -> record.offset() >= progress.nextOffset())
-                    .map(record -> ShareRecord.of(record, now.wallMs()))
-                    .toList());
+            List<ShareRecord> deliverable = new ArrayList<>(scanned.size());
+            for (ScannedRecord record : scanned) {
+                if (record.offset() >= progress.nextOffset() && record.problem() != null) {
+                    failures.addUnreadable(ShareRecord.of(record, now.wallMs()), record.problem());
+                } else if (record.offset() >= progress.nextOffset()) {
+                    deliverable.add(ShareRecord.of(record, now.wallMs()));
+                }
+            }
+            target.accept(deliverable);
             progress.onScanned(end, leaderEpoch);
         }
     }
 
-    /** Makes a finished record deliverable again, with a delivery count of 0. False if it is not finished. */
+    /**
+     * Makes a finished record deliverable again, with a delivery count of 0. False if it is not finished, or is still
+     * unreadable and so fails again.
+     */
     public boolean reopen(ScannedRecord record, EventTime now) {
         boolean finished = progress.isFinished(record.offset());
-        if (finished) { // its age and TTL start again
+        if (finished && record.problem() != null) {
+            failures.addUnreadable(ShareRecord.of(record, now.wallMs()), record.problem());
+            progress.onClientChange();
+            return false;
+        } else if (finished) { // its age and TTL start again
             var reopened = new ShareRecord(
                     record.offset(), record.batchOffset(), now.wallMs(), record.keyHash(), record.sizeBytes());
             reopened.reopened = parking.isEnabled();
@@ -285,7 +302,7 @@ public final class SharePartition {
 
     /** The rescan for {@link #expireParked}; null if no page needs one, or too many dead letters are pending. */
     public @Nullable Rescan nextExpiryRescan(EventTime now) {
-        int limit = Math.min(SharePages.OFFSETS, parking.expiryLimit());
+        int limit = Math.min(SharePages.OFFSETS, parking.failureLimit());
         if (!failures.hasTtl() || limit <= 0) {
             return null;
         }

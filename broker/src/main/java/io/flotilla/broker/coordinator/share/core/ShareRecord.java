@@ -58,6 +58,11 @@ final class ShareRecord {
         return deliveries > 0 || lock.id() != 0;
     }
 
+    /** Only the group's filter rejects a record without a delivery, and only because it cannot read it. */
+    boolean isUnreadable() {
+        return isDeadLettering() && cause == DeadLetterCause.DEAD_LETTER_CAUSE_REJECTED && !wasDelivered();
+    }
+
     boolean isOrdered() {
         return keyHash != ScannedRecord.UNORDERED;
     }

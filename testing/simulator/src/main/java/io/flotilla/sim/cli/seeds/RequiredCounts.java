@@ -42,6 +42,7 @@ final class RequiredCounts {
                 Set.of(
                         "queues: records skipped under a single filter",
                         "queues: records skipped by their schema",
+                        "queues: unreadable records",
                         "queues: pages with parked records",
                         "queues: logs checked after cleaning",
                         "queues: depths compared without a worker");

@@ -1,0 +1,100 @@
+package io.flotilla.model.filter;
+
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import org.jspecify.annotations.Nullable;
+
+/** What a record has under one name of a filter. The buffers are not copied. One thread. */
+public final class FieldValue {
+    /** A record, a message, a map or an array of a schema. */
+    public static final FieldValue CONTAINER = new FieldValue(Type.CONTAINER, ByteBuffer.allocate(0), null);
+
+    static final FieldValue JSON_CONTAINER = new FieldValue(Type.JSON_CONTAINER, ByteBuffer.allocate(0), null);
+
+    private static final int BINARY_BYTES_MAX = 3 << 20;
+
+    enum Type {
+        /** A header, a key, a JSON string or binary data. It may stand for a value of any type. */
+        UNTYPED,
+        /** A string, a symbol or a boolean of a schema. */
+        STRING,
+        /** As it is written in JSON, where {@code 1.50} and {@code 1.5} are different texts. */
+        JSON_NUMBER,
+        NUMBER,
+        /** A date, a time of day or an instant: its text is as in ISO 8601, and its number is the stored one. */
+        TIME,
+        CONTAINER,
+        /** An object or an array. It may stand for a number, as {@code {"scale": 2, "value": "Bfc="}} does. */
+        JSON_CONTAINER,
+        /** The text says why. */
+        UNREADABLE
+    }
+
+    final Type type;
+
+    /** UTF-8. */
+    final ByteBuffer text;
+
+    /** Null until {@link #number} is called, since most filters compare only texts. */
+    private @Nullable Decimal number;
+
+    private FieldValue(Type type, ByteBuffer text, @Nullable Decimal number) {
+        this.type = type;
+        this.text = text;
+        this.number = number;
+    }
+
+    static FieldValue untyped(ByteBuffer bytes) {
+        return new FieldValue(Type.UNTYPED, bytes, null);
+    }
+
+    /** Bytes of a schema, which compare as their Base64. */
+    public static FieldValue binary(ByteBuffer bytes) {
+        return bytes.remaining() > BINARY_BYTES_MAX
+                ? unreadable("it has over " + BINARY_BYTES_MAX + " bytes")
+                : untyped(Base64.getEncoder().encode(bytes));
+    }
+
+    public static FieldValue string(ByteBuffer utf8) {
+        return new FieldValue(Type.STRING, utf8, null);
+    }
+
+    public static FieldValue string(String text) {
+        return string(Operands.utf8(text));
+    }
+
+    /** @param decimal as Java prints an integer, a double or a BigDecimal */
+    public static FieldValue number(String decimal) {
+        return new FieldValue(Type.NUMBER, Operands.utf8(decimal), null);
+    }
+
+    /** @param stored the days or fractions of a second that the record holds */
+    public static FieldValue time(String iso8601, long stored) {
+        return new FieldValue(Type.TIME, Operands.utf8(iso8601), Decimal.parse(Operands.utf8(Long.toString(stored))));
+    }
+
+    static FieldValue jsonNumber(ByteBuffer token) {
+        return new FieldValue(Type.JSON_NUMBER, token, null);
+    }
+
+    static FieldValue unreadable(String problem) {
+        return new FieldValue(Type.UNREADABLE, Operands.utf8(problem), null);
+    }
+
+    boolean isContainer() {
+        return type == Type.CONTAINER || type == Type.JSON_CONTAINER;
+    }
+
+    boolean isNumber() {
+        return type == Type.NUMBER || type == Type.JSON_NUMBER;
+    }
+
+    /** Null if the value cannot be read as a number. */
+    @Nullable
+    Decimal number() {
+        if (number == null) {
+            number = isNumber() ? Decimal.parseNumber(text) : Decimal.parse(text);
+        }
+        return number;
+    }
+}

@@ -1,0 +1,45 @@
+package io.flotilla.schema.avro;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.Map;
+import org.apache.avro.LogicalType;
+import org.apache.avro.LogicalTypes;
+import org.apache.avro.Schema;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The dates and times of Debezium and Kafka Connect, which are integers with a {@code connect.name} and often without a
+ * logical type. Filters compare them as times. They stay integers in JSON, and for the compatibility of schemas.
+ */
+final class ConnectTimes {
+    static final String NAME = "connect.name";
+
+    private static final Map<String, LogicalType> TYPES = Map.of(
+            "io.debezium.time.Date", LogicalTypes.date(),
+            "io.debezium.time.Time", LogicalTypes.timeMillis(),
+            "io.debezium.time.MicroTime", LogicalTypes.timeMicros(),
+            "io.debezium.time.NanoTime", new LogicalType("time-nanos"),
+            "io.debezium.time.Timestamp", LogicalTypes.timestampMillis(),
+            "io.debezium.time.MicroTimestamp", LogicalTypes.timestampMicros(),
+            "io.debezium.time.NanoTimestamp", LogicalTypes.timestampNanos(),
+            "org.apache.kafka.connect.data.Date", LogicalTypes.date(),
+            "org.apache.kafka.connect.data.Time", LogicalTypes.timeMillis(),
+            "org.apache.kafka.connect.data.Timestamp", LogicalTypes.timestampMillis());
+
+    private ConnectTimes() {}
+
+    static void annotate(Schema type, JsonNode definition) {
+        String name = definition.path(NAME).asText();
+        boolean fits =
+                type.getType() == Schema.Type.INT || (type.getType() == Schema.Type.LONG && !name.endsWith("Date"));
+        if (fits && TYPES.containsKey(name)) {
+            type.addProp(NAME, name);
+        }
+    }
+
+    /** What an int or a long counts, by its logical type or else its name; null for a plain number. */
+    static @Nullable LogicalType of(Schema integer) {
+        String name = integer.getProp(NAME);
+        return integer.getLogicalType() != null || name == null ? integer.getLogicalType() : TYPES.get(name);
+    }
+}
