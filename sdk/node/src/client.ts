@@ -21,6 +21,15 @@ export interface TopicOptions {
   configs?: Record<string, string | number | boolean>;
 }
 
+export interface QueueOptions extends TopicOptions {
+  /** Binds the queue to this topic, whose new records are then jobs too. */
+  source?: string;
+  /** Selects the records of the source. */
+  filter?: string;
+  /** Also takes the records that the source already has. */
+  fromBeginning?: boolean;
+}
+
 /** Connects to any of "HOST:PORT,HOST:PORT". Fails if none responds, or if the login is refused. */
 export async function connect(addresses: string | string[], options: ConnectOptions = {}): Promise<Client> {
   const connection = new Connection(addresses, options);
@@ -61,9 +70,12 @@ export class Client {
   }
 
   /** Resolves to false if the queue exists with these settings, and fails if it has others. */
-  async createQueue(name: string, options: TopicOptions = {}): Promise<boolean> {
+  async createQueue(name: string, options: QueueOptions = {}): Promise<boolean> {
     const create = method<{ created: boolean; warnings: string[] }>("QueuesService", "CreateQueue");
-    const { created, warnings } = await this.#connection.call(create, newTopic(name, options));
+    const request = newTopic(name, options, ["source", "filter", "fromBeginning"]);
+    // A broker of 1.1.0 refuses this config, but would ignore the fields.
+    if (options.source !== undefined) request.configs["share.source.topic"] = options.source;
+    const { created, warnings } = await this.#connection.call(create, request);
     warnings.forEach((warning) => this.#connection.warn(warning));
     return created;
   }
@@ -117,10 +129,11 @@ export class Client {
     await new Worker(this.#connection, [queues].flat(), handler, options).run();
   }
 
-  /** Removes a job from its queue. Resolves to false if it was already finished. */
-  async cancel({ topic, partition, offset }: Published): Promise<boolean> {
+  /** Removes a job from its queue, or from a `queue` that is bound to its topic. False if it was already finished. */
+  async cancel({ topic, partition, offset }: Published, options: { queue?: string } = {}): Promise<boolean> {
     const request = {
-      name: topic,
+      name: options.queue ?? topic,
+      topic,
       partition: checkRange("partition", partition ?? NaN, 0),
       offset: checkRange("offset", offset ?? NaN, 0, Number.MAX_SAFE_INTEGER),
     };
@@ -191,8 +204,8 @@ export class Client {
   }
 }
 
-function newTopic(name: string, options: TopicOptions): object {
-  checkOptions(options, ["partitions", "replicationFactor", "configs"]);
+function newTopic(name: string, options: TopicOptions, others: string[] = []) {
+  checkOptions(options, ["partitions", "replicationFactor", "configs", ...others]);
   checkRange("partitions", options.partitions, 0);
   checkRange("replicationFactor", options.replicationFactor, 0);
   return { name, ...options, configs: Object.fromEntries(entriesOf(options.configs ?? {})) };

@@ -1,7 +1,7 @@
 /** The Node client of Flotilla. Start with `connect`. */
 export { connect } from "./client.js";
 export { FlotillaError } from "./errors.js";
-export type { Client, TopicOptions } from "./client.js";
+export type { Client, QueueOptions, TopicOptions } from "./client.js";
 export type { ConnectOptions } from "./connection.js";
 export type { BatchOptions, ConsumeOptions, ReadOptions, ReadSource, TransformOptions } from "./consumer.js";
 export type { Change, Entry, Keys } from "./keys.js";

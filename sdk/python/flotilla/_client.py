@@ -72,12 +72,31 @@ class Client:
         return not result.HasField("error")
 
     def create_queue(
-        self, name: str, *, partitions: int = 0, replication_factor: int = 0, configs: Configs | None = None
+        self,
+        name: str,
+        *,
+        source: str | None = None,
+        filter: str = "",
+        from_beginning: bool = False,
+        partitions: int = 0,
+        replication_factor: int = 0,
+        configs: Configs | None = None,
     ) -> bool:
-        """Returns False if the queue exists with these settings, and raises if it has others."""
+        """Returns False if the queue exists with these settings, and raises if it has others.
+
+        With `source`, that topic's new records are jobs too, if `filter` selects them.
+        """
         request = queues_pb2.CreateQueueRequest(
-            name=name, partitions=partitions, replication_factor=replication_factor, configs=_strings(configs)
+            name=name,
+            source=source,
+            filter=filter,
+            from_beginning=from_beginning,
+            partitions=partitions,
+            replication_factor=replication_factor,
+            configs=_strings(configs),
         )
+        if source is not None:  # A broker of 1.1.0 refuses this config, but would ignore the fields.
+            request.configs["share.source.topic"] = source
         response: queues_pb2.CreateQueueResponse = self._connection.call("CreateQueue", request)
         for warning in response.warnings:
             log.warning("%s", warning)
@@ -186,9 +205,11 @@ class Client:
         with stop_on_signal(worker):
             worker.run(worker.limited(handler))
 
-    def cancel(self, job: Published) -> bool:
-        """Removes a job from its queue. Returns False if it was already finished."""
-        request = queues_pb2.CancelJobRequest(name=job.topic, partition=job.partition, offset=job.offset)
+    def cancel(self, job: Published, *, queue: str | None = None) -> bool:
+        """Removes a job from its queue, or from a `queue` that is bound to its topic. False if it was finished."""
+        request = queues_pb2.CancelJobRequest(
+            name=queue or job.topic, topic=job.topic, partition=job.partition, offset=job.offset
+        )
         return bool(self._connection.call("CancelJob", request).cancelled)
 
     def lock(self, name: str, *, value: Data = b"", ttl: float = 10, timeout: float | None = None) -> Lock:

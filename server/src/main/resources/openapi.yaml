@@ -533,6 +533,28 @@ paths:
           description: All changes were applied.
           content: {application/json: {schema: {$ref: "#/components/schemas/AlteredQueue"}}}
         default: {$ref: "#/components/responses/Failure"}
+  /v1/queues/{queue}/pause:
+    parameters:
+      - {name: queue, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: pauseQueue
+      summary: Stop the delivery of jobs
+      responses:
+        "200":
+          description: Workers get no further job. Safe to repeat.
+          content: {application/json: {schema: {$ref: "#/components/schemas/AlteredQueue"}}}
+        default: {$ref: "#/components/responses/Failure"}
+  /v1/queues/{queue}/resume:
+    parameters:
+      - {name: queue, in: path, required: true, schema: {type: string}}
+    post:
+      operationId: resumeQueue
+      summary: End a pause
+      responses:
+        "200":
+          description: Workers get jobs again. Safe to repeat.
+          content: {application/json: {schema: {$ref: "#/components/schemas/AlteredQueue"}}}
+        default: {$ref: "#/components/responses/Failure"}
   /v1/queues/{queue}/purge:
     parameters:
       - {name: queue, in: path, required: true, schema: {type: string}}
@@ -1875,13 +1897,13 @@ components:
         lost: {type: integer, format: int64, description: Deleted before they were finished.}
         purged: {type: integer, format: int64}
         skipped: {type: integer, format: int64, description: Not selected by the group's filter.}
+        unreadable: {type: integer, format: int64, description: The group's filter could not read them.}
         end_offset: {type: integer, format: int64, description: The high watermark. Absent as depth is.}
         full: {type: boolean, description: It has reached partition.max.bytes.}
     RedriveRequest:
       type: object
-      required: [topic]
       properties:
-        topic: {type: string, description: The dead-letter topic.}
+        topic: {type: string, description: The dead-letter topic. Without it the failed records that wait in the group are retried.}
         partition: {type: integer}
         offset: {type: integer, format: int64, description: By default where the last redrive stopped.}
         max_records: {type: integer, description: 1000 by default and at most.}
@@ -1907,6 +1929,8 @@ components:
       properties:
         name: {type: string}
         partitions: {type: integer}
+        source: {type: string}
+        paused: {type: boolean}
     Queue:
       type: object
       required: [name, partitions, replication_factor, configs, locked, waiting, dead_lettering, share_partitions]
@@ -1921,6 +1945,9 @@ components:
         waiting: {type: integer, format: int64}
         dead_lettering: {type: integer, format: int64}
         dead_letters: {type: integer, format: int64, description: Neither redriven nor purged.}
+        source: {type: string, description: The topic that the queue is bound to.}
+        filter: {type: string}
+        paused: {type: boolean}
         workers: {type: array, items: {$ref: "#/components/schemas/QueueWorker"}}
         oldest_dead_letters: {type: array, items: {$ref: "#/components/schemas/DeadLetterId"}}
         share_partitions: {type: array, items: {$ref: "#/components/schemas/SharePartition"}}
@@ -1941,6 +1968,9 @@ components:
         replication_factor: {type: integer, description: By default default.replication.factor.}
         configs: {type: object, additionalProperties: {type: string}}
         adopt: {type: boolean, description: Turns the records of an existing topic into jobs.}
+        source: {type: string, description: Binds the queue to this topic. Its new records are jobs too.}
+        filter: {type: string, description: Selects the records of the source.}
+        from_beginning: {type: boolean, description: Also takes the records that the source already has.}
     QueueWorker:
       type: object
       required: [protocol, client_id, host, last_request_age_ms]
@@ -1967,6 +1997,7 @@ components:
         partition: {type: integer, description: Required if the topic has several.}
         offset: {type: integer, format: int64}
         dead_letter: {type: boolean, description: The offset is one of the dead-letter topic.}
+        topic: {type: string, description: For a bound queue; the topic that has the job. By default its source.}
     CancelledJob:
       type: object
       required: [cancelled, locked]
@@ -1993,6 +2024,8 @@ components:
         dry_run: {type: boolean, description: Only returns the end_offsets and topic_id that make a purge safe to retry.}
         end_offsets: {type: array, items: {type: integer, format: int64}}
         topic_id: {type: string}
+        source_end_offsets: {type: array, items: {type: integer, format: int64}, description: As end_offsets; for the source of a bound queue.}
+        source_topic_id: {type: string}
     PurgedQueue:
       type: object
       required: [purged]
@@ -2000,6 +2033,8 @@ components:
         purged: {type: integer, format: int64}
         end_offsets: {type: array, items: {type: integer, format: int64}}
         topic_id: {type: string}
+        source_end_offsets: {type: array, items: {type: integer, format: int64}, description: As end_offsets; for the source of a bound queue.}
+        source_topic_id: {type: string}
     QueueRedrive:
       type: object
       properties:

@@ -3,6 +3,7 @@ package io.flotilla.client;
 import io.flotilla.client.internal.rpc.AdminCalls;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.proto.v1.AlterQueueRequest;
 import io.flotilla.proto.v1.CancelJobRequest;
 import io.flotilla.proto.v1.CreateQueueRequest;
@@ -29,6 +30,9 @@ import java.util.TreeMap;
  * omits the work of an attempt whose response was lost.
  */
 public final class QueueAdmin {
+    private static final String SOURCE = GroupConfigKey.SHARE_SOURCE_TOPIC.key();
+    private static final String PAUSED = GroupConfigKey.SHARE_PAUSED.key();
+
     private final AdminCalls calls;
 
     QueueAdmin(AdminCalls calls) {
@@ -59,12 +63,40 @@ public final class QueueAdmin {
      */
     public CreateQueueResult createQueue(
             String name, int partitions, int replicationFactor, Map<String, String> configs, boolean adopt) {
-        var request = CreateQueueRequest.newBuilder()
+        return create(request(name, partitions, replicationFactor, configs).setAdopt(adopt));
+    }
+
+    /** Creates a queue that is bound to a topic, with the default settings; false if it existed. */
+    public boolean createQueue(String name, QueueSource source) {
+        return createQueue(name, source, 0, 0, Map.of(), false).created();
+    }
+
+    /** As {@link #createQueue(String, int, int, Map, boolean)}, for a queue that is bound to a topic. */
+    public CreateQueueResult createQueue(
+            String name,
+            QueueSource source,
+            int partitions,
+            int replicationFactor,
+            Map<String, String> configs,
+            boolean adopt) {
+        return create(request(name, partitions, replicationFactor, configs)
+                .setAdopt(adopt)
+                .putConfigs(SOURCE, source.topic()) // a broker of 1.1.0 refuses it, but would ignore the fields
+                .setSource(source.topic())
+                .setFilter(source.filter())
+                .setFromBeginning(source.fromBeginning()));
+    }
+
+    private static CreateQueueRequest.Builder request(
+            String name, int partitions, int replicationFactor, Map<String, String> configs) {
+        return CreateQueueRequest.newBuilder()
                 .setName(name)
                 .setPartitions(partitions)
                 .setReplicationFactor(replicationFactor)
-                .putAllConfigs(configs)
-                .setAdopt(adopt);
+                .putAllConfigs(configs);
+    }
+
+    private CreateQueueResult create(CreateQueueRequest.Builder request) {
         var response = calls.call(QueuesServiceGrpc.getCreateQueueMethod(), request.build());
         return new CreateQueueResult(
                 response.getCreated(), response.getAdopted(), List.copyOf(response.getWarningsList()));
@@ -96,7 +128,10 @@ public final class QueueAdmin {
                 queue.getWaiting(),
                 queue.getDeadLettering(),
                 queue.hasDeadLetters() ? OptionalLong.of(queue.getDeadLetters()) : OptionalLong.empty(),
-                List.copyOf(queue.getWarningsList()));
+                List.copyOf(queue.getWarningsList()),
+                queue.getSource(),
+                queue.getFilter(),
+                queue.getPaused());
     }
 
     /**
@@ -111,6 +146,16 @@ public final class QueueAdmin {
             change.value().ifPresent(added::setValue);
         }
         calls.call(QueuesServiceGrpc.getAlterQueueMethod(), request.build());
+    }
+
+    /** Stops the delivery of jobs. Until it is resumed, a job that fails does not use up an attempt. */
+    public void pauseQueue(String name) {
+        alterQueue(name, 0, List.of(ConfigChange.set(PAUSED, "true")));
+    }
+
+    /** Ends a pause, if there is one. */
+    public void resumeQueue(String name) {
+        alterQueue(name, 0, List.of(ConfigChange.delete(PAUSED)));
     }
 
     /** Removes all unfinished jobs, even locked ones, and returns their number. */
@@ -128,7 +173,11 @@ public final class QueueAdmin {
         // Fixes the end first, so that a retry spares the jobs that were published in between.
         var end = calls.call(
                 QueuesServiceGrpc.getPurgeQueueMethod(), request.setDryRun(true).build());
-        request.setDryRun(false).addAllEndOffsets(end.getEndOffsetsList()).setTopicId(end.getTopicId());
+        request.setDryRun(false)
+                .addAllEndOffsets(end.getEndOffsetsList())
+                .setTopicId(end.getTopicId())
+                .addAllSourceEndOffsets(end.getSourceEndOffsetsList())
+                .setSourceTopicId(end.getSourceTopicId());
         return calls.call(QueuesServiceGrpc.getPurgeQueueMethod(), request.build())
                 .getPurged();
     }
@@ -166,16 +215,22 @@ public final class QueueAdmin {
      * got.
      */
     public CancelResult cancelJob(String name, int partition, long offset) {
-        return cancel(name, partition, offset, false);
+        return cancel(name, "", partition, offset, false);
+    }
+
+    /** As {@link #cancelJob(String, int, long)}, for a job in a bound queue's source or in its own topic. */
+    public CancelResult cancelJob(String name, TopicPartition partition, long offset) {
+        return cancel(name, partition.topic(), partition.partition(), offset, false);
     }
 
     /** Removes one dead letter; false if it was already redriven or removed. */
     public boolean deleteDeadLetter(String name, DeadLetterId letter) {
-        return cancel(name, letter.partition(), letter.offset(), true).cancelled();
+        return cancel(name, "", letter.partition(), letter.offset(), true).cancelled();
     }
 
-    private CancelResult cancel(String name, int partition, long offset, boolean deadLetter) {
+    private CancelResult cancel(String name, String topic, int partition, long offset, boolean deadLetter) {
         var request = CancelJobRequest.newBuilder()
+                .setTopic(topic)
                 .setName(name)
                 .setPartition(partition)
                 .setOffset(offset)

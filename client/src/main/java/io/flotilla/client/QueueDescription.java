@@ -14,6 +14,8 @@ import java.util.SortedMap;
  * @param deadLettering failed, and not yet written to the dead-letter topic
  * @param deadLetters neither redriven nor purged; also empty if the caller may not describe them
  * @param warnings what an operator has to fix
+ * @param source the topic that it is bound to; empty if there is none, or if the caller may not describe it
+ * @param filter empty if there is none, or if the caller may not describe the group's configs
  */
 public record QueueDescription(
         String name,
@@ -26,4 +28,37 @@ public record QueueDescription(
         long waiting,
         long deadLettering,
         OptionalLong deadLetters,
-        List<String> warnings) {}
+        List<String> warnings,
+        String source,
+        String filter,
+        boolean paused) {
+    /** A queue that is neither bound nor paused. */
+    public QueueDescription(
+            String name,
+            int partitions,
+            int replicationFactor,
+            SortedMap<String, String> configs,
+            OptionalLong depth,
+            OptionalLong oldestAgeMs,
+            long locked,
+            long waiting,
+            long deadLettering,
+            OptionalLong deadLetters,
+            List<String> warnings) {
+        this(
+                name,
+                partitions,
+                replicationFactor,
+                configs,
+                depth,
+                oldestAgeMs,
+                locked,
+                waiting,
+                deadLettering,
+                deadLetters,
+                warnings,
+                "",
+                "",
+                false);
+    }
+}

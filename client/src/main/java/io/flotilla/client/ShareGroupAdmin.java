@@ -87,7 +87,8 @@ public final class ShareGroupAdmin {
                 message.getDropped(),
                 message.getLost(),
                 message.getPurged(),
-                message.getSkipped());
+                message.getSkipped(),
+                message.getUnreadable());
     }
 
     /** Restarts at most 10,000 partitions at the offsets. Creates the group if it does not exist. */
@@ -151,6 +152,18 @@ public final class ShareGroupAdmin {
                 .setMaxRecords(maxRecords)
                 .setDryRun(dryRun);
         offset.ifPresent(request::setOffset);
+        return redrive(request);
+    }
+
+    /**
+     * Delivers the failed records again that wait in a group without a dead-letter topic. The result has no offsets. It
+     * counts as skipped those that the group's filter now skips, or still cannot read.
+     */
+    public RedriveResult redriveFailed(String group, boolean dryRun) {
+        return redrive(RedriveRequest.newBuilder().setGroup(group).setDryRun(dryRun));
+    }
+
+    private RedriveResult redrive(RedriveRequest.Builder request) {
         RedriveResponse response = calls.call(ShareGroupsServiceGrpc.getRedriveMethod(), request.build());
         return new RedriveResult(
                 response.getFirstOffset(),

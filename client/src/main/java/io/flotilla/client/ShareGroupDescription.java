@@ -43,16 +43,17 @@ public record ShareGroupDescription(
     public record Member(String memberId, String clientId, String host, List<String> topics) {}
 
     /**
-     * The counts are of records. The last six start at the last reset.
+     * The counts are of records. The last seven start at the last reset.
      *
      * @param startOffset every record below it is finished
      * @param depth the unfinished records, including those not yet delivered; empty if the leader did not respond
      * @param oldestAgeMs since the oldest of them was appended or became due; empty if the leader did not respond
      * @param waiting delayed, or backing off before a retry
      * @param deadLettering failed, and not yet written to the dead-letter topic
-     * @param dropped failed while the group had no dead-letter topic
+     * @param dropped rejected, expired, or failed in a group of Kafka's consumers, without a dead-letter topic
      * @param lost deleted from the log before they were finished
      * @param skipped not selected by the group's filter
+     * @param unreadable failed because the group's filter could not read them
      */
     public record Partition(
             long startOffset,
@@ -66,7 +67,38 @@ public record ShareGroupDescription(
             long dropped,
             long lost,
             long purged,
-            long skipped) {
+            long skipped,
+            long unreadable) {
+        /** A partition without unreadable records. */
+        public Partition(
+                long startOffset,
+                OptionalLong depth,
+                OptionalLong oldestAgeMs,
+                int locked,
+                int waiting,
+                int deadLettering,
+                long redelivered,
+                long deadLettered,
+                long dropped,
+                long lost,
+                long purged,
+                long skipped) {
+            this(
+                    startOffset,
+                    depth,
+                    oldestAgeMs,
+                    locked,
+                    waiting,
+                    deadLettering,
+                    redelivered,
+                    deadLettered,
+                    dropped,
+                    lost,
+                    purged,
+                    skipped,
+                    0);
+        }
+
         /** A partition without skipped records. */
         public Partition(
                 long startOffset,

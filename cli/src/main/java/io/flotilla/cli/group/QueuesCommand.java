@@ -14,7 +14,11 @@ import io.flotilla.client.CreateQueueResult;
 import io.flotilla.client.DeadLetterId;
 import io.flotilla.client.QueueAdmin;
 import io.flotilla.client.QueueDescription;
+import io.flotilla.client.QueueSource;
+import io.flotilla.client.TopicPartition;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.server.input.ErrorMessages;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -32,7 +36,7 @@ import picocli.CommandLine.Spec;
 @Command(
         name = "queues",
         description = {
-            "Create, list, describe, alter, purge, redrive or delete work queues, or cancel a job.",
+            "Create, list, describe, alter, pause, purge, redrive or delete work queues, or cancel a job.",
             "Queue NAME is the topic NAME, the share group NAME and the dead-letter topic NAME.dlq."
         },
         mixinStandardHelpOptions = true)
@@ -67,6 +71,12 @@ public final class QueuesCommand implements Callable<Integer> {
         @Option(names = "--alter", description = "change configs, or add partitions")
         private boolean alter;
 
+        @Option(names = "--pause", description = "stop delivering jobs; those that fail meanwhile use up no attempt")
+        private boolean pause;
+
+        @Option(names = "--resume", description = "end a pause")
+        private boolean resume;
+
         @Option(names = "--purge", description = "remove all unfinished jobs, even locked ones; this cannot be undone")
         private boolean purge;
 
@@ -82,6 +92,21 @@ public final class QueuesCommand implements Callable<Integer> {
 
     @Option(names = "--queue", paramLabel = "NAME", description = "queue name")
     private String queue = "";
+
+    @Option(
+            names = "--from",
+            paramLabel = "TOPIC",
+            description = "with --create: bind the queue to this topic, whose new records are then jobs")
+    private String source = "";
+
+    @Option(
+            names = "--filter",
+            paramLabel = "FILTER",
+            description = "with --from or --alter: take only the topic's records that this selects; '' selects all")
+    private String filter = "";
+
+    @Option(names = "--from-beginning", description = "with --from: also take the records that the topic already has")
+    private boolean fromBeginning;
 
     @Option(names = "--partitions", paramLabel = "N", description = "with --create or --alter: the partition count")
     private int partitions;
@@ -119,6 +144,12 @@ public final class QueuesCommand implements Callable<Integer> {
             description = "with --cancel or --redrive: the offset of a job, or of a dead letter in NAME.dlq")
     private long offset;
 
+    @Option(
+            names = "--topic",
+            paramLabel = "TOPIC",
+            description = "with --cancel: the topic of a bound queue's job; by default its source")
+    private String topic = "";
+
     @Option(names = "--if-exists", description = "with --delete: succeed if there is no such queue")
     private boolean ifExists;
 
@@ -149,6 +180,11 @@ public final class QueuesCommand implements Callable<Integer> {
         require(action.create || !given("--replication-factor"), "--replication-factor requires --create");
         require(action.alter || deletedConfigs.isEmpty(), "--delete-config requires --alter");
         require(action.purge || action.cancel || !deadLetters, "--dead-letters requires --purge or --cancel");
+        require(action.create || !given("--from"), "--from requires --create");
+        require(!source.isEmpty() || !given("--from"), "--from is empty; name a topic");
+        require(action.alter || given("--from") || !given("--filter"), "--filter requires --from or --alter");
+        require(given("--from") || !fromBeginning, "--from-beginning requires --from");
+        require((action.cancel && !deadLetters) || !given("--topic"), "--topic requires --cancel, for a job");
         require(action.create || !adopt, "--adopt requires --create");
         require(action.cancel || action.redrive || !given("--offset"), "--offset requires --cancel or --redrive");
         require(given("--offset") || !(action.cancel || given("--partition")), "specify --offset");
@@ -160,8 +196,8 @@ public final class QueuesCommand implements Callable<Integer> {
                 replicationFactor > 0 || !given("--replication-factor"),
                 "--replication-factor is " + replicationFactor + "; use at least 1");
         require(
-                !action.alter || partitions > 0 || !configs.isEmpty() || !deletedConfigs.isEmpty(),
-                "--alter needs --config, --delete-config or --partitions");
+                !action.alter || partitions > 0 || !configs.isEmpty() || !deletedConfigs.isEmpty() || given("--filter"),
+                "--alter needs --config, --delete-config, --filter or --partitions");
     }
 
     private boolean given(String option) {
@@ -183,7 +219,15 @@ public final class QueuesCommand implements Callable<Integer> {
         } else if (action.describe) {
             return describe(queues);
         } else if (action.create) {
-            CreateQueueResult made = queues.createQueue(queue, partitions, replicationFactor, configs, adopt);
+            CreateQueueResult made = source.isEmpty()
+                    ? queues.createQueue(queue, partitions, replicationFactor, configs, adopt)
+                    : queues.createQueue(
+                            queue,
+                            new QueueSource(source, filter, fromBeginning),
+                            partitions,
+                            replicationFactor,
+                            configs,
+                            adopt);
             made.warnings().forEach(warning -> warn(queue, warning));
             return result("result", made.adopted() ? "adopted" : made.created() ? "created" : "exists");
         } else if (given("--offset")) {
@@ -192,10 +236,20 @@ public final class QueuesCommand implements Callable<Integer> {
             List<ConfigChange> changes = new ArrayList<>();
             configs.forEach((key, value) -> changes.add(ConfigChange.set(key, value)));
             deletedConfigs.forEach(key -> changes.add(ConfigChange.delete(key)));
+            if (given("--filter")) {
+                String key = GroupConfigKey.SHARE_FILTER.key();
+                changes.add(filter.isEmpty() ? ConfigChange.delete(key) : ConfigChange.set(key, filter));
+            }
             new CostOfChange(admin, ConfigResource.topic(queue), changes)
                     .print(spec.commandLine().getErr(), CostOfChange.BRIEF);
             queues.alterQueue(queue, partitions, changes);
             return result("result", "altered");
+        } else if (action.pause) {
+            queues.pauseQueue(queue);
+            return result("result", "paused");
+        } else if (action.resume) {
+            queues.resumeQueue(queue);
+            return result("result", "resumed");
         } else if (action.purge) {
             return result("purged", deadLetters ? queues.purgeDeadLetters(queue) : queues.purgeQueue(queue));
         } else if (action.redrive) {
@@ -209,10 +263,12 @@ public final class QueuesCommand implements Callable<Integer> {
     }
 
     private RowsReport cancelJob(QueueAdmin queues) throws CommandFailure {
-        CancelResult job = queues.cancelJob(queue, partition, offset);
+        CancelResult job = topic.isEmpty()
+                ? queues.cancelJob(queue, partition, offset)
+                : queues.cancelJob(queue, new TopicPartition(topic, partition), offset);
         if (!job.cancelled()) {
             throw new CommandFailure(
-                    "the job at offset " + offset + " of " + queue + "-" + partition + " is already finished");
+                    "the job at offset " + offset + " of partition " + partition + " is already finished");
         } else if (job.locked()) {
             warn(queue, "a worker held the job, and may still complete it");
         }
@@ -235,11 +291,20 @@ public final class QueuesCommand implements Callable<Integer> {
 
     private RowsReport describe(QueueAdmin queues) {
         var report = new RowsReport("queue depth oldestSeconds locked waiting deadLettering deadLetters"
-                + (verbose || output.isJson() ? " partitions replicationFactor configs" : ""));
+                + (verbose || output.isJson() ? " partitions replicationFactor configs" : "")
+                + (output.isJson() ? " source filter paused" : ""));
         for (String name : given("--queue") ? List.of(queue) : queues.listQueues()) {
             try {
                 QueueDescription found = queues.describeQueue(name);
                 found.warnings().forEach(warning -> warn(name, warning));
+                if (!found.source().isEmpty() && !output.isJson()) { // not in the table, which scripts split at spaces
+                    warn(
+                            name,
+                            "bound to topic '" + found.source() + "'"
+                                    + (found.filter().isEmpty()
+                                            ? ""
+                                            : " with the filter: " + ErrorMessages.escape(found.filter())));
+                }
                 report.row(
                         name,
                         found.depth().isPresent() ? found.depth().getAsLong() : null,
@@ -250,7 +315,10 @@ public final class QueuesCommand implements Callable<Integer> {
                         found.deadLetters().isPresent() ? found.deadLetters().getAsLong() : null,
                         found.partitions(),
                         found.replicationFactor(),
-                        found.configs());
+                        found.configs(),
+                        found.source(),
+                        found.filter(),
+                        found.paused());
             } catch (FlotillaException e) {
                 failed = true;
                 warn(name, e.error().code() + ": " + e.error().message());

@@ -16,6 +16,7 @@ import io.flotilla.client.RecordMetadata;
 import io.flotilla.client.RedriveResult;
 import io.flotilla.client.ShareGroupAdmin;
 import io.flotilla.client.TopicPartition;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.server.input.ErrorMessages;
@@ -36,9 +37,11 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** Redrives the dead letters that a share group had when the command started. Not thread-safe. */
+/**
+ * Redrives the dead letters that a share group had when the command started. Without a dead-letter topic, retries the
+ * failed records that wait in the group. Not thread-safe.
+ */
 final class Redrive {
-    private static final String TOPIC_CONFIG = "errors.deadletterqueue.topic.name";
     private static final Duration POLL_TIMEOUT = Duration.ofSeconds(30);
 
     static final class Options {
@@ -58,7 +61,7 @@ final class Redrive {
         @Option(
                 names = "--republish",
                 description = "with --redrive: if a source record is gone, publish its dead letter's copy "
-                        + "to the source topic, where every group receives it")
+                        + "to the source topic, where every group receives it, or to the group's bound queue")
         private boolean republish;
 
         @Option(names = "--skip-gone", description = "with --redrive: if a source record is gone, continue without it")
@@ -99,7 +102,14 @@ final class Redrive {
     /** @param topics dead-letter topics, optionally with partitions; empty for the group's */
     void run(List<String> topics, Progress progress) throws IOException, CommandFailure {
         Set<TopicPartition> partitions = new TreeSet<>();
-        for (String topic : topics.isEmpty() ? List.of(configuredTopic()) : topics) {
+        List<String> chosen = topics.isEmpty()
+                ? config(GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME).stream()
+                        .toList()
+                : topics;
+        if (chosen.isEmpty()) {
+            retryFailed();
+        }
+        for (String topic : chosen) {
             partitions.addAll(PartitionChoice.parse(topic).partitions(admin));
         }
         if (options.fromOffset != null && partitions.size() > 1) {
@@ -117,14 +127,21 @@ final class Redrive {
         }
     }
 
-    private String configuredTopic() throws CommandFailure {
+    private Optional<String> config(GroupConfigKey key) {
         return admin.describeConfigs(ConfigResource.group(group)).stream()
-                .filter(entry -> entry.key().equals(TOPIC_CONFIG))
+                .filter(entry -> entry.key().equals(key.key()))
                 .map(ConfigEntry::value)
-                .filter(topic -> !topic.isEmpty())
-                .findFirst()
-                .orElseThrow(() -> new CommandFailure(
-                        "group '" + group + "' has no " + TOPIC_CONFIG + "; name the dead-letter topic with --topic"));
+                .filter(value -> !value.isEmpty())
+                .findFirst();
+    }
+
+    private void retryFailed() throws CommandFailure {
+        if (options.defect(false).isPresent()) {
+            throw new CommandFailure("group '" + group + "' has no errors.deadletterqueue.topic.name; name the"
+                    + " dead-letter topic with --topic, or omit the other options to retry all its failed records");
+        }
+        RedriveResult result = admin.shareGroups().redriveFailed(group, !execute);
+        report.row(null, null, null, null, null, result.reopened(), result.skipped(), 0, 0);
     }
 
     private void run(TopicPartition partition, long first, long end) throws IOException, CommandFailure {
@@ -216,6 +233,7 @@ final class Redrive {
         }
         Set<String> topics = new TreeSet<>();
         admin.shareGroups().describeShareGroup(group).partitions().keySet().forEach(id -> topics.add(id.topic()));
+        Optional<String> bound = config(GroupConfigKey.SHARE_SOURCE_TOPIC);
         List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
         try (Consumer consumer = new Consumer(
                         cluster.consumerConfig(Map.of("enable.auto.commit", "false", "auto.offset.reset", "none")));
@@ -232,8 +250,10 @@ final class Redrive {
                             && letter.offset() == offsets.get(sent.size())
                             && letter.value() != null
                             && letter.value().length > 0
-                            && topics.contains(source(letter).topic())) {
-                        sent.add(producer.send(source(letter)));
+                            && topics.contains(source(letter, "").topic())) {
+                        boolean toQueue =
+                                bound.equals(Optional.of(source(letter, "").topic()));
+                        sent.add(producer.send(source(letter, toQueue ? group : "")));
                     }
                 }
             }
@@ -245,8 +265,9 @@ final class Redrive {
         return sent.size();
     }
 
+    /** @param queue the bound queue whose own topic gets the record; empty for the topic that it came from */
     @SuppressWarnings("NullAway") // javac drops @Nullable from the parameters of a compact constructor
-    private static ProducerRecord source(ConsumerRecord letter) {
+    private static ProducerRecord source(ConsumerRecord letter, String queue) {
         Map<String, String> origin = new TreeMap<>();
         List<RecordHeader> headers = new ArrayList<>();
         for (RecordHeader header : letter.headers()) {
@@ -260,9 +281,14 @@ final class Redrive {
                                 .toString());
             }
         }
+        if (!queue.isEmpty() && DeadLetterHeaders.isUnreadable(origin.getOrDefault(DeadLetterHeaders.MESSAGE, ""))) {
+            headers.add(new RecordHeader(DeadLetterHeaders.UNREADABLE, null));
+        }
         return new ProducerRecord(
-                Objects.requireNonNull(origin.get(DeadLetterHeaders.TOPIC)),
-                Integer.valueOf(Objects.requireNonNull(origin.get(DeadLetterHeaders.PARTITION))),
+                queue.isEmpty() ? Objects.requireNonNull(origin.get(DeadLetterHeaders.TOPIC)) : queue,
+                queue.isEmpty()
+                        ? Integer.valueOf(Objects.requireNonNull(origin.get(DeadLetterHeaders.PARTITION)))
+                        : null,
                 null,
                 letter.key(),
                 letter.value(),

@@ -231,7 +231,9 @@ public final class ShareGroupsCommand implements Callable<Integer> {
         }
         String partitionKeys = "group topic partition startOffset lag lagSeconds locked waiting deadLettering"
                 + (showsOutcomes() ? " redelivered deadLettered dropped lost purged" : "")
-                + (output.isJson() || found.stream().anyMatch(ShareGroupsCommand::isFiltered) ? " skipped" : "")
+                + (output.isJson() || found.stream().anyMatch(ShareGroupsCommand::isFiltered)
+                        ? " skipped unreadable"
+                        : "")
                 + (output.isJson() ? " filter" : "");
         var report = new RowsReport(
                 members
@@ -247,7 +249,8 @@ public final class ShareGroupsCommand implements Callable<Integer> {
 
     /** The filter may have been removed, or be hidden from the caller. */
     private static boolean isFiltered(ShareGroupDescription group) {
-        return !group.filter().isEmpty() || group.partitions().values().stream().anyMatch(each -> each.skipped() > 0);
+        return !group.filter().isEmpty()
+                || group.partitions().values().stream().anyMatch(each -> each.skipped() + each.unreadable() > 0);
     }
 
     private void describe(ShareGroupDescription found, RowsReport report) {
@@ -285,7 +288,7 @@ public final class ShareGroupsCommand implements Callable<Integer> {
             cells.addAll(
                     List.of(state.redelivered(), state.deadLettered(), state.dropped(), state.lost(), state.purged()));
         }
-        cells.addAll(List.of(state.skipped(), group.filter()));
+        cells.addAll(List.of(state.skipped(), state.unreadable(), group.filter()));
         return cells.toArray();
     }
 

@@ -126,7 +126,7 @@ final class PendingReceive {
         }
     }
 
-    /** A leader's partitions of one topic. */
+    /** A leader's partitions of one route, which its first topic identifies. */
     private record Target(Leader leader, String topic, List<SharePartitionId> partitions) {
         int broker() {
             return leader.broker();
@@ -197,10 +197,10 @@ final class PendingReceive {
         empty.clear();
         untried.clear();
         long nowNanos = context.clock().nanos();
-        for (String topic : new LinkedHashSet<>(QueueApi.topics(request))) {
-            List<Target> leaders = leaders(topic);
+        for (ReceiveRoute route : ReceiveRoute.of(request, context.image().get())) {
+            List<Target> leaders = leaders(route);
             Collections.rotate(leaders, -Math.floorMod(rotation, leaders.size()));
-            ranking(topic).sort(leaders, Target::broker, nowNanos);
+            ranking(route.topics().getFirst()).sort(leaders, Target::broker, nowNanos);
             ready.ifPresent(broker -> leaders.sort(Comparator.comparing(target -> target.broker() != broker)));
             untried.addAll(leaders);
         }
@@ -214,23 +214,27 @@ final class PendingReceive {
         return rankings.computeIfAbsent(topic, name -> new LeaderRanking());
     }
 
-    private List<Target> leaders(String name) {
-        context.topics().authorize(name, AclOperation.READ, caller);
-        TopicImage topic = context.image()
-                .get()
-                .topics()
-                .named(name)
-                .orElseThrow(() -> FlotillaError.notApplied(
-                                ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '" + name + "' was deleted")
-                        .exception());
+    private List<Target> leaders(ReceiveRoute route) {
         Map<Integer, Target> byLeader = new TreeMap<>();
-        for (int number = 0; number < topic.partitions().size(); number++) {
-            byLeader.computeIfAbsent(
-                            topic.partitions().get(number).leader(),
-                            broker -> new Target(
-                                    new Leader(broker, QueueApi.group(request, name)), name, new ArrayList<>()))
-                    .partitions()
-                    .add(ShareGroups.message(new PartitionId(topic.id(), number)));
+        for (String name : route.topics()) {
+            context.topics().authorize(name, AclOperation.READ, caller);
+            TopicImage topic = context.image()
+                    .get()
+                    .topics()
+                    .named(name)
+                    .orElseThrow(() -> FlotillaError.notApplied(
+                                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "topic '" + name + "' was deleted")
+                            .exception());
+            for (int number = 0; number < topic.partitions().size(); number++) {
+                byLeader.computeIfAbsent(
+                                topic.partitions().get(number).leader(),
+                                broker -> new Target(
+                                        new Leader(broker, route.group()),
+                                        route.topics().getFirst(),
+                                        new ArrayList<>()))
+                        .partitions()
+                        .add(ShareGroups.message(new PartitionId(topic.id(), number)));
+            }
         }
         return new ArrayList<>(byLeader.values());
     }
@@ -292,7 +296,7 @@ final class PendingReceive {
     }
 
     private int recordBytesMax() {
-        return QueueApi.topics(request).stream()
+        return ReceiveRoute.topics(request, context.image().get()).stream()
                 .mapToInt(context.image().get()::storedBatchBytesMax)
                 .max()
                 .orElseThrow();

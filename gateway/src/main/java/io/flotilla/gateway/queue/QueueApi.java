@@ -21,6 +21,8 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
@@ -103,7 +105,7 @@ public final class QueueApi {
     public CompletableFuture<ReceiveResponse> receive(ReceiveRequest request, CallContext caller) {
         check(request, caller);
         long bytes = (long) CALL_BYTES + request.getSerializedSize();
-        for (String name : topics(request)) {
+        for (String name : ReceiveRoute.topics(request, context.image().get())) {
             int partitions = context.image()
                     .get()
                     .topics()
@@ -329,7 +331,7 @@ public final class QueueApi {
             String group, Batch batch, Retrier retrier, CallContext caller) {
         return context.topics()
                 .resolve(batch.partition, AclOperation.READ, caller.until(retrier.deadlineNanos()))
-                .thenApply(topic -> group.isEmpty() ? checkQueue(topic.name(), batch, caller) : group)
+                .thenApply(topic -> group.isEmpty() ? checkQueue(topic, batch, caller) : group)
                 .thenCompose(owner -> retrier.call(
                         "the partition's leader",
                         () -> router.toLeader(
@@ -341,13 +343,19 @@ public final class QueueApi {
                                 .thenApply(ShareResponse::getAcknowledged)));
     }
 
-    /** Returns the queue's group. Throws unless the receipts are that group's, and the caller may use it. */
-    private String checkQueue(String queue, Batch batch, CallContext caller) {
-        if (batch.groupHash != Receipt.hash(queue)) {
+    /** Returns the queue that issued the receipts: the topic's own, or a bound one. Throws if the caller may not. */
+    private String checkQueue(TopicImage topic, Batch batch, CallContext caller) {
+        List<String> queues = batch.groupHash == Receipt.hash(topic.name())
+                ? List.of(topic.name())
+                : Queues.retainingGroups(topic.configs()).stream()
+                        .filter(group -> Receipt.hash(group) == batch.groupHash
+                                && Queues.source(context.image().get(), group).equals(topic.name()))
+                        .toList();
+        if (queues.size() != 1) {
             throw Limits.invalid(OTHER_GROUP);
         }
-        checkGroup(queue, caller);
-        return queue;
+        checkGroup(queues.getFirst(), caller);
+        return queues.getFirst();
     }
 
     /** Leaves out all but the first 100 messages, so that the response fits into a stock client's limit. */

@@ -15,7 +15,6 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
@@ -188,7 +187,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             throw Limits.invalid("the queues differ in share.renew.acknowledge.enable; use a stream for each");
         }
         List<String> topics = QueueApi.topics(receive);
-        reserveStateBytes((long) prefetch * RECEIPT_BYTES, topics);
+        reserveStateBytes(
+                (long) prefetch * RECEIPT_BYTES,
+                ReceiveRoute.topics(receive, context.image().get()));
         subscription = receive.toBuilder().setLockMs(lockMs).build();
         decoder = queues.decoder(subscription, loop, caller);
         processingTimeoutMs = isRenewable(receive) ? processingTimeoutMs : Math.min(processingTimeoutMs, lockMs);
@@ -271,7 +272,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     }
 
     private Stream<PartitionName> partitions() {
-        return QueueApi.topics(Objects.requireNonNull(subscription)).stream()
+        return ReceiveRoute.topics(
+                        Objects.requireNonNull(subscription), context.image().get())
+                .stream()
                 .flatMap(name -> currentTopic(name).stream())
                 .flatMap(topic -> IntStream.range(0, topic.partitions().size())
                         .mapToObj(number -> new PartitionName(topic.name(), number)));
@@ -285,13 +288,12 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         return configs(current).allMatch(ShareGroupConfig::renewEnabled);
     }
 
-    /** The config of the group that received the record; the defaults if its topic was deleted. */
+    /** The config of the group that received the record. */
     private ShareGroupConfig config(Receipt receipt) {
-        MetadataImage image = context.image().get();
-        return image.topics()
-                .withId(receipt.partition().topic())
-                .map(topic ->
-                        image.shareGroupConfig(QueueApi.group(Objects.requireNonNull(subscription), topic.name())))
+        return QueueApi.groups(Objects.requireNonNull(subscription)).stream()
+                .filter(group -> Receipt.hash(group) == receipt.groupHash())
+                .findFirst()
+                .map(context.image().get()::shareGroupConfig)
                 .orElse(ShareGroupConfig.DEFAULT);
     }
 

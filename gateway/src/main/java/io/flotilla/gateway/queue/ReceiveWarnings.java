@@ -2,7 +2,6 @@ package io.flotilla.gateway.queue;
 
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
-import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.v1.ReceiveRequest;
 import java.util.ArrayList;
@@ -26,11 +25,10 @@ final class ReceiveWarnings {
                         + "', which keeps them for its own group and can fill up; to work on them, name it in"
                         + " 'queues' and set no group");
             } else if (group.equals(name)) {
-                ShareGroupConfig config = image.shareGroupConfig(group);
-                String drops = config.deadLetterTopic().isEmpty()
-                        ? ", and a failing job is dropped after " + config.deliveriesMax() + " attempts"
+                String stays = image.shareGroupConfig(group).deadLetterTopic().isEmpty()
+                        ? ", and there is no dead-letter topic"
                         : "";
-                warnings.add("topic '" + name + "' is not a queue: retention deletes unfinished jobs" + drops
+                warnings.add("topic '" + name + "' is not a queue: retention deletes unfinished jobs" + stays
                         + "; run flotilla queues --create --queue " + name + (topic.autoCreated() ? "" : " --adopt"));
             }
         }

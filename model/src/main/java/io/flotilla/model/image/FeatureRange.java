@@ -7,7 +7,7 @@ import java.util.Optional;
 /** The feature levels that a process supports, inclusive. */
 public record FeatureRange(int min, int max) {
     /** The levels that this version supports. */
-    public static final FeatureRange CURRENT = new FeatureRange(1, 17);
+    public static final FeatureRange CURRENT = new FeatureRange(1, 18);
 
     /** From this level on: reassignments, planned leader changes and dynamic broker configs. */
     public static final int OPERATIONS = 2;
@@ -190,6 +190,9 @@ public record FeatureRange(int min, int max) {
 
     /** From this level on: share groups can have a filter, and a topic can be retained for more than 16 of them. */
     public static final int FILTERS = 17;
+
+    /** From this level on: queues can be bound to a topic or paused, and a filter can name the fields of a key. */
+    public static final int BOUND_QUEUES = 18;
 
     public FeatureRange {
         if (min < 1 || max < min) {

@@ -4,8 +4,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The controller's rules for {@code share.filter}. A queue's own group cannot have one: no worker would take the other
- * jobs, and retention would delete them. Each method returns an error message if its rule is broken.
+ * The controller's rules for {@code share.filter}. A queue's own group can have one only for a source: no worker would
+ * take the queue's other jobs, and retention would delete them. Each method returns an error message if its rule is
+ * broken.
  */
 public final class FilterRules {
     private FilterRules() {}
@@ -22,13 +23,16 @@ public final class FilterRules {
 
     public static String refusalForQueue(String queue) {
         return "share group '" + queue + "' cannot both have " + GroupConfigKey.SHARE_FILTER.key()
-                + " and be the group of queue '" + queue + "', because the other jobs would be lost; give the filter"
-                + " to a group with another name";
+                + " and be the group of queue '" + queue + "', because the other jobs would be lost; bind another"
+                + " queue to the topic, with flotilla queues --create --from";
     }
 
     private static Optional<String> validate(
             String name, Map<String, String> topicConfigs, Map<String, String> groupConfigs) {
         return !GroupConfigKey.SHARE_FILTER.valueIn(groupConfigs).isEmpty()
+                        && GroupConfigKey.SHARE_SOURCE_TOPIC
+                                .valueIn(groupConfigs)
+                                .isEmpty()
                         && Queues.retainingGroups(topicConfigs).contains(name)
                 ? Optional.of(refusalForQueue(name))
                 : Optional.empty();

@@ -39,7 +39,7 @@ public enum GroupConfigKey {
             "share.auto.offset.reset",
             "",
             Values.OFFSET_RESETS,
-            "where a new group starts; if unset, `latest` for a Kafka consumer and `earliest` for others"),
+            "where a new group starts; if unset, `earliest`, but `latest` for a Kafka consumer without a filter"),
     SHARE_ISOLATION_LEVEL(
             "share.isolation.level",
             "read_committed",
@@ -47,9 +47,10 @@ public enum GroupConfigKey {
             "whether records of open and aborted transactions are delivered"),
     SHARE_RETRY_BACKOFF_MS(
             "share.retry.backoff.ms",
-            "0",
+            "",
             Values.durationsFrom(0),
-            "wait after the first failed delivery; doubles with each further one"),
+            "wait after the first failed delivery; doubles with each further one. If unset, 1 s, but 0 in a group"
+                    + " without a filter that only Kafka's consumers use"),
     SHARE_RETRY_BACKOFF_MAX_MS(
             "share.retry.backoff.max.ms", "900000", Values.durationsFrom(0), "the back-off stops doubling here"),
     SHARE_DELIVERY_DELAY_MS(
@@ -72,11 +73,17 @@ public enum GroupConfigKey {
             "",
             Values.FILTERS,
             "the group gets only the records that this [filter](filters.md) selects, and skips the others"),
+    SHARE_SOURCE_TOPIC(
+            "share.source.topic",
+            "",
+            Values.USER_TOPICS,
+            "the topic that the group's queue is bound to; `flotilla queues --create --from` sets it"),
+    SHARE_PAUSED("share.paused", "false", BOOLEAN, "whether delivery is paused; failures then use up no attempts"),
     ERRORS_DEADLETTERQUEUE_TOPIC_NAME(
             "errors.deadletterqueue.topic.name",
             "",
-            Values.DEAD_LETTER_TOPICS,
-            "a topic with `errors.deadletterqueue.group.enable=true`; if unset, failed records are dropped"),
+            Values.USER_TOPICS,
+            "a topic with `errors.deadletterqueue.group.enable=true`; if unset, failed records wait in the group, or are dropped"),
     ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE(
             "errors.deadletterqueue.copy.record.enable",
             "true",
@@ -161,10 +168,11 @@ public enum GroupConfigKey {
 
     /** The lowest feature level at which the key can be set. */
     public int featureLevel() {
-        if (this == SHARE_FILTER) {
-            return FeatureRange.FILTERS;
-        }
-        return isHidden() ? FeatureRange.KAFKA_CONFIGS : FeatureRange.SHARE_GROUPS;
+        return switch (this) {
+            case SHARE_SOURCE_TOPIC, SHARE_PAUSED -> FeatureRange.BOUND_QUEUES;
+            case SHARE_FILTER -> FeatureRange.FILTERS;
+            default -> isHidden() ? FeatureRange.KAFKA_CONFIGS : FeatureRange.SHARE_GROUPS;
+        };
     }
 
     /** The value set in {@code configs}, else the default. */
@@ -179,7 +187,8 @@ public enum GroupConfigKey {
     /** The group config whose default a key of server.properties sets. As in Kafka, it has the prefix "group.". */
     public static Optional<GroupConfigKey> defaultedBy(String serverKey) {
         return Arrays.stream(values())
-                .filter(k -> k != SHARE_FILTER && serverKey.equals("group." + k.key))
+                .filter(k -> k != SHARE_FILTER && k != SHARE_SOURCE_TOPIC && k != SHARE_PAUSED)
+                .filter(k -> serverKey.equals("group." + k.key))
                 .findFirst();
     }
 
@@ -243,7 +252,7 @@ public enum GroupConfigKey {
                 ConfigType.STRING,
                 "earliest, latest, or by_duration: and an ISO-8601 duration, as in by_duration:PT1H",
                 value -> value.equals("earliest") || value.equals("latest") || isByDuration(value));
-        static final ValidValues DEAD_LETTER_TOPICS = new ValidValues(
+        static final ValidValues USER_TOPICS = new ValidValues(
                 ConfigType.STRING,
                 "a legal topic name other than an internal topic's, or empty",
                 value -> value.isEmpty()

@@ -4,7 +4,10 @@ import io.flotilla.model.call.CallContext;
 import java.util.List;
 import java.util.Map;
 
-/** A queue is a topic that is retained for the share group of the same name. So is its dead-letter topic. */
+/**
+ * A queue is a topic that is retained for the share group of the same name. So is its dead-letter topic. The group of a
+ * bound queue also reads a source topic, which {@link BindingRules} keep retained for it.
+ */
 public final class Queues {
     /** On the internal listener, marks a redrive's writes, which may exceed {@code partition.max.bytes}. */
     public static final String REDRIVE_CLIENT_ID = "gateway-redrive";
@@ -22,18 +25,27 @@ public final class Queues {
     }
 
     public static boolean isQueue(TopicImage topic) {
-        return !topic.name().endsWith(DEAD_LETTER_SUFFIX)
+        return !isDeadLetterName(topic.name())
                 && retainingGroups(topic.configs()).contains(topic.name());
     }
 
     public static boolean isDeadLetterTopic(TopicImage topic) {
-        return topic.name().endsWith(DEAD_LETTER_SUFFIX)
+        return isDeadLetterName(topic.name())
                 && retainingGroups(topic.configs()).contains(topic.name());
+    }
+
+    static boolean isDeadLetterName(String name) {
+        return name.endsWith(DEAD_LETTER_SUFFIX);
     }
 
     /** The name of a queue's dead-letter topic, and of the share group that it is retained for. */
     public static String deadLetters(String queue) {
         return queue + DEAD_LETTER_SUFFIX;
+    }
+
+    /** The name of the topic that the group's queue is bound to; empty if there is none. It need not exist. */
+    public static String source(MetadataImage image, String group) {
+        return GroupConfigKey.SHARE_SOURCE_TOPIC.valueIn(image.groupOverrides(group));
     }
 
     /** The share groups whose unfinished records a topic with these configs keeps. */

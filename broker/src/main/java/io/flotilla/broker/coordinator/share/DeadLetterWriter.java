@@ -73,8 +73,9 @@ final class DeadLetterWriter {
             if (state.failures().hasDeadLetters()) {
                 busy = true;
                 DeadLetter first = state.failures().deadLetters(1).getFirst();
-                onFailure("offset " + first.offset() + " waits for a dead-letter topic ("
-                        + first.message().split(":", 2)[0] + "); set errors.deadletterqueue.topic.name");
+                onFailure("offset " + first.offset() + " has failed ("
+                        + first.message().split(":", 2)[0]
+                        + "), and the group has no dead-letter topic; run flotilla share-groups --redrive");
             }
             context.wake();
             return;

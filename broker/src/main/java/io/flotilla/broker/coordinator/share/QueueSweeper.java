@@ -107,7 +107,8 @@ public final class QueueSweeper {
                     queues.add(new Target(id, topic.name()));
                 }
                 Queues.retainingGroups(topic.configs()).stream()
-                        .filter(group -> FilteredTopics.hasFilter(image, group))
+                        .filter(group -> FilteredTopics.hasFilter(image, group)
+                                || Queues.source(image, group).equals(topic.name()))
                         .forEach(group -> add(targets, new Target(id, group), max));
             }
         }

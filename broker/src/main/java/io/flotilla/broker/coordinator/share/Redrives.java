@@ -4,7 +4,6 @@ import com.google.common.hash.Hashing;
 import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
 import io.flotilla.broker.coordinator.group.core.EventTime;
-import io.flotilla.broker.coordinator.share.core.DeadLetter;
 import io.flotilla.broker.coordinator.share.core.ScannedRecord;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
@@ -22,6 +21,7 @@ import io.flotilla.proto.internal.v1.ReadDeadLetters;
 import io.flotilla.proto.internal.v1.ReadShareRecord;
 import io.flotilla.proto.internal.v1.ReopenRecords;
 import io.flotilla.proto.internal.v1.ReopenedRecords;
+import io.flotilla.proto.internal.v1.RetryFailedRecords;
 import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.RedriveResponse;
@@ -137,8 +137,7 @@ public final class Redrives {
         Optional.ofNullable(Longs.tryParse(headers.getOrDefault(DeadLetterHeaders.GROUP_EPOCH, "")))
                 .ifPresent(source::setBaseEpoch);
         return Optional.of(source.setLetterOffset(letter.getOffset())
-                .setUnreadable(
-                        headers.getOrDefault(DeadLetterHeaders.MESSAGE, "").startsWith(DeadLetter.UNREADABLE))
+                .setUnreadable(DeadLetterHeaders.isUnreadable(headers.getOrDefault(DeadLetterHeaders.MESSAGE, "")))
                 .setTopic(topic)
                 .setPartition(partition)
                 .setOffset(offset)
@@ -189,6 +188,23 @@ public final class Redrives {
                         .exception()));
     }
 
+    /** Retries the failed records that wait in the group. The filter tests again those that it could not read. */
+    public static CompletableFuture<RedriveResponse> retryFailed(
+            SharePartitionManager partitions, String group, RetryFailedRecords request) {
+        PartitionId id = ShareGroups.partitionId(request.getPartition());
+        return partitions
+                .update(group, id, (state, now) -> state.failures().unreadableOffsets())
+                .thenCompose(unreadable -> partitions.read(group, id, (reader, config) -> {
+                    NavigableSet<Long> tested = unreadable.headSet(reader.readableEnd(), false);
+                    var all = new ShareLogReader(reader.log(), false); // the first scan applied the isolation level
+                    return scanFiltered(partitions, all, config, tested, ScanFilter.Loaded.NONE)
+                            .thenCompose(kept -> partitions.update(
+                                    group,
+                                    id,
+                                    (state, now) -> state.retryFailed(tested, kept, request.getDryRun(), now)));
+                }));
+    }
+
     /** Applies the group's filter again to the records that it could not read, and leaves out those that it skips. */
     private static CompletableFuture<List<ScannedRecord>> withUnreadableTested(
             SharePartitionManager partitions,
@@ -197,7 +213,7 @@ public final class Redrives {
             ReopenRecords request,
             List<ScannedRecord> records) {
         NavigableSet<Long> unreadable = request.getSourcesList().stream()
-                .filter(source -> source.getUnreadable() && !config.filter().isEmpty())
+                .filter(DeadLetterSource::getUnreadable)
                 .map(DeadLetterSource::getOffset)
                 .filter(offset -> offset < reader.readableEnd())
                 .collect(Collectors.toCollection(TreeSet::new));
@@ -215,8 +231,10 @@ public final class Redrives {
             ScanFilter.Loaded loaded) {
         if (offsets.isEmpty()) {
             return CompletableFuture.completedFuture(List.of());
+        } else if (config.filter().isEmpty()) {
+            return reader.readEach(partitions.readers(), offsets, (part, some) -> part.scanAt(some, config));
         }
-        var filter = new ScanFilter(config.filter(), partitions.schemas(), loaded, Integer.MAX_VALUE);
+        var filter = new ScanFilter(config.filter(), false, partitions.schemas(), loaded, Integer.MAX_VALUE);
         return reader.readEach(partitions.readers(), offsets, (part, some) -> part.scanAt(some, config, filter))
                 .thenCompose(kept -> filter.loadMissing(reader.readableEnd())
                         .thenCompose(next -> scanFiltered(

@@ -9,7 +9,9 @@ import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.filter.Verdict;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.record.payload.RecordReader;
+import io.flotilla.model.record.share.DeadLetterHeaders;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -18,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,9 +40,11 @@ public final class ScanFilter {
     private static final int DECODED_BYTES_MAX = 8 << 20;
 
     private static final int SCHEMAS_PER_RECORD = 2;
+    private static final ByteBuffer UNREADABLE = StandardCharsets.UTF_8.encode(DeadLetterHeaders.UNREADABLE);
     private static final long RUNNING = Long.MAX_VALUE;
 
     private final RecordFilter filter;
+    private final boolean ownTopic;
     private final ValueSchemas schemas;
     private final Loaded loaded;
     private final SkippedRecords skipped = new SkippedRecords();
@@ -60,8 +65,14 @@ public final class ScanFilter {
         static final Loaded NONE = new Loaded(Map.of(), Set.of(), 0);
     }
 
-    /** Each scan parses the filter again, so that an idle share partition holds none of its tables. */
-    ScanFilter(String filter, ValueSchemas schemas, Loaded loaded, int unreadableMax) {
+    /**
+     * Each scan parses the filter again, so that an idle share partition holds none of its tables.
+     *
+     * @param ownTopic whether the records are in a bound queue's own topic. The filter then selects them all, but for
+     *     those that were redriven as unreadable, which it tests again
+     */
+    ScanFilter(String filter, boolean ownTopic, ValueSchemas schemas, Loaded loaded, int unreadableMax) {
+        this.ownTopic = ownTopic;
         this.unreadableLeft = Math.max(0, unreadableMax);
         this.filter = RecordFilter.parse(filter);
         this.schemas = schemas;
@@ -78,7 +89,7 @@ public final class ScanFilter {
             return null;
         }
         var input = new Input(record);
-        Verdict verdict = filter.test(input);
+        Verdict verdict = ownTopic && !wasUnreadable(record) ? Verdict.SELECTED : filter.test(input);
         if (hasMissing()) {
             if (!hasStopped()) { // the next scan needs the schemas of its key and its value together
                 missing.addAll(input.schemasUsed);
@@ -93,6 +104,12 @@ public final class ScanFilter {
             return null;
         }
         return verdict;
+    }
+
+    private static boolean wasUnreadable(RecordReader record) {
+        var found = new AtomicBoolean();
+        record.forEachHeader((key, value) -> found.compareAndSet(false, UNREADABLE.equals(key)));
+        return found.get();
     }
 
     /** Whether it has stopped at an unreadable record. */

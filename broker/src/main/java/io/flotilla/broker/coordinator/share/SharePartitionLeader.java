@@ -26,6 +26,7 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.internal.v1.CancelledRecord;
+import io.flotilla.proto.internal.v1.LockedRecord;
 import io.flotilla.proto.internal.v1.PurgedRecords;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -73,7 +74,7 @@ final class SharePartitionLeader {
     private final ShareContext context;
     private final Shared shared;
     private final PendingPurges purges;
-    private final PendingCancels cancels;
+    private final PendingRecordRequests recordRequests;
     private final ShareScanner scanner;
     private final Runnable onUnloaded;
     private final long createdNanos;
@@ -97,6 +98,9 @@ final class SharePartitionLeader {
 
     /** Set while the topic is mirrored. Its promotion starts a new leader epoch. */
     private @Nullable FlotillaError standby;
+
+    /** Whether a consumer other than Kafka's has asked for records. */
+    private boolean issuesReceipts;
 
     private Status status = Status.NEW;
 
@@ -152,11 +156,11 @@ final class SharePartitionLeader {
         this.shared = shared;
         this.context = new ShareContext(ports, loop, group, topic, partition, leaderEpoch, this::advance);
         this.purges = new PendingPurges(context);
-        this.cancels = new PendingCancels(context);
+        this.recordRequests = new PendingRecordRequests(context);
         this.onUnloaded = onUnloaded;
         this.memory = ports.quota().open(group, () -> loop.execute(context::wake));
         this.scanner = new ShareScanner(
-                context, memory, shared.sweepScans(), purges, cancels, () -> config, this::failRequests);
+                context, memory, shared.sweepScans(), purges, recordRequests, () -> config, this::failRequests);
         this.watcher = changed -> loop.execute(context::wake);
         this.lastLogNanos = ports.clock().nanos();
         this.createdNanos = lastLogNanos;
@@ -181,6 +185,7 @@ final class SharePartitionLeader {
                             WAITING_MAX + " requests are waiting for " + context + "; retry later"));
             return;
         }
+        issuesReceipts |= request.params.member() == null;
         boolean returning = id().equals(request.reservedBy);
         if (returning) {
             reservations.pollLast(); // which one has come back is unknown, and a lost one must not be extended
@@ -228,22 +233,32 @@ final class SharePartitionLeader {
 
     void cancel(long offset, CompletableFuture<CancelledRecord> result) {
         lastUsedNanos = context.ports.clock().nanos();
-        cancels.add(offset, result);
+        recordRequests.addCancel(offset, result);
+        context.wake();
+    }
+
+    void lock(long offset, int lockMs, CompletableFuture<LockedRecord> result) {
+        lastUsedNanos = context.ports.clock().nanos();
+        recordRequests.addLock(offset, lockMs, result);
         context.wake();
     }
 
     /** See {@link SharePartitionManager#sweep}. */
     void sweep(CompletableFuture<Long> result) {
         lastUsedNanos = context.ports.clock().nanos();
-        if ((waiting.isEmpty() || !config.filter().isEmpty()) && scanner.startSweep(lastUsedNanos, result)) {
+        if ((!wantsRecords() || !config.filter().isEmpty()) && scanner.startSweep(lastUsedNanos, result)) {
             context.wake();
         } else {
             result.complete(0L);
         }
     }
 
+    private boolean wantsRecords() {
+        return !waiting.isEmpty() && !config.paused();
+    }
+
     private boolean hasRemovals() {
-        return !purges.isEmpty() || !cancels.isEmpty();
+        return !purges.isEmpty() || !recordRequests.isEmpty();
     }
 
     // ---- the event loop ------------------------------------------------------------------------------------------
@@ -286,7 +301,7 @@ final class SharePartitionLeader {
     private void awaitPromotion(FlotillaError readOnly, EventTime now) {
         failUpdates(readOnly);
         purges.close(readOnly);
-        cancels.failAll(readOnly);
+        recordRequests.failAll(readOnly);
         respondEmpty();
         if (waiting.isEmpty()) {
             unload(readOnly);
@@ -386,20 +401,15 @@ final class SharePartitionLeader {
 
     private void run(Running loaded, ShareLogReader reader, EventTime now) {
         SharePartition state = loaded.state();
-        // Only a queue's groups scan again. Others can have a filter, or get one, which could skip a selected record.
-        if (failurePolicy == FailurePolicy.DROP || !context.group.equals(context.topic)) {
-            state.progress().touchScanned();
-        }
-        state.configure(config);
-        state.failures().setPolicy(failurePolicy);
+        configure(state);
         state.locks().tick(uncommitted.isEmpty() ? now : uncommitted.element());
         for (Update update : takeUpdates()) {
             loaded.writer().afterCommit(update.operation().apply(state, now), update.onFailure(), update.deferrable());
         }
         state.progress().advanceLogStart(reader.log().logStart());
         purges.advance(state, loaded.writer(), reader);
-        cancels.advance(state, loaded.writer(), reader);
-        boolean wanted = !waiting.isEmpty();
+        recordRequests.advance(state, loaded.writer(), reader);
+        boolean wanted = wantsRecords();
         boolean stalled = loaded.writer().isStalled(now.nanos());
         while (!reservations.isEmpty() && reservations.element() <= now.nanos()) {
             reservations.remove();
@@ -437,6 +447,20 @@ final class SharePartitionLeader {
             long tickNanos = reservations.isEmpty() ? TICK_NANOS : reservations.element() - now.nanos();
             schedule(now, Math.min(writeNanos, now.nanos() + Math.min(waitNanos, tickNanos)));
         }
+    }
+
+    private void configure(SharePartition state) {
+        // Only an unbound queue scans again. Others can have a filter, or get one, which could skip a selected record.
+        if (failurePolicy == FailurePolicy.DROP
+                || !context.group.equals(context.topic)
+                || !config.source().isEmpty()) {
+            state.progress().touchScanned();
+        }
+        if (issuesReceipts) {
+            state.progress().keepFailed();
+        }
+        state.configure(config);
+        state.failures().setPolicy(failurePolicy);
     }
 
     private void logDrops(SharePartition state) {
@@ -571,7 +595,7 @@ final class SharePartitionLeader {
         context.partition.publisher().unwatch(watcher);
         memory.close();
         purges.close(reason);
-        cancels.failAll(reason);
+        recordRequests.failAll(reason);
         scanner.failSweep(reason);
         failUpdates(reason);
         failRequests(reason);

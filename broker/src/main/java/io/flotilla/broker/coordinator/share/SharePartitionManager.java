@@ -21,6 +21,8 @@ import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.internal.v1.CancelRecord;
 import io.flotilla.proto.internal.v1.CancelledRecord;
+import io.flotilla.proto.internal.v1.LockRecord;
+import io.flotilla.proto.internal.v1.LockedRecord;
 import io.flotilla.proto.internal.v1.PurgeRecords;
 import io.flotilla.proto.internal.v1.PurgedRecords;
 import java.util.List;
@@ -144,6 +146,14 @@ public final class SharePartitionManager {
                 group,
                 ShareGroups.partitionId(request.getPartition()),
                 (leader, result) -> leader.cancel(request.getOffset(), result));
+    }
+
+    /** Completes once the lock is durable. Fails with a FlotillaException. */
+    public CompletableFuture<LockedRecord> lock(String group, LockRecord request) {
+        return submit(
+                group,
+                ShareGroups.partitionId(request.getAt()),
+                (leader, result) -> leader.lock(request.getAt().getOffset(), request.getLockMs(), result));
     }
 
     /**

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a share partition's log into its {@link SharePartition}, one scan at a time: for waiting requests, for purges
- * and cancellations, and for sweeps. Loop thread only.
+ * and requests for single records, and for sweeps. Loop thread only.
  */
 final class ShareScanner {
     private static final int SCAN_AHEAD_RECORDS = 1_024;
@@ -31,7 +31,7 @@ final class ShareScanner {
     private final ShareQuota.Account memory;
     private final MemoryPool sweepScans;
     private final PendingPurges purges;
-    private final PendingCancels cancels;
+    private final PendingRecordRequests recordRequests;
     private final Supplier<ShareGroupConfig> config;
     private final Consumer<FlotillaError> onFailure;
 
@@ -66,14 +66,14 @@ final class ShareScanner {
             ShareQuota.Account memory,
             MemoryPool sweepScans,
             PendingPurges purges,
-            PendingCancels cancels,
+            PendingRecordRequests recordRequests,
             Supplier<ShareGroupConfig> config,
             Consumer<FlotillaError> onFailure) {
         this.context = context;
         this.memory = memory;
         this.sweepScans = sweepScans;
         this.purges = purges;
-        this.cancels = cancels;
+        this.recordRequests = recordRequests;
         this.config = config;
         this.onFailure = onFailure;
     }
@@ -91,7 +91,7 @@ final class ShareScanner {
      * consumers have not reached would count as depth.
      */
     void deferSweeps(long nowNanos) {
-        nextSweepNanos = hasFilter() ? Long.MIN_VALUE : nowNanos + SWEEP_BACKOFF_NANOS;
+        nextSweepNanos = hasFilter() || config.get().paused() ? Long.MIN_VALUE : nowNanos + SWEEP_BACKOFF_NANOS;
     }
 
     private boolean hasFilter() {
@@ -110,13 +110,13 @@ final class ShareScanner {
     /** Starts the most urgent scan. Returns whether waiting requests may still get records from a scan. */
     boolean scanNext(
             SharePartition state, ShareStateWriter writer, ShareLogReader reader, boolean wanted, EventTime now) {
-        boolean cancelsFirst =
-                !cancels.isEmpty() && cancels.firstOffset() < state.progress().nextOffset();
-        if (!cancelsFirst && (wanted || !purges.isEmpty()) && scan(state, reader, now)) {
+        boolean requestFirst = !recordRequests.isEmpty()
+                && recordRequests.firstOffset() < state.progress().nextOffset();
+        if (!requestFirst && (wanted || !purges.isEmpty()) && scan(state, reader, now)) {
             return true;
         }
-        if (!cancels.isEmpty()) {
-            return scanForCancel(state, reader, now);
+        if (!recordRequests.isEmpty()) {
+            return scanForRecord(state, reader, now);
         } else if (sweep != null) {
             advanceSweep(sweep, state, writer, reader, now);
         }
@@ -191,8 +191,8 @@ final class ShareScanner {
                         scan -> state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now()));
     }
 
-    private boolean scanForCancel(SharePartition state, ShareLogReader reader, EventTime now) {
-        long offset = cancels.firstOffset();
+    private boolean scanForRecord(SharePartition state, ShareLogReader reader, EventTime now) {
+        long offset = recordRequests.firstOffset();
         if (offset >= state.progress().nextOffset()) {
             return state.canScanAhead() ? scanAhead(state, reader) : scan(state, reader, now);
         }
@@ -238,7 +238,13 @@ final class ShareScanner {
             return false;
         } else if (limit > 0) {
             ScanFilter filter = hasFilter()
-                    ? new ScanFilter(current.filter(), context.ports.schemas(), loadedSchemas, state.unreadableLimit())
+                    ? new ScanFilter(
+                            current.filter(),
+                            context.group.equals(context.topic)
+                                    && !current.source().isEmpty(),
+                            context.ports.schemas(),
+                            loadedSchemas,
+                            state.unreadableLimit())
                     : null;
             startScan(
                     state,
@@ -314,7 +320,7 @@ final class ShareScanner {
         status = Status.IDLE;
         endScan(state);
         purges.onScanFailed();
-        cancels.failAll(error);
+        recordRequests.failAll(error);
         failSweep(error);
         onFailure.accept(error);
     }

@@ -25,7 +25,7 @@ final class ShareStateLoader {
     /**
      * @param first the request that creates the state if there is none; null to fail then
      * @param sweeping creates the state even without a request, if the topic is retained for the group or the group has
-     *     read it. Only for a retained topic and a group with a filter does it create the group
+     *     read it. It creates the group only for a retained topic and a group with a filter that is not a queue's
      */
     static CompletableFuture<Loaded> load(
             ShareContext context,
@@ -43,10 +43,12 @@ final class ShareStateLoader {
         boolean filtered = !config.filter().isEmpty();
         boolean creates = first != null || (sweeping && (retained || filtered));
         if (first == null && creates) {
-            request.setExistingGroup(!(retained && filtered)).setExistingTopic(!retained);
+            request.setExistingGroup(!(retained && filtered && config.source().isEmpty()))
+                    .setExistingTopic(!retained);
         }
         if (creates && config.offsetReset().isEmpty()) { // as in Kafka, Kafka's consumers start at the end by default
-            request.setEarliestOffset(reader.log().logStart()).setFromEarliest(first != null && first.member() == null);
+            request.setEarliestOffset(reader.log().logStart())
+                    .setFromEarliest(first != null && (first.member() == null || filtered));
         }
         String offsetReset = retained ? "earliest" : config.offsetReset().isEmpty() ? "latest" : config.offsetReset();
         long nowMs = context.ports.clock().wallMs();

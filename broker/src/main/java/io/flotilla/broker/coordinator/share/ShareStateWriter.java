@@ -106,6 +106,9 @@ final class ShareStateWriter {
         if (!context.isClosed()) {
             WriteShareState.Builder write = writes.element().setPartition(ShareGroups.message(context.id));
             int level = context.ports.image().get().featureLevel();
+            if (level < FeatureRange.BOUND_QUEUES) {
+                write.getProgressBuilder().clearUnreadable().clearKeepsFailed();
+            }
             if (level < FeatureRange.MIRRORED_SHARE_STATE) {
                 write.getProgressBuilder().clearClientWrites();
             }

@@ -1,7 +1,6 @@
 package io.flotilla.gateway.queue.admin;
 
 import com.google.protobuf.Message;
-import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.api.admin.AdminApi;
@@ -18,8 +17,6 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.StatusErrors;
-import io.flotilla.proto.internal.v1.PurgeRecords;
-import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareState;
 import io.flotilla.proto.v1.AlterQueueRequest;
 import io.flotilla.proto.v1.AlterQueueResponse;
@@ -46,9 +43,11 @@ import io.flotilla.proto.v1.RedriveQueueResponse;
 import io.flotilla.proto.v1.SharePartitionDescription;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Administers queues through any broker, with the caller's identity; queues.proto describes the requests. An invalid or
@@ -82,7 +81,10 @@ public final class QueueAdminApi {
     }
 
     public CompletableFuture<CreateQueueResponse> create(CreateQueueRequest request, CallContext caller) {
-        return audited(request, caller, new QueueCreation(call(request.getName(), caller), groups, request).start());
+        return audited(
+                request,
+                caller,
+                new QueueCreation(call(request.getName(), caller), groups, QueueBinding.normalize(request)).start());
     }
 
     public CompletableFuture<DeleteQueueResponse> delete(DeleteQueueRequest request, CallContext caller) {
@@ -101,11 +103,18 @@ public final class QueueAdminApi {
                 if (Queues.isQueue(topic) && shares.authorizer().mayDescribeTopic(caller, topic.name())) {
                     response.addQueuesBuilder()
                             .setName(topic.name())
-                            .setPartitions(topic.partitions().size());
+                            .setPartitions(topic.partitions().size())
+                            .setSource(visibleSource(image, topic.name(), caller))
+                            .setPaused(image.shareGroupConfig(topic.name()).paused());
                 }
             }
             return response.build();
         });
+    }
+
+    private String visibleSource(MetadataImage image, String queue, CallContext caller) {
+        String source = Queues.source(image, queue);
+        return !source.isEmpty() && shares.authorizer().mayDescribeTopic(caller, source) ? source : "";
     }
 
     public CompletableFuture<DescribeQueueResponse> describe(DescribeQueueRequest request, CallContext caller) {
@@ -135,25 +144,33 @@ public final class QueueAdminApi {
                                 .build());
     }
 
-    private static DescribeQueueResponse description(
+    private DescribeQueueResponse description(
             QueueCall call, TopicImage topic, DescribeShareGroupResponse jobs, DescribeShareGroupResponse letters) {
         DescribeQueueResponse.Builder queue = settings(call, topic)
                 .addAllWarnings(jobs.getWarningsList())
                 .addAllWarnings(ShareAdminApi.fullWarnings(letters.getPartitionsList()));
-        for (SharePartitionDescription partition : partitions(topic, jobs)) {
+        List<TopicImage> topics =
+                Stream.concat(call.sourceTopic().stream(), Stream.of(topic)).toList();
+        for (SharePartitionDescription partition : partitions(topics, jobs)) {
             queue.addSharePartitions(partition)
                     .setLocked(queue.getLocked() + partition.getLocked())
                     .setWaiting(queue.getWaiting() + partition.getWaiting())
                     .setDeadLettering(queue.getDeadLettering() + partition.getDeadLettering())
                     .setOldestAgeMs(Math.max(queue.getOldestAgeMs(), partition.getOldestAgeMs()));
         }
-        depth(topic, jobs).ifPresentOrElse(queue::setDepth, queue::clearOldestAgeMs);
-        call.deadLetterTopic().ifPresent(found -> depth(found, letters).ifPresent(queue::setDeadLetters));
+        depth(topics, jobs).ifPresentOrElse(queue::setDepth, queue::clearOldestAgeMs);
+        call.deadLetterTopic().ifPresent(found -> depth(List.of(found), letters).ifPresent(queue::setDeadLetters));
         if (call.image().shareGroupConfig(topic.name()).deadLetterTopic().isEmpty()) {
             queue.addWarnings(
                     "failed jobs stay in the queue; repeat flotilla queues --create to add a dead-letter topic");
         }
-        return queue.build();
+        if (!call.source().isEmpty() && call.sourceTopic().isEmpty()) {
+            queue.addWarnings("its source topic was deleted; create that topic again, or delete the queue");
+        }
+        return queue.setSource(visibleSource(call.image(), call.name(), call.caller()))
+                .setFilter(jobs.getFilter())
+                .setPaused(call.image().shareGroupConfig(call.name()).paused())
+                .build();
     }
 
     private static DescribeQueueResponse.Builder settings(QueueCall call, TopicImage topic) {
@@ -190,19 +207,22 @@ public final class QueueAdminApi {
                 DescribeShareGroupResponse.getDefaultInstance());
     }
 
-    private static List<SharePartitionDescription> partitions(TopicImage topic, DescribeShareGroupResponse group) {
+    private static List<SharePartitionDescription> partitions(
+            List<TopicImage> topics, DescribeShareGroupResponse group) {
         return group.getPartitionsList().stream()
-                .filter(partition -> partition.getTopic().equals(topic.name()))
+                .filter(partition ->
+                        topics.stream().anyMatch(topic -> topic.name().equals(partition.getTopic())))
                 .toList();
     }
 
     /** Empty unless the depth of every partition is known. */
-    private static OptionalLong depth(TopicImage topic, DescribeShareGroupResponse group) {
-        var known = partitions(topic, group).stream()
+    private static OptionalLong depth(List<TopicImage> topics, DescribeShareGroupResponse group) {
+        var known = partitions(topics, group).stream()
                 .filter(SharePartitionDescription::hasDepth)
                 .mapToLong(SharePartitionDescription::getDepth)
                 .summaryStatistics();
-        return known.getCount() < topic.partitions().size() ? OptionalLong.empty() : OptionalLong.of(known.getSum());
+        int count = topics.stream().mapToInt(topic -> topic.partitions().size()).sum();
+        return known.getCount() < count ? OptionalLong.empty() : OptionalLong.of(known.getSum());
     }
 
     public CompletableFuture<AlterQueueResponse> alter(AlterQueueRequest request, CallContext caller) {
@@ -231,7 +251,7 @@ public final class QueueAdminApi {
             String key = given.getKey();
             ConfigChange.Builder change = given.toBuilder();
             if (given.hasValue()) {
-                QueueConfigs.check(call.name(), key, given.getValue());
+                QueueConfigs.check(call.name(), call.source(), key, given.getValue());
             } else if (defaults.containsKey(key)) {
                 change.setValue(defaults.get(key));
             }
@@ -255,37 +275,8 @@ public final class QueueAdminApi {
 
     public CompletableFuture<PurgeQueueResponse> purge(PurgeQueueRequest request, CallContext caller) {
         QueueCall call = call(request.getName(), caller);
-        String target = request.getDeadLetters() ? call.deadLetters() : call.name();
-        call.require(AclOperation.READ, Resource.topic(target), Resource.group(target));
-        CompletableFuture<PurgeQueueResponse> purged = call.topic()
-                .thenApply(jobs -> request.getDeadLetters() ? call.requireDeadLetterTopic() : jobs)
-                .thenCompose(topic -> call.endOffsets(topic, request.getEndOffsetsList(), request.getTopicId())
-                        .thenCompose(ends -> purge(call, topic, request.getDryRun() ? List.of() : ends)
-                                .thenApply(count -> PurgeQueueResponse.newBuilder()
-                                        .setPurged(count)
-                                        .addAllEndOffsets(ends)
-                                        .setTopicId(topic.id().toString())
-                                        .build())));
+        var purged = new QueuePurge(call, request).start();
         return request.getDryRun() ? purged : audited(request, caller, purged);
-    }
-
-    /** Purges the partitions that have an end offset, with which a retry at a leader spares newer jobs. */
-    private CompletableFuture<Long> purge(QueueCall call, TopicImage topic, List<Long> ends) {
-        topic.requireWritable();
-        var purged = QueueCall.forEach(QueueCall.partitions(topic).subList(0, ends.size()), id -> {
-            var request = ShareRequest.newBuilder()
-                    .setGroup(topic.name())
-                    .setPurge(PurgeRecords.newBuilder()
-                            .setPartition(ShareGroups.message(id))
-                            .setEndOffset(ends.get(id.partition())));
-            return call.retry(
-                    "the leader of partition " + id.partition(),
-                    () -> shares.router().toLeader(id, request.build()));
-        });
-        return QueueCall.partlyApplied(purged)
-                .thenApply(responses -> responses.stream()
-                        .mapToLong(response -> response.getPurged().getCount())
-                        .sum());
     }
 
     public CompletableFuture<RedriveQueueResponse> redrive(RedriveQueueRequest request, CallContext caller) {
@@ -323,9 +314,12 @@ public final class QueueAdminApi {
         String target = request.getDeadLetter() ? call.deadLetters() : call.name();
         call.require(AclOperation.READ, Resource.topic(target), Resource.group(target));
         CompletableFuture<CancelJobResponse> cancelled = call.topic()
-                .thenApply(jobs -> QueueRecord.of(
+                .thenCompose(jobs -> request.getDeadLetter()
+                        ? CompletableFuture.completedFuture(call.requireDeadLetterTopic())
+                        : topicOfJob(call, jobs, request))
+                .thenApply(topic -> QueueRecord.of(
                         call,
-                        request.getDeadLetter() ? call.requireDeadLetterTopic() : jobs,
+                        topic,
                         request.hasPartition() ? request.getPartition() : null,
                         request.hasOffset() ? request.getOffset() : null))
                 .thenCompose(QueueRecord::cancel)
@@ -334,6 +328,35 @@ public final class QueueAdminApi {
                         .setLocked(state == ShareState.SHARE_STATE_LOCKED)
                         .build());
         return audited(request, caller, cancelled);
+    }
+
+    /** A cancellation cannot be undone, so an id that fits both topics of a bound queue must name one. */
+    private static CompletableFuture<TopicImage> topicOfJob(QueueCall call, TopicImage own, CancelJobRequest request) {
+        Optional<TopicImage> source = call.sourceTopic();
+        if (request.getTopic().equals(own.name())
+                || (request.getTopic().isEmpty() && call.source().isEmpty())) {
+            return CompletableFuture.completedFuture(own);
+        } else if (source.isEmpty() || !List.of("", call.source()).contains(request.getTopic())) {
+            throw QueueCall.error(
+                    ErrorCode.INVALID_REQUEST,
+                    "queue '" + own.name() + "' has no jobs in that topic; name its source, or topic '" + own.name()
+                            + "'");
+        }
+        call.require(AclOperation.READ, Resource.topic(call.source()));
+        if (!request.getTopic().isEmpty()
+                || own.partition(request.getPartition()).isEmpty()) {
+            return CompletableFuture.completedFuture(source.get());
+        }
+        return call.logEnds(own).thenApply(logs -> {
+            if (request.hasOffset()
+                    && request.getOffset() < logs.get(request.getPartition()).getLogEndOffset()) {
+                throw QueueCall.error(
+                        ErrorCode.INVALID_REQUEST,
+                        "offset " + request.getOffset() + " can be a job of topic '" + call.source() + "' or of topic '"
+                                + own.name() + "'; name one with --topic (topic in the API)");
+            }
+            return source.get();
+        });
     }
 
     private QueueCall call(String name, CallContext caller) {

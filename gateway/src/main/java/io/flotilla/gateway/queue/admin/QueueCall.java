@@ -26,6 +26,7 @@ import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.LagResult;
 import io.flotilla.proto.internal.v1.LoadShareState;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
@@ -103,6 +104,21 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
                                         "there is no queue '" + name + "'; see flotilla queues --list")));
     }
 
+    /** The name of the topic that the queue is bound to; empty if there is none. */
+    String source() {
+        return Queues.source(image(), name);
+    }
+
+    /** Empty if the queue is not bound, or that topic was deleted. */
+    Optional<TopicImage> sourceTopic() {
+        return image().topics().named(source());
+    }
+
+    /** The group that reads one of the queue's topics. */
+    String groupOf(TopicImage topic) {
+        return topic.name().equals(deadLetters()) ? deadLetters() : name;
+    }
+
     Optional<TopicImage> deadLetterTopic() {
         return image().topics().named(deadLetters()).filter(Queues::isDeadLetterTopic);
     }
@@ -139,7 +155,8 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
                 StoredShareGroup.getDefaultInstance());
     }
 
-    boolean readsOtherTopics(String group, StoredShareGroup stored) {
+    /** @param source may be read by the queue's group; can be empty */
+    boolean readsOtherTopics(String group, StoredShareGroup stored, String source) {
         return stored.getPartitionsList().stream()
                 .flatMap(partition ->
                         image()
@@ -147,7 +164,8 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
                                 .withId(ShareGroups.partitionId(partition.getNext())
                                         .topic())
                                 .stream())
-                .anyMatch(topic -> !topic.name().equals(group));
+                .anyMatch(topic -> !topic.name().equals(group)
+                        && !(group.equals(name) && topic.name().equals(source)));
     }
 
     /** The first unfinished offset of each share partition that the group has. */
@@ -178,33 +196,34 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
                     ErrorCode.INVALID_REQUEST,
                     "end_offsets do not match topic '" + topic.name() + "'; pass those of the last response, or none");
         }
-        return endOffsets(topic)
+        return logEnds(topic)
+                .thenApply(logs -> Lists.transform(logs, LagResult::getLogEndOffset))
                 .thenApply(ends -> given.isEmpty()
-                        ? ends
+                        ? List.copyOf(ends)
                         : Streams.zip(given.stream(), ends.stream(), Long::min).toList());
     }
 
-    private CompletableFuture<List<Long>> endOffsets(TopicImage topic) {
+    /** By partition. */
+    CompletableFuture<List<LagResult>> logEnds(TopicImage topic) {
         List<PartitionLagClient.PartitionOffset> queries = partitions(topic).stream()
                 .map(id -> new PartitionLagClient.PartitionOffset(id, Long.MAX_VALUE))
                 .toList();
         return retry(
                 "the leaders of topic '" + topic.name() + "'",
                 () -> shares.lags()
-                        .of(queries)
+                        .measure(queries)
                         .thenApply(lags -> queries.stream()
                                 .map(query -> Optional.ofNullable(lags.get(query))
                                         .orElseThrow(() -> error(
                                                 ErrorCode.LEADER_NOT_AVAILABLE,
                                                 "partition " + query.partition().partition()
-                                                        + " has no leader that responds"))
-                                        .getLogEndOffset())
+                                                        + " has no leader that responds")))
                                 .toList()));
     }
 
     /**
-     * Creates the missing share partitions of the topic's own group. Unlike a reset, a load with leader epoch -1 cannot
-     * disturb a worker that came first: the coordinator rejects it, and the retry finds the partition.
+     * Creates the missing share partitions of one of the queue's topics. Unlike a reset, a load with leader epoch -1
+     * cannot disturb a worker that came first: the coordinator rejects it, and the retry finds the partition.
      */
     CompletableFuture<?> createSharePartitions(TopicImage topic) {
         return createSharePartitions(topic, Map.of());
@@ -215,19 +234,20 @@ record QueueCall(GatewayContext context, AdminApi admin, ShareAdminApi shares, S
         if (topic.isMirrored()) { // its mirror creates them
             return done();
         }
+        String group = groupOf(topic);
         Function<PartitionId, CompletableFuture<ShareResponse>> create = id -> shares.router()
                 .toCoordinator(
-                        topic.name(),
+                        group,
                         ShareRequest.newBuilder()
-                                .setGroup(topic.name())
+                                .setGroup(group)
                                 .setLoad(LoadShareState.newBuilder()
                                         .setPartition(ShareGroups.message(id))
                                         .setLeaderEpoch(-1)
                                         .setInitialOffset(starts.getOrDefault(id, 0L)))
                                 .build());
         return retry(
-                "the coordinator of group '" + topic.name() + "'",
-                () -> startOffsets(topic.name())
+                "the coordinator of group '" + group + "'",
+                () -> startOffsets(group)
                         .thenCompose(existing -> forEach(
                                 partitions(topic).stream()
                                         .filter(id -> !existing.containsKey(id))

@@ -20,6 +20,8 @@ import java.util.TreeMap;
 final class QueueConfigs {
     static final String DEAD_LETTER_TOPIC = GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.key();
 
+    static final String SOURCE = GroupConfigKey.SHARE_SOURCE_TOPIC.key();
+    static final String FILTER = GroupConfigKey.SHARE_FILTER.key();
     private static final String OPT_IN = TopicConfigKey.ERRORS_DEADLETTERQUEUE_GROUP_ENABLE.key();
     private static final String RETAINED_FOR = TopicConfigKey.RETENTION_SHARE_GROUPS.key();
     /** Another value would lose jobs. */
@@ -50,9 +52,18 @@ final class QueueConfigs {
         }
     }
 
-    /** Rejects a config that would take the queue apart. The controller validates the rest. */
-    static void check(String queue, String key, String value) {
-        if (FIXED.contains(key) && !value.equals(defaults(queue).get(key))) {
+    /**
+     * Rejects a config that would take the queue apart. The controller validates the rest.
+     *
+     * @param source empty unless the queue is bound
+     */
+    static void check(String queue, String source, String key, String value) {
+        if (key.equals(SOURCE) && !value.equals(source)) {
+            throw FlotillaError.notApplied(
+                            ErrorCode.INVALID_CONFIG,
+                            "a queue gets its source when it is created, with --from (source in the API); omit " + key)
+                    .exception();
+        } else if (FIXED.contains(key) && !value.equals(defaults(queue).get(key))) {
             throw FlotillaError.notApplied(
                             ErrorCode.INVALID_CONFIG,
                             "queue '" + queue + "' needs " + key + "="
@@ -63,7 +74,7 @@ final class QueueConfigs {
                             ErrorCode.INVALID_CONFIG,
                             "queue '" + queue + "' needs " + key + "=delete or compact,delete to free its space")
                     .exception();
-        } else if (key.equals(GroupConfigKey.SHARE_FILTER.key()) && !value.isEmpty()) {
+        } else if (key.equals(FILTER) && !value.isEmpty() && source.isEmpty()) {
             throw FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, FilterRules.refusalForQueue(queue))
                     .exception();
         } else if (key.equals(RETAINED_FOR)

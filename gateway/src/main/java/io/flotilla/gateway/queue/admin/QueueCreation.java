@@ -33,7 +33,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Creates the parts that a queue lacks. The queue's topic follows the dead-letter topic and the group's configs, so
  * that no job can arrive while a failure would drop it. An existing topic is {@linkplain TopicAdoption adopted} at that
- * point instead.
+ * point instead. A {@linkplain QueueBinding source} is bound together with the group's configs.
  */
 record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request) {
     CompletableFuture<CreateQueueResponse> start() {
@@ -47,13 +47,21 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
                 Resource.group(call.deadLetters()));
         call.require(AclOperation.WRITE, Resource.topic(call.deadLetters()));
         call.require(AclOperation.ALTER_CONFIGS, Resource.group(call.name()));
-        request.getConfigsMap().forEach((key, value) -> QueueConfigs.check(call.name(), key, value));
+        if (binding().isPresent()) {
+            call.require(AclOperation.READ, Resource.topic(request.getSource()));
+        }
+        request.getConfigsMap()
+                .forEach((key, value) -> QueueConfigs.check(call.name(), request.getSource(), key, value));
         return call.latestImage()
                 .thenAccept(this::checkMetadata)
                 .thenCompose(
                         checked -> CompletableFuture.allOf(checkGroup(call.name()), checkGroup(call.deadLetters())))
                 .thenCompose(checked -> adoption().map(TopicAdoption::check).orElseGet(QueueCall::done))
                 .thenCompose(checked -> create());
+    }
+
+    private Optional<QueueBinding> binding() {
+        return request.getSource().isEmpty() ? Optional.empty() : Optional.of(new QueueBinding(call, request));
     }
 
     /** Present while the topic exists, and is not a queue. */
@@ -72,17 +80,35 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
         if (letters.isPresent() && !Queues.isDeadLetterTopic(letters.get())) {
             throw taken("topic '" + call.deadLetters() + "' exists, and does not belong to a queue");
         }
-        for (String group : List.of(call.name(), call.deadLetters())) {
+        binding().ifPresent(binding -> binding.checkMetadata(image));
+        checkGroupConfigs(image, topic);
+        topic.filter(Queues::isQueue).ifPresent(existing -> checkSettings(existing, image));
+    }
+
+    /** A group with configs of its own becomes a queue's only together with its topic or its source. */
+    private void checkGroupConfigs(MetadataImage image, Optional<TopicImage> topic) {
+        String source = Queues.source(image, call.name());
+        if (!source.isEmpty()
+                && !source.equals(request.getSource())
+                && topic.filter(Queues::isQueue).isEmpty()) {
+            throw QueueCall.error(
+                    ErrorCode.TOPIC_ALREADY_EXISTS,
+                    "group '" + call.name() + "' is bound to another topic; repeat the request with that source, or"
+                            + " run flotilla queues --delete first");
+        }
+        boolean bound = binding().isPresent() || !source.isEmpty();
+        for (String group : bound ? List.of(call.deadLetters()) : List.of(call.name(), call.deadLetters())) {
             if (!image.shareGroupConfig(group).filter().isEmpty()) { // the controller would refuse only a later step
                 throw QueueCall.error(ErrorCode.INVALID_CONFIG, FilterRules.refusalForQueue(group));
             }
         }
         Map<String, String> ofGroup = image.groupOverrides(call.name());
         String target = ofGroup.getOrDefault(QueueConfigs.DEAD_LETTER_TOPIC, "");
-        if (!target.equals(call.deadLetters()) && (topic.isPresent() ? !target.isEmpty() : !ofGroup.isEmpty())) {
+        if (!bound
+                && !target.equals(call.deadLetters())
+                && (topic.isPresent() ? !target.isEmpty() : !ofGroup.isEmpty())) {
             throw taken("group '" + call.name() + "' has configs that are not a queue's");
         }
-        topic.filter(Queues::isQueue).ifPresent(existing -> checkSettings(existing, image));
     }
 
     private void checkSettings(TopicImage topic, MetadataImage image) {
@@ -137,7 +163,7 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
                                     .named(group)
                                     .filter(topic -> Queues.isQueue(topic) || Queues.isDeadLetterTopic(topic))
                                     .isEmpty()
-                            && call.readsOtherTopics(group, stored)) {
+                            && call.readsOtherTopics(group, stored, request.getSource())) {
                         throw taken("share group '" + group + "' reads other topics");
                     }
                 });
@@ -146,11 +172,12 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
     private CompletableFuture<CreateQueueResponse> create() {
         Optional<TopicImage> existing = call.image().topics().named(call.name());
         Map<String, String> configs = QueueConfigs.defaults(call.name());
+        binding().ifPresent(binding -> configs.putAll(binding.inheritedConfigs()));
         existing.ifPresent(topic -> configs.putAll(topic.configs()));
         configs.putAll(request.getConfigsMap());
         NewTopic jobs = NewTopic.newBuilder()
                 .setName(call.name())
-                .setPartitions(request.getPartitions())
+                .setPartitions(binding().isPresent() && request.getPartitions() == 0 ? 1 : request.getPartitions())
                 .setReplicationFactor(request.getReplicationFactor())
                 .putAllConfigs(Maps.filterKeys(configs, key -> !QueueConfigs.isOfGroup(key)))
                 .build();
@@ -168,14 +195,25 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
         return call.alterConfigs(existing.filter(Queues::isQueue).isPresent() ? List.of() : List.of(trial), true)
                 .thenCompose(valid -> createIfAbsent(jobs, true))
                 .thenCompose(valid -> createIfAbsent(letters, false))
-                .thenCompose(first -> QueueCall.partlyApplied(configureGroup(ofGroup)
-                        .thenCompose(configured -> createIfAbsent(jobs, false))
-                        .thenCompose(created -> created
-                                ? CompletableFuture.completedFuture(CreateQueueResponse.newBuilder()
-                                        .setCreated(true)
-                                        .build())
-                                : adoptIfNeeded())
-                        .thenCompose(response -> finish(existing.isPresent()).thenApply(finished -> response))));
+                .thenCompose(first -> QueueCall.partlyApplied(binding()
+                        .map(QueueBinding::start)
+                        .orElseGet(() -> CompletableFuture.completedFuture(List.of()))
+                        .thenCompose(warnings -> createJobs(jobs, ofGroup, existing.isPresent())
+                                .thenApply(response -> response.toBuilder()
+                                        .addAllWarnings(warnings)
+                                        .build()))));
+    }
+
+    private CompletableFuture<CreateQueueResponse> createJobs(
+            NewTopic jobs, Map<String, String> ofGroup, boolean existed) {
+        return configureGroup(ofGroup)
+                .thenCompose(configured -> createIfAbsent(jobs, false))
+                .thenCompose(created -> created
+                        ? CompletableFuture.completedFuture(CreateQueueResponse.newBuilder()
+                                .setCreated(true)
+                                .build())
+                        : adoptIfNeeded())
+                .thenCompose(response -> finish(existed).thenApply(finished -> response));
     }
 
     /** Checks again, because a producer may have auto-created the topic during this request. */
@@ -202,11 +240,12 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
         return call.latestImage().thenCompose(image -> {
             checkMetadata(image);
             Map<String, String> configs = new TreeMap<>(wanted);
-            if (adoption().isPresent()) {
+            boolean exists = image.topics().named(call.name()).isPresent();
+            if (adoption().isPresent() || (binding().isPresent() && !exists)) {
                 configs.putAll(Maps.filterKeys(
                         call.groupConfigs(call.name()),
                         key -> !QueueConfigs.isFixed(key) && !request.containsConfigs(key)));
-            } else if (image.topics().named(call.name()).isPresent()) {
+            } else if (exists) {
                 if (image.shareGroupConfig(call.name()).deadLetterTopic().equals(call.deadLetters())) {
                     return QueueCall.done();
                 }

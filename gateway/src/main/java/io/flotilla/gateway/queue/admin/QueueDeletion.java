@@ -1,5 +1,6 @@
 package io.flotilla.gateway.queue.admin;
 
+import com.google.common.collect.Maps;
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.MetadataImage;
@@ -21,7 +22,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Deletes what is left of a queue. Its topic goes first, so that no finished job is delivered again. The dead-letter
- * topic goes last, because it shows a repeated request that the groups belonged to a queue.
+ * topic goes last, because it shows a repeated request that the groups belonged to a queue. Clearing the group's
+ * configs unbinds it from its source, which stays.
  */
 record QueueDeletion(QueueCall call) {
     CompletableFuture<DeleteQueueResponse> start() {
@@ -41,7 +43,7 @@ record QueueDeletion(QueueCall call) {
             throw QueueCall.error(
                     ErrorCode.RESOURCE_NOT_FOUND,
                     "topic '" + call.name() + "' is not a queue; use flotilla topics --delete");
-        } else if (jobs.isEmpty() && letters.isEmpty()) {
+        } else if (jobs.isEmpty() && letters.isEmpty() && call.source().isEmpty()) {
             return CompletableFuture.completedFuture(false);
         } else if (letters.isPresent()) {
             checkDeadLettersAreOwn(image);
@@ -50,9 +52,14 @@ record QueueDeletion(QueueCall call) {
         List<ConfigAlteration> cleared = groups.stream()
                 .map(group -> call.replaceGroupConfigs(group, Map.of()))
                 .toList();
+        // The controller keeps a queue bound for as long as its topic exists.
+        List<ConfigAlteration> trial = groups.stream()
+                .map(group -> call.replaceGroupConfigs(
+                        group, Maps.filterKeys(call.groupConfigs(group), QueueConfigs.SOURCE::equals)))
+                .toList();
         return CompletableFutures.allAsList(
                         groups.stream().map(this::checkGroup).toList())
-                .thenCompose(unused -> call.alterConfigs(cleared, true))
+                .thenCompose(unused -> call.alterConfigs(trial, true))
                 .thenCompose(allowed -> deleteTopic(jobs))
                 .thenCompose(first -> QueueCall.partlyApplied(CompletableFutures.allAsList(
                                 groups.stream().map(this::deleteGroup).toList())
@@ -81,7 +88,7 @@ record QueueDeletion(QueueCall call) {
                 throw QueueCall.error(
                         ErrorCode.NON_EMPTY_GROUP,
                         "share group '" + group + "' has " + stored.getMembersCount() + " members; stop them first");
-            } else if (call.readsOtherTopics(group, stored)) {
+            } else if (call.readsOtherTopics(group, stored, call.source())) {
                 throw QueueCall.error(
                         ErrorCode.POLICY_VIOLATION,
                         "share group '" + group

@@ -15,6 +15,7 @@ import io.flotilla.proto.v1.QueueWorker;
 import io.flotilla.proto.v1.SharePartitionDescription;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** The parts of a queue's description that take further requests. Checks no ACL. */
 record QueueDetails(QueueCall call) {
@@ -30,7 +31,8 @@ record QueueDetails(QueueCall call) {
                 .setGroup(topic.name())
                 .setListWorkers(ListShareWorkers.getDefaultInstance())
                 .build();
-        return CompletableFutures.allAsList(topic.partitions().stream()
+        return CompletableFutures.allAsList(Stream.concat(Stream.of(topic), call.sourceTopic().stream())
+                        .flatMap(each -> each.partitions().stream())
                         .filter(PartitionState::hasLeader)
                         .map(PartitionState::leader)
                         .distinct()

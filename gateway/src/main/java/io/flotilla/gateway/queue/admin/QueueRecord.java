@@ -7,6 +7,7 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.proto.internal.v1.AcquiredRecords;
 import io.flotilla.proto.internal.v1.CancelRecord;
+import io.flotilla.proto.internal.v1.LockRecord;
 import io.flotilla.proto.internal.v1.ReadFinishedOffsets;
 import io.flotilla.proto.internal.v1.ReadShareRecord;
 import io.flotilla.proto.internal.v1.ShareRequest;
@@ -19,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** One job or dead letter, as the group of its topic sees it. Checks no ACL. Futures fail with a FlotillaException. */
+/** One job or dead letter, as its queue's group sees it. Checks no ACL. Futures fail with a FlotillaException. */
 record QueueRecord(QueueCall call, TopicImage topic, PartitionId id, long offset) {
 
     /** Throws unless the request names a record that can be finished. A null is a field that it has not set. */
@@ -54,6 +55,14 @@ record QueueRecord(QueueCall call, TopicImage topic, PartitionId id, long offset
                 .thenApply(response -> response.getCancelled().getState());
     }
 
+    /** Completes with the receipt, which is empty if the record is finished. Waits while it is locked. */
+    CompletableFuture<String> lock(int lockMs) {
+        var lock =
+                LockRecord.newBuilder().setAt(ShareGroups.position(id, offset)).setLockMs(lockMs);
+        return toLeader(ShareRequest.newBuilder().setLockRecord(lock))
+                .thenApply(response -> response.getLockedRecord().getReceipt());
+    }
+
     /** Takes no lock. */
     CompletableFuture<AcquiredRecords> read(int bytesMax) {
         var read = ReadShareRecord.newBuilder()
@@ -67,7 +76,7 @@ record QueueRecord(QueueCall call, TopicImage topic, PartitionId id, long offset
         var read = ReadFinishedOffsets.newBuilder()
                 .setFrom(ShareGroups.position(id, offset))
                 .setMaxPages(count);
-        return call.toCoordinator(topic.name(), ShareRequest.newBuilder().setReadFinished(read))
+        return call.toCoordinator(call.groupOf(topic), ShareRequest.newBuilder().setReadFinished(read))
                 .thenApply(ShareResponse::getFinished)
                 .thenApply(finished -> LongStream.concat(
                                 finished.getPagesList().stream().flatMapToLong(QueueRecord::offsets),
@@ -87,6 +96,6 @@ record QueueRecord(QueueCall call, TopicImage topic, PartitionId id, long offset
                 "the leader of partition " + topic.name() + "-" + id.partition(),
                 () -> call.shares()
                         .router()
-                        .toLeader(id, request.setGroup(topic.name()).build()));
+                        .toLeader(id, request.setGroup(call.groupOf(topic)).build()));
     }
 }

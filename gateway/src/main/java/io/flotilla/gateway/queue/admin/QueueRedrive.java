@@ -8,6 +8,7 @@ import io.flotilla.gateway.publish.PublishApi;
 import io.flotilla.gateway.queue.QueueApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.TopicImage;
@@ -28,7 +29,6 @@ import io.flotilla.proto.v1.RedriveQueueRequest;
 import io.flotilla.proto.v1.RedriveQueueResponse;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
@@ -103,15 +103,17 @@ final class QueueRedrive {
                 .thenComposeAsync(this::finish, call.loop());
     }
 
-    /** Instead of {@link #start}: moves one letter, without locking it. False if it is already finished. */
+    /**
+     * Instead of {@link #start}: moves one letter. False if it is finished, perhaps by a redrive that it waited for.
+     */
     CompletableFuture<Boolean> moveOne(QueueRecord letter) {
         return call.retry("the dead letter, or memory for it", () -> readIfUnfinished(letter))
-                .thenComposeAsync(
-                        found -> found.isEmpty()
-                                ? CompletableFuture.completedFuture(false)
-                                : publishAndCancel(letter, found),
-                        call.loop())
-                .whenCompleteAsync((moved, failure) -> lease.release(), call.loop());
+                .thenCompose(found -> found.isEmpty()
+                        ? CompletableFuture.completedFuture(found)
+                        : letter.lock(LOCK_MS).thenApply(receipt -> withReceipt(found.getFirst(), receipt)))
+                .thenComposeAsync(this::moveOwn, call.loop())
+                .handle((moved, failure) -> failure)
+                .thenComposeAsync(this::finishOne, call.loop());
     }
 
     private CompletableFuture<List<ReceivedRecord>> readIfUnfinished(QueueRecord letter) {
@@ -128,26 +130,27 @@ final class QueueRedrive {
                         call.loop());
     }
 
-    private CompletableFuture<Boolean> publishAndCancel(QueueRecord letter, List<ReceivedRecord> found) {
-        if (refuseForeign(found).isEmpty()) {
-            throw Objects.requireNonNull(firstRefusal);
-        }
-        return publish.republish(
-                        jobs,
-                        List.of(job(found.get(0).getRecord()).build()),
-                        mover.until(nowNanos() + PUBLISH_TIMEOUT_NANOS))
-                .thenCompose(published -> {
-                    QueueCall.throwIfSet(published.getError());
-                    var patient = new QueueCall(
-                            call.context(),
-                            call.admin(),
-                            call.shares(),
-                            call.name(),
-                            mover.until(nowNanos() + TimeUnit.MILLISECONDS.toNanos(LOCK_MS)));
-                    return QueueCall.partlyApplied(
-                            new QueueRecord(patient, letters, letter.id(), letter.offset()).cancel());
-                })
-                .thenApply(state -> true);
+    private static List<ReceivedRecord> withReceipt(ReceivedRecord letter, String receipt) {
+        return receipt.isEmpty()
+                ? List.of()
+                : List.of(letter.toBuilder().setReceipt(receipt).build());
+    }
+
+    private CompletableFuture<Void> moveOwn(List<ReceivedRecord> batch) {
+        List<ReceivedRecord> own = refuseForeign(batch);
+        return own.isEmpty() ? QueueCall.done() : move(own, mover.until(nowNanos() + PUBLISH_TIMEOUT_NANOS));
+    }
+
+    private CompletableFuture<Boolean> finishOne(@Nullable Throwable failure) {
+        return finish(failure).thenApply(moved -> {
+            if (failure != null) { // the job is published, but its letter may stay
+                FlotillaError error = StatusErrors.ofFailure(failure);
+                throw FlotillaError.unknown(error.code(), error.message()).exception();
+            } else if (firstRefusal != null) {
+                throw firstRefusal;
+            }
+            return moved.getRedriven() > 0;
+        });
     }
 
     /** After progress the caller needs the count and the end offsets. Its next request gets a lasting error. */
@@ -170,10 +173,7 @@ final class QueueRedrive {
                 .thenComposeAsync(
                         batch -> {
                             response.setDone(batch.isEmpty());
-                            List<ReceivedRecord> own = refuseForeign(batch);
-                            return own.isEmpty()
-                                    ? QueueCall.done()
-                                    : move(own, mover.until(nowNanos() + PUBLISH_TIMEOUT_NANOS));
+                            return moveOwn(batch);
                         },
                         call.loop())
                 .thenComposeAsync(moved -> moveBatches(), call.loop());
@@ -300,9 +300,12 @@ final class QueueRedrive {
     }
 
     private boolean namesAnotherOrigin(Header header) {
-        return (header.getKey().equals(DeadLetterHeaders.GROUP)
-                        || header.getKey().equals(DeadLetterHeaders.TOPIC))
-                && !header.getValue().toStringUtf8().equals(jobs.name());
+        return switch (header.getKey()) {
+            case DeadLetterHeaders.GROUP -> !header.getValue().toStringUtf8().equals(jobs.name());
+            case DeadLetterHeaders.TOPIC ->
+                !List.of(jobs.name(), call.source()).contains(header.getValue().toStringUtf8());
+            default -> false;
+        };
     }
 
     private void refuse(ReceivedRecord letter, ErrorCode code, String reason) {
@@ -360,6 +363,9 @@ final class QueueRedrive {
         for (Header header : letter.getHeadersList()) {
             if (!header.getKey().startsWith(DeadLetterHeaders.PREFIX)) {
                 job.addHeaders(header);
+            } else if (header.getKey().equals(DeadLetterHeaders.MESSAGE)
+                    && DeadLetterHeaders.isUnreadable(header.getValue().toStringUtf8())) {
+                job.addHeadersBuilder().setKey(DeadLetterHeaders.UNREADABLE);
             } else if (letter.hasKey() && header.getKey().equals(DeadLetterHeaders.PARTITION)) {
                 // Key order holds within a partition, and the producer's partitioner may differ from the broker's.
                 Integer source = Ints.tryParse(header.getValue().toStringUtf8());

@@ -60,6 +60,7 @@ record TopicAdoption(QueueCall call, GroupApi groups, CreateQueueRequest request
         TopicConfigKey policy = TopicConfigKey.CLEANUP_POLICY;
         QueueConfigs.check(
                 topic.name(),
+                request.getSource(),
                 policy.key(),
                 request.getConfigsOrDefault(policy.key(), policy.valueIn(topic.effectiveConfigs())));
     }

@@ -6,6 +6,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BackupRules;
+import io.flotilla.model.image.BindingRules;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.FilterRules;
 import io.flotilla.model.image.InternalTopic;
@@ -53,7 +54,7 @@ public final class AlterTopicConfigs {
         return change.hasValue() ? same.setValue(change.getValue()).build() : same.build();
     }
 
-    /** As {@link #apply}, for a user, who may repeat but not change the configs that a mirror copies. */
+    /** As {@link #apply}, for a user, who may neither change the configs that a mirror copies nor unbind a queue. */
     static Optional<FlotillaError> alter(Draft draft, TopicImage topic, List<ConfigChange> changes) {
         for (ConfigChange change : changes) {
             if (topic.followsSourceConfigs()
@@ -66,6 +67,12 @@ public final class AlterTopicConfigs {
                             change.hasValue() ? change.getValue() : null,
                             topic.configs().get(change.getKey()))) {
                 return Optional.of(AlterMirror.copiedByMirror(topic, change.getKey()));
+            }
+            Optional<String> unbinds = change.getKey().equals(TopicConfigKey.RETENTION_SHARE_GROUPS.key())
+                    ? BindingRules.validateList(draft.image(), topic, change.getValue())
+                    : Optional.empty();
+            if (unbinds.isPresent()) {
+                return Optional.of(FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, unbinds.get()));
             }
         }
         return apply(draft, topic, changes);

@@ -1,19 +1,26 @@
 package io.flotilla.quorum.command.admin;
 
 import io.flotilla.model.delta.MetadataRecord.GroupConfigsSet;
+import io.flotilla.model.delta.MetadataRecord.TopicConfigSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BindingRules;
 import io.flotilla.model.image.DeadLetterPrincipal;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.FilterRules;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.proto.v1.ConfigChange;
 import io.flotilla.quorum.command.decision.Draft;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** Changes the configs of a group. As in Kafka, the group need not exist, and its configs outlive it. */
 final class GroupConfigs {
@@ -52,7 +59,8 @@ final class GroupConfigs {
             return Optional.empty();
         }
 
-        Optional<String> conflict = FilterRules.validateGroup(image, group, after);
+        Optional<String> conflict = BindingRules.validateGroup(image, group, after)
+                .or(() -> FilterRules.validateGroup(image, group, after));
         if (conflict.isPresent()) {
             return refused(ErrorCode.INVALID_CONFIG, conflict.get());
         }
@@ -63,7 +71,30 @@ final class GroupConfigs {
                             + " groups have configs, which is the limit; delete those of unused groups");
         }
         draft.add(new GroupConfigsSet(group, after));
+        String previous = Queues.source(image, group);
+        String source = Queues.source(draft.image(), group);
+        if (!source.equals(previous)) {
+            changeRetainingGroups(draft, previous, groups -> groups.remove(group));
+            changeRetainingGroups(draft, source, groups -> groups.add(group));
+        }
         return Optional.empty();
+    }
+
+    /** A mirror copies the list of its topics, and {@link NewTopic} makes that of a topic that does not exist yet. */
+    private static void changeRetainingGroups(Draft draft, String topic, Predicate<Set<String>> change) {
+        draft.image()
+                .topics()
+                .named(topic)
+                .filter(found -> !found.followsSourceConfigs())
+                .ifPresent(found -> {
+                    Set<String> groups = new LinkedHashSet<>(Queues.retainingGroups(found.configs()));
+                    if (change.test(groups)) {
+                        draft.add(new TopicConfigSet(
+                                found.id(),
+                                TopicConfigKey.RETENTION_SHARE_GROUPS.key(),
+                                Optional.of(String.join(",", groups)).filter(list -> !list.isEmpty())));
+                    }
+                });
     }
 
     private static Optional<FlotillaError> refused(ErrorCode code, String message) {

@@ -7,10 +7,12 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.BackupRules;
+import io.flotilla.model.image.BindingRules;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.FilterRules;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TieringRules;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.wire.Ids;
@@ -20,6 +22,7 @@ import io.flotilla.proto.internal.v1.TopicToCreate;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -117,6 +120,10 @@ final class NewTopic {
             configs.put(TopicConfigKey.ADD_REPLICAS_ON_UNCORDON.key(), "true");
         }
         configs.putAll(requested.getConfigsMap());
+        Set<String> retained = BindingRules.retainingGroups(image, name(), configs);
+        if (!Queues.retainingGroups(configs).containsAll(retained)) { // a queue's source is created again
+            configs.put(TopicConfigKey.RETENTION_SHARE_GROUPS.key(), String.join(",", retained));
+        }
         return configs;
     }
 

@@ -10,6 +10,9 @@ public final class DeadLetterHeaders {
     public static final String DELIVERY_COUNT = PREFIX + "delivery.count";
     public static final String MESSAGE = PREFIX + "message";
 
+    /** Starts the {@link #MESSAGE} of a record that the group's filter could not read. */
+    public static final String UNREADABLE_MESSAGE = "unreadable";
+
     /** Flotilla's own. Opaque; differs between the records that have had one topic name, partition and offset. */
     public static final String SOURCE_ID = PREFIX + "source.id";
 
@@ -19,5 +22,13 @@ public final class DeadLetterHeaders {
     /** Flotilla's own. The topics that the record has failed in, then the dead-letter topic, separated by commas. */
     public static final String PATH = PREFIX + "path";
 
+    /** Flotilla's own, without a value. Marks a redriven job that its queue's filter could not read. */
+    public static final String UNREADABLE = PREFIX + "unreadable";
+
     private DeadLetterHeaders() {}
+
+    /** Whether a dead letter with this {@link #MESSAGE} is of a record that the group's filter could not read. */
+    public static boolean isUnreadable(String message) {
+        return message.startsWith(UNREADABLE_MESSAGE);
+    }
 }

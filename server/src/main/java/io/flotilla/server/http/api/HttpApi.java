@@ -146,6 +146,8 @@ public final class HttpApi {
                 route("GET", "/v1/queues/{queue}", List.of("details"), QueueAdminRoutes::describe),
                 route("DELETE", "/v1/queues/{queue}", List.of(), QueueAdminRoutes::delete),
                 route("POST", "/v1/queues/{queue}/alter", List.of(), QueueAdminRoutes::alter),
+                route("POST", "/v1/queues/{queue}/pause", List.of(), call -> QueueAdminRoutes.setPaused(call, true)),
+                route("POST", "/v1/queues/{queue}/resume", List.of(), call -> QueueAdminRoutes.setPaused(call, false)),
                 route("POST", "/v1/queues/{queue}/purge", List.of(), QueueAdminRoutes::purge),
                 route("POST", "/v1/queues/{queue}/cancel", List.of(), QueueAdminRoutes::cancel),
                 route("POST", "/v1/queues/{queue}/redrive-dead-letter", List.of(), QueueAdminRoutes::redriveOne),

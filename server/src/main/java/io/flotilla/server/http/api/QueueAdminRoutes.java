@@ -1,6 +1,7 @@
 package io.flotilla.server.http.api;
 
 import io.flotilla.gateway.queue.admin.QueueAdminApi;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.proto.v1.AlterQueueRequest;
 import io.flotilla.proto.v1.CancelJobRequest;
 import io.flotilla.proto.v1.CreateQueueRequest;
@@ -12,7 +13,7 @@ import io.flotilla.proto.v1.RedriveQueueRequest;
 import io.flotilla.server.http.HttpException;
 import java.util.List;
 
-/** The routes under /v1/queues, one for each RPC of queues.proto. */
+/** The routes under /v1/queues, which call the RPCs of queues.proto. */
 final class QueueAdminRoutes {
     private QueueAdminRoutes() {}
 
@@ -21,7 +22,15 @@ final class QueueAdminRoutes {
         AdminRoutes.readBody(
                 call,
                 body,
-                List.of("name", "partitions", "replication_factor", "configs", "adopt"),
+                List.of(
+                        "name",
+                        "partitions",
+                        "replication_factor",
+                        "configs",
+                        "adopt",
+                        "source",
+                        "filter",
+                        "from_beginning"),
                 () -> call.respondWith(() -> api(call).create(body.build(), call.caller())));
     }
 
@@ -50,12 +59,21 @@ final class QueueAdminRoutes {
                         () -> api(call).alter(body.setName(call.resource()).build(), call.caller())));
     }
 
+    static void setPaused(ApiCall call, boolean paused) {
+        var request = AlterQueueRequest.newBuilder().setName(call.resource());
+        var change = request.addChangesBuilder().setKey(GroupConfigKey.SHARE_PAUSED.key());
+        if (paused) {
+            change.setValue("true");
+        }
+        call.respondWith(() -> api(call).alter(request.build(), call.caller()));
+    }
+
     static void purge(ApiCall call) {
         PurgeQueueRequest.Builder body = PurgeQueueRequest.newBuilder();
         AdminRoutes.readBody(
                 call,
                 body,
-                List.of("dead_letters", "dry_run", "end_offsets", "topic_id"),
+                List.of("dead_letters", "dry_run", "end_offsets", "topic_id", "source_end_offsets", "source_topic_id"),
                 () -> call.respondWith(
                         () -> api(call).purge(body.setName(call.resource()).build(), call.caller())));
     }
@@ -85,7 +103,7 @@ final class QueueAdminRoutes {
         AdminRoutes.readBody(
                 call,
                 body,
-                List.of("partition", "offset", "dead_letter"),
+                List.of("partition", "offset", "dead_letter", "topic"),
                 () -> call.respondWith(
                         () -> api(call).cancel(body.setName(call.resource()).build(), call.caller())));
     }

@@ -82,6 +82,7 @@ public final class NoEarlyFormat implements Predicate {
                     "SchemaRecord.subject",
                     "ShareProgress.skipped",
                     "ShareProgress.inherited_end" -> 17;
+            case "ShareProgress.unreadable", "ShareProgress.keeps_failed" -> 18;
             default -> 0;
         };
     }
@@ -130,6 +131,8 @@ public final class NoEarlyFormat implements Predicate {
         image.security().acls().stream().forEach(acl -> require(acl.hasHostRange() ? 17 : 0, acl.host(), where));
         for (Map<String, String> configs : image.groupConfigs().values()) {
             require(configs.containsKey("share.filter") ? 17 : 0, "share.filter", where);
+            List.of("share.source.topic", "share.paused")
+                    .forEach(key -> require(configs.containsKey(key) ? 18 : 0, key, where));
             configs.keySet().forEach(key -> require(key.equals(DeadLetterPrincipal.KEY) ? 15 : 11, key, where));
         }
     }

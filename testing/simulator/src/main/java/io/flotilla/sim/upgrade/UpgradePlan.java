@@ -9,7 +9,7 @@ import java.util.Random;
 /** Decides at which feature level a seed's cluster starts. Stateless. */
 public final class UpgradePlan {
     /** The highest level of each released version. */
-    public static final List<Integer> RELEASED_LEVELS = List.of(2, 7, 14, 15, 16);
+    public static final List<Integer> RELEASED_LEVELS = List.of(2, 7, 14, 15, 16, 17);
 
     /** Exactly one of the seeds 1-4 is upgraded, one of 5-8, and so on, so that a short run has one too. */
     private static final int BLOCK_SEEDS = 4;

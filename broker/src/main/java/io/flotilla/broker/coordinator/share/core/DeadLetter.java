@@ -1,12 +1,10 @@
 package io.flotilla.broker.coordinator.share.core;
 
+import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
 
 /** A failed record that has yet to be written to the dead-letter topic. */
 public record DeadLetter(long offset, int deliveryCount, int sizeBytes, String message) {
-    /** Starts the message of a record that the group's filter could not read. */
-    public static final String UNREADABLE = "unreadable";
-
     static String describe(DeadLetterCause cause) {
         return switch (cause) {
             case DEAD_LETTER_CAUSE_DELIVERY_LIMIT -> "delivery count limit reached";
@@ -16,7 +14,7 @@ public record DeadLetter(long offset, int deliveryCount, int sizeBytes, String m
     }
 
     static DeadLetter of(ShareRecord record) {
-        String cause = record.isUnreadable() ? UNREADABLE : describe(record.cause);
+        String cause = record.isUnreadable() ? DeadLetterHeaders.UNREADABLE_MESSAGE : describe(record.cause);
         return new DeadLetter(
                 record.offset,
                 record.deliveries,

@@ -42,6 +42,7 @@ public final class PartitionProgress {
         this.records = records;
         this.stateEpoch = head.getStateEpoch();
         this.stored = head.getProgress().toBuilder();
+        stored.setKeepsFailed(stored.getKeepsFailed() || head.getFromEarliest()); // below feature level 18 too
         this.writtenNext = nextOffset();
         this.untouchedOffset = stored.hasScanSettings() ? stored.getUntouchedOffset() : nextOffset();
     }
@@ -96,6 +97,19 @@ public final class PartitionProgress {
 
     void onClientChange() {
         changedByClient = true;
+    }
+
+    /** Call it when a consumer other than Kafka's asks for records. The next write stores it. */
+    public void keepFailed() {
+        stored.setKeepsFailed(true);
+    }
+
+    boolean keepsFailed() {
+        return stored.getKeepsFailed();
+    }
+
+    void onUnreadable(long offset) {
+        removals.add(Kind.UNREADABLE, offset, 1);
     }
 
     void addRedeliveries(int count) {

@@ -7,7 +7,10 @@ import io.flotilla.model.record.share.FailureReasons;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
 import io.flotilla.proto.internal.v1.ShareState;
 import java.util.List;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -54,9 +57,21 @@ public final class RecordFailures {
         return this.policy == policy && config.get().deadLetterTopic().isEmpty();
     }
 
+    /** Only a group without a filter that only Kafka's consumers use retries at once, and then drops the record. */
+    private boolean followsKafka() {
+        return !progress.keepsFailed() && config.get().filter().isEmpty();
+    }
+
+    /** The wait after so many failed deliveries. A queue's dead letters have none by default, for a redrive's sake. */
+    long backoffMsAfter(int deliveries) {
+        boolean waits = policy != FailurePolicy.RETRY && !followsKafka();
+        return config.get().backoffMsAfter(deliveries, waits ? ShareGroupConfig.BACKOFF_MS_DEFAULT : 0);
+    }
+
     void fail(ShareRecord record, DeadLetterCause cause, String reason, EventTime now) {
         progress.touchBelow(record.offset + 1);
-        if (applies(FailurePolicy.DROP)) {
+        if (applies(FailurePolicy.DROP)
+                && (cause != DeadLetterCause.DEAD_LETTER_CAUSE_DELIVERY_LIMIT || followsKafka())) {
             progress.remove(record, Kind.DROPPED);
             drops = new Drops(drops == null ? 1 : drops.count() + 1, record.offset, DeadLetter.describe(cause));
         } else if (applies(FailurePolicy.RETRY)) {
@@ -74,16 +89,22 @@ public final class RecordFailures {
         record.cause = DeadLetterCause.DEAD_LETTER_CAUSE_REJECTED;
         record.reason = records.deadLettering.size() < REASONS_MAX ? FailureReasons.shorten(problem) : "";
         records.add(record, ShareState.SHARE_STATE_DEAD_LETTERING, 0);
+        progress.onUnreadable(record.offset);
     }
 
-    /** Applies the failure policy to the pending dead letters, if the group no longer has a dead-letter topic. */
+    /** Retries a queue's dead letters that have failed, if their group no longer has a dead-letter topic. */
     public void cancelDeadLetters(EventTime now) {
-        if (applies(FailurePolicy.DROP) || applies(FailurePolicy.RETRY)) {
-            records.deadLettering.stream()
-                    .filter(record -> !record.isUnreadable())
-                    .toList()
-                    .forEach(record -> fail(record, record.cause, "", now));
+        if (applies(FailurePolicy.RETRY)) {
+            List.copyOf(records.deadLettering).forEach(record -> fail(record, record.cause, "", now));
         }
+    }
+
+    /** The pending dead letters that the group's filter could not read. */
+    public NavigableSet<Long> unreadableOffsets() {
+        return records.deadLettering.stream()
+                .filter(ShareRecord::isUnreadable)
+                .map(record -> record.offset)
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Those since the last call; null if there are none. */

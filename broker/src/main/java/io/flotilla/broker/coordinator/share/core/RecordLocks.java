@@ -7,6 +7,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
 import io.flotilla.proto.internal.v1.ShareHead;
+import io.flotilla.proto.internal.v1.ShareState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -137,6 +139,26 @@ public final class RecordLocks {
         return new Acquisition(lock.id(), acquired, ordered, sinceMs);
     }
 
+    /** Whether {@link #acquire(long, int, EventTime)} has to wait for a consumer, or for a dead letter. */
+    public boolean isHeld(long offset) {
+        ShareRecord record = records.byOffset.get(offset);
+        return record != null && (record.isLocked() || record.isDeadLettering() || records.isBlocked(record));
+    }
+
+    /** Locks a record that is not held, even if it is waiting. Returns the lock's id; empty unless it is resident. */
+    public OptionalLong acquire(long offset, int lockMs, EventTime now) {
+        ShareRecord record = records.byOffset.get(offset);
+        if (record == null) {
+            return OptionalLong.empty();
+        } else if (record.state == ShareState.SHARE_STATE_WAITING) {
+            records.move(record, Transition.END_WAIT, 0);
+        }
+        countDelivery(record);
+        record.lock = AcquisitionLock.held(++lastLockId);
+        records.move(record, Transition.ACQUIRE, now.wallMs() + lockMs);
+        return OptionalLong.of(lastLockId);
+    }
+
     private void countDelivery(ShareRecord record) {
         progress.touchBelow(record.offset + 1);
         progress.onClientChange();
@@ -242,7 +264,7 @@ public final class RecordLocks {
      */
     private void ensurePostponed(ShareRecord record, LockAck ack, EventTime now) {
         if (!revoked.containsKey(new DeliveryId(ack.offset(), ack.lockId()))) {
-            long delayMs = ack.delayMs() < 0 ? config.get().backoffMsAfter(record.deliveries) : ack.delayMs();
+            long delayMs = ack.delayMs() < 0 ? failures.backoffMsAfter(record.deliveries) : ack.delayMs();
             progress.onClientChange();
             records.makeResident(record);
             unlock(record, LockAction.POSTPONE);
@@ -340,10 +362,15 @@ public final class RecordLocks {
             case UNDO, POSTPONE -> {
                 unlock(record, action);
                 makeAvailable(record, action == LockAction.UNDO ? 0 : delayMs, now);
-                record.deliveries--;
-                progress.addRedeliveries(-Math.min(1, record.deliveries));
+                uncountDelivery(record);
             }
         }
+    }
+
+    /** The count can be 0 if the lock has expired during a pause. */
+    private void uncountDelivery(ShareRecord record) {
+        record.deliveries = Math.max(0, record.deliveries - 1);
+        progress.addRedeliveries(-Math.min(1, record.deliveries));
     }
 
     private void unlock(ShareRecord record, LockAction action) {
@@ -367,7 +394,7 @@ public final class RecordLocks {
                 && record.member == null
                 && record.lock.id() != 0
                 && !record.lock.expired()) {
-            long graceMs = Math.min(config.get().lockMs(), config.get().backoffMsAfter(record.deliveries));
+            long graceMs = Math.min(config.get().lockMs(), failures.backoffMsAfter(record.deliveries));
             record.lock = record.lock.expire();
             records.move(record, Transition.EXTEND, now.wallMs() + graceMs);
         } else {
@@ -377,7 +404,13 @@ public final class RecordLocks {
 
     private void retry(ShareRecord record, long delayMs, String reason, EventTime now) {
         unlock(record, LockAction.RELEASE);
-        if (record.deliveries >= config.get().deliveriesMax()) {
+        if (config.get().paused()) { // the consumer has probably met the outage that the pause is for
+            boolean counted = record.isLocked();
+            makeAvailable(record, delayMs, now);
+            if (counted) {
+                uncountDelivery(record);
+            }
+        } else if (record.deliveries >= config.get().deliveriesMax()) {
             failures.fail(record, DeadLetterCause.DEAD_LETTER_CAUSE_DELIVERY_LIMIT, reason, now);
         } else {
             makeAvailable(record, delayMs, now);
@@ -385,7 +418,7 @@ public final class RecordLocks {
     }
 
     private void makeAvailable(ShareRecord record, long delayMs, EventTime now) {
-        long waitMs = delayMs < 0 ? config.get().backoffMsAfter(record.deliveries) : delayMs;
+        long waitMs = delayMs < 0 ? failures.backoffMsAfter(record.deliveries) : delayMs;
         if (waitMs > 0) {
             records.move(record, Transition.BACK_OFF, now.wallMs() + waitMs);
         } else {

@@ -15,7 +15,9 @@ final class RemovalCounts {
         DROPPED,
         LOST,
         PURGED,
-        SKIPPED
+        SKIPPED,
+        /** It stays until it is dead-lettered, and then counts as that too. */
+        UNREADABLE
     }
 
     private final NavigableMap<Long, ShareProgress.Builder> byPage = new TreeMap<>();
@@ -32,6 +34,7 @@ final class RemovalCounts {
             case LOST -> page.setLost(page.getLost() + count);
             case PURGED -> page.setPurged(page.getPurged() + count);
             case SKIPPED -> page.setSkipped(page.getSkipped() + count);
+            case UNREADABLE -> page.setUnreadable(page.getUnreadable() + count);
         }
     }
 
@@ -52,7 +55,8 @@ final class RemovalCounts {
                     .setDropped(progress.getDropped() + page.getDropped())
                     .setLost(progress.getLost() + page.getLost())
                     .setPurged(progress.getPurged() + page.getPurged())
-                    .setSkipped(progress.getSkipped() + page.getSkipped());
+                    .setSkipped(progress.getSkipped() + page.getSkipped())
+                    .setUnreadable(progress.getUnreadable() + page.getUnreadable());
         }
         written.clear();
     }

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.share.core;
 
+import com.google.common.collect.Maps;
 import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.image.ShareGroupConfig;
@@ -10,9 +11,12 @@ import io.flotilla.proto.internal.v1.ScanSettings;
 import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.ShareRun;
+import io.flotilla.proto.v1.RedriveResponse;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -289,15 +293,49 @@ public final class SharePartition {
             failures.addUnreadable(ShareRecord.of(record, now.wallMs()), record.problem());
             progress.onClientChange();
             return false;
-        } else if (finished) { // its age and TTL start again
-            var reopened = new ShareRecord(
-                    record.offset(), record.batchOffset(), now.wallMs(), record.keyHash(), record.sizeBytes());
-            reopened.reopened = parking.isEnabled();
-            records.add(reopened);
-            progress.touchBelow(record.offset() + 1);
-            progress.onClientChange();
+        } else if (finished) {
+            addReopened(ShareRecord.of(record, now.wallMs()), now);
         }
         return finished;
+    }
+
+    /** The record's age and TTL start again. */
+    private void addReopened(ShareRecord failed, EventTime now) {
+        var reopened =
+                new ShareRecord(failed.offset, failed.batchOffset, now.wallMs(), failed.keyHash, failed.sizeBytes);
+        reopened.reopened = parking.isEnabled();
+        records.add(reopened);
+        progress.touchBelow(failed.offset + 1);
+        progress.onClientChange();
+    }
+
+    /**
+     * Makes the pending dead letters deliverable again, with a delivery count of 0. An unreadable one stays failed
+     * unless the filter has now selected or skipped it.
+     *
+     * @param tested the unreadable offsets to which the filter was applied again
+     * @param kept those of them that it did not skip
+     */
+    public RedriveResponse retryFailed(Set<Long> tested, List<ScannedRecord> kept, boolean dryRun, EventTime now) {
+        Map<Long, ScannedRecord> results = Maps.uniqueIndex(kept, ScannedRecord::offset);
+        List<ShareRecord> failed = List.copyOf(records.deadLettering);
+        int reopened = 0;
+        for (ShareRecord record : failed) {
+            ScannedRecord result = results.get(record.offset);
+            if (!record.isUnreadable() || (result != null && result.problem() == null)) {
+                reopened++;
+                if (!dryRun) {
+                    records.remove(record);
+                    addReopened(record, now);
+                }
+            } else if (result == null && tested.contains(record.offset) && !dryRun) {
+                progress.remove(record, RemovalCounts.Kind.SKIPPED);
+            }
+        }
+        return RedriveResponse.newBuilder()
+                .setReopened(reopened)
+                .setSkipped(failed.size() - reopened)
+                .build();
     }
 
     /** The rescan for {@link #expireParked}; null if no page needs one, or too many dead letters are pending. */

@@ -5,6 +5,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.ConfigType;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicConfigKey;
@@ -18,7 +19,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Checks changes of a topic's {@code retention.share.groups} against this broker's metadata. Thread-safe. */
+/**
+ * Checks changes of a topic's {@code retention.share.groups} against this broker's metadata. Binding a queue is such a
+ * change too. Thread-safe.
+ */
 record RetainingGroupChecks(Authorizer authorizer, Supplier<MetadataImage> image) {
     private static final String KEY = TopicConfigKey.RETENTION_SHARE_GROUPS.key();
     private static final String RETENTION_MS = TopicConfigKey.RETENTION_MS.key();
@@ -28,7 +32,9 @@ record RetainingGroupChecks(Authorizer authorizer, Supplier<MetadataImage> image
     }
 
     Optional<FlotillaError> check(ConfigAlteration alteration, CallContext caller) {
-        if (alteration.getResource().getType() != ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC) {
+        if (alteration.getResource().getType() == ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP) {
+            return checkBinding(alteration, caller);
+        } else if (alteration.getResource().getType() != ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC) {
             return Optional.empty();
         }
         String name = alteration.getResource().getName();
@@ -47,6 +53,20 @@ record RetainingGroupChecks(Authorizer authorizer, Supplier<MetadataImage> image
                         ? Optional.of(ownGroupRemoved(name))
                         : checkAdded(before, after, caller))
                 .flatMap(Optional::stream)
+                .findFirst();
+    }
+
+    private Optional<FlotillaError> checkBinding(ConfigAlteration alteration, CallContext caller) {
+        String group = alteration.getResource().getName();
+        return alteration.getChangesList().stream()
+                .filter(change -> change.getKey().equals(GroupConfigKey.SHARE_SOURCE_TOPIC.key()))
+                .map(change -> ConfigType.STRING.normalize(change.getValue()))
+                .filter(source -> !source.isEmpty() && !source.equals(Queues.source(image.get(), group)))
+                .flatMap(source -> authorizer
+                        .check(caller, AclOperation.READ, Resource.topic(source))
+                        .or(() -> authorizer.check(caller, AclOperation.ALTER_CONFIGS, Resource.topic(source)))
+                        .or(() -> authorizer.check(caller, AclOperation.READ, Resource.group(group)))
+                        .stream())
                 .findFirst();
     }
 

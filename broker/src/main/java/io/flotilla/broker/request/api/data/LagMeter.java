@@ -180,8 +180,10 @@ public final class LagMeter {
         }
 
         private void complete(long end, long ageMs) {
+            CommittedLog log = partition.publisher().current();
             result.accept(LagResult.newBuilder()
                     .setLogEndOffset(end)
+                    .setStableEndOffset(log == null ? end : Math.min(end, log.readableEnd(true)))
                     .setLogStartOffset(logStart)
                     .setFull(partition.log().shareRetention().rejectsProducers())
                     .setAgeMs(Math.max(0, ageMs)) // clocks of leaders differ

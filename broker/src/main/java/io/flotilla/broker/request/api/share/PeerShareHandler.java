@@ -78,6 +78,8 @@ public record PeerShareHandler(
                     REOPEN,
                     PURGE,
                     CANCEL,
+                    LOCK_RECORD,
+                    RETRY_FAILED,
                     EXPORT_STATE,
                     IMPORT_STATE -> new ShareAdminHandler(coordinator, partitions, group).handle(request);
             case KIND_NOT_SET ->

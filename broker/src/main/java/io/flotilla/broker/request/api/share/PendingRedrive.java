@@ -93,7 +93,11 @@ record PendingRedrive(
                                 .topics()
                                 .withId(ShareGroups.partitionId(each.getNext()).topic())
                                 .stream())
-                .anyMatch(topic -> !topic.name().equals(request.getGroup()));
+                .anyMatch(topic -> !isOfQueue(topic.name()));
+    }
+
+    private boolean isOfQueue(String topic) {
+        return topic.equals(request.getGroup()) || topic.equals(Queues.source(router.image(), request.getGroup()));
     }
 
     private CompletableFuture<RedriveResponse> reopen(DeadLetterSources letters) {
@@ -135,7 +139,7 @@ record PendingRedrive(
             }
             Set<DeadLetterSource> seen = new LinkedHashSet<>();
             List<Long> gone = letters.getSourcesList().stream()
-                    .filter(source -> !(source.getTopic().equals(request.getGroup()) && isQueue()))
+                    .filter(source -> !(isOfQueue(source.getTopic()) && isQueue()))
                     .filter(source -> !present.contains(source.getLetterOffset()))
                     .filter(source -> seen.add(source.toBuilder()
                             .clearLetterOffset()

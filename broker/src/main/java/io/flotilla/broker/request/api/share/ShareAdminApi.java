@@ -34,6 +34,7 @@ import io.flotilla.proto.internal.v1.DeleteShareTopics;
 import io.flotilla.proto.internal.v1.ExportShareState;
 import io.flotilla.proto.internal.v1.ExportedShareState;
 import io.flotilla.proto.internal.v1.ResetShareState;
+import io.flotilla.proto.internal.v1.RetryFailedRecords;
 import io.flotilla.proto.internal.v1.SharePosition;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
@@ -142,12 +143,7 @@ public record ShareAdminApi(
                 response.setFilter(image().shareGroupConfig(group).filter());
             }
             deadLetterWarning(group, topics(stored), caller).ifPresent(response::addWarnings);
-            if (image().shareGroupConfig(group).deadLetterTopic().isEmpty()
-                    && stored.getPartitionsList().stream()
-                            .anyMatch(each -> each.getScanned().getDeadLettering() > 0)) {
-                response.addWarnings(
-                        "failed records wait for a dead-letter topic; set errors.deadletterqueue.topic.name");
-            }
+            response.addAllWarnings(ShareWarnings.of(group, image().shareGroupConfig(group), stored));
             var backlog = new ShareBacklog(image(), group, stored);
             if (withUnread) {
                 backlog.addUnread(ShareBacklog.retainedTopics(image()).getOrDefault(group, Set.of()));
@@ -323,12 +319,47 @@ public record ShareAdminApi(
 
     public CompletableFuture<RedriveResponse> redrive(RedriveRequest request, CallContext caller) {
         check(request.getGroup(), READ, caller);
+        if (request.getTopic().isEmpty()) {
+            return audited(
+                    request,
+                    caller,
+                    stored(request.getGroup()).thenCompose(stored -> retryFailed(request, stored, caller)));
+        }
         checkRange("max_records", request.getMaxRecords(), PendingRedrive.RECORDS_MAX);
         checkRange("the offset", request.getOffset(), Long.MAX_VALUE);
         PartitionId letters = readable(request.getTopic(), request.getPartition(), caller);
         CompletableFuture<RedriveResponse> result = stored(request.getGroup())
                 .thenCompose(stored -> new PendingRedrive(router, authorizer, caller, request, stored).start(letters));
+        return audited(request, caller, result);
+    }
+
+    private <R> CompletableFuture<R> audited(RedriveRequest request, CallContext caller, CompletableFuture<R> result) {
         return request.getDryRun() ? result : authorizer.audit().change(caller, request, result);
+    }
+
+    /** Asks one leader at a time, once the caller is known to be allowed all of the partitions. */
+    private CompletableFuture<RedriveResponse> retryFailed(
+            RedriveRequest request, StoredShareGroup stored, CallContext caller) {
+        List<PartitionId> failed = stored.getPartitionsList().stream()
+                .filter(partition -> partition.getScanned().getDeadLettering() > 0)
+                .map(partition -> ShareGroups.partitionId(partition.getNext()))
+                .toList();
+        failed.forEach(id -> reject(authorizer.checkTopic(caller, READ, "", Optional.of(id.topic()))));
+        var total = CompletableFuture.completedFuture(RedriveResponse.getDefaultInstance());
+        for (PartitionId id : failed) {
+            ShareRequest retry = message(request.getGroup())
+                    .setRetryFailed(RetryFailedRecords.newBuilder()
+                            .setPartition(ShareGroups.message(id))
+                            .setDryRun(request.getDryRun()))
+                    .build();
+            total = total.thenCompose(sum -> router.toLeader(id, retry)
+                    .thenApply(response -> RedriveResponse.newBuilder()
+                            .setReopened(
+                                    sum.getReopened() + response.getRetried().getReopened())
+                            .setSkipped(sum.getSkipped() + response.getRetried().getSkipped())
+                            .build()));
+        }
+        return total;
     }
 
     /** Audits a change, and tells the leaders about it. One that does not respond is fenced by its next write. */

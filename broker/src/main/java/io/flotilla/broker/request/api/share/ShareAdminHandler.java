@@ -64,6 +64,10 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
                 Redrives.reopen(partitions, group, request.getReopen()).thenApply(response::setReopened);
             case PURGE -> partitions.purge(group, request.getPurge()).thenApply(response::setPurged);
             case CANCEL -> partitions.cancel(group, request.getCancel()).thenApply(response::setCancelled);
+            case LOCK_RECORD -> partitions.lock(group, request.getLockRecord()).thenApply(response::setLockedRecord);
+            case RETRY_FAILED ->
+                Redrives.retryFailed(partitions, group, request.getRetryFailed())
+                        .thenApply(response::setRetried);
             default -> throw new IllegalArgumentException("not an admin request: " + request.getKindCase());
         };
         return done.thenApply(result -> response.build());
@@ -127,6 +131,7 @@ record ShareAdminHandler(GroupCoordinatorService coordinator, SharePartitionMana
                             .setDropped(partition.progress().getDropped())
                             .setPurged(partition.progress().getPurged())
                             .setSkipped(partition.progress().getSkipped())
+                            .setUnreadable(partition.progress().getUnreadable())
                             .setLost(partition.progress().getLost()));
         }
         return stored.build();
