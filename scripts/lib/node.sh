@@ -157,7 +157,7 @@ host_check_options() {
   local word options=() output
   for word in $1; do
     case $word in
-      -XX:*Size=*) ;;
+      -XX:*Size=* | -XX:*=*=*) ;; # sub-options, as those of a flight recording, can write files
       -XX:[+-]* | -XX:*=[0-9] | -XX:*=[0-9]*[0-9] | -Djava.security.manager*) options+=("$word") ;;
     esac
   done
