@@ -109,6 +109,8 @@ BUILD='compilation failed' refused 'compilation failed' "$version"
 [ ! -s "run/release-$version/kafka-suites.tsv" ] || die "release.sh ran Kafka's suites on the jars of an earlier build"
 ! COMMIT=untested scripts/dev/release.sh "$version" >"$log" 2>&1 || die "release.sh released a commit that was made during the tests"
 has "$log" 'the checkout changed during the tests'
+! COMMIT=broken BUILD=failed scripts/dev/release.sh "$version" >"$log" 2>&1 || die "release.sh ignored a failed build"
+has "$log" 'the checkout changed during the tests'
 SUITES='FAILED FetchRequestTest' PASS=Forgotten refused 'FAILED FetchRequestTest' "$version"
 TESTS='FAILED KvLogTest' PASS='A B' CASES='C D' refused "release.sh --resume $version" "$version"
 first=$(git rev-parse --short=10 HEAD)

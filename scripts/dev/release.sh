@@ -64,12 +64,23 @@ report_tests() {
   say "CI's list ran on $(git rev-parse --short=10 HEAD); $results/commits.txt has the commit of each other item"
 }
 
+# discard_if_changed RESULTS COMMIT: unless the checkout is that commit, restores the earlier results, and fails.
+discard_if_changed() {
+  if [ "$(git rev-parse HEAD && git status --porcelain)" != "$2" ]; then
+    rm -rf "$1" && mv "$1.before" "$1"
+    die "the checkout changed during the tests, so their results were discarded; repeat the command"
+  fi
+  rm -rf "$1.before"
+}
+
 run_tests() {
   local results=run/release-$new passed=true tested
   tested=$(git rev-parse HEAD)
   $resume || rm -rf "$results"
   mkdir -p "$results"
   rm -rf "$results.before" && cp -R "$results" "$results.before"
+  # shellcheck disable=SC2064 # the variables are local
+  trap "discard_if_changed $results $tested" EXIT
   # Kafka's suites run in any case, so that one run finds all that needs a fix.
   scripts/test.sh --all --keep-going --results "$results/tests.txt" || passed=false
   # If that build failed, the jars are those of an earlier one.
@@ -77,11 +88,8 @@ run_tests() {
   # The suites ignore this line. A result belongs to the commit above it.
   say "# $(git rev-parse --short=10 HEAD)" >>"$results/kafka-suites.tsv"
   scripts/kafka-suites.sh --results "$results/kafka-suites.tsv" || passed=false
-  if [ "$(git rev-parse HEAD && git status --porcelain)" != "$tested" ]; then
-    rm -rf "$results" && mv "$results.before" "$results"
-    die "the checkout changed during the tests, so their results were discarded; repeat the command"
-  fi
-  rm -rf "$results.before"
+  trap - EXIT
+  discard_if_changed "$results" "$tested"
   $passed || die "some tests failed; commit a fix, and then run: release.sh --resume $new"
   report_tests
 }
