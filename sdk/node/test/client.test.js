@@ -265,6 +265,23 @@ test("a job of a share group outlasts its lock", async () => {
   deepEqual(await depths(group), [0]);
 });
 
+test("a bound queue gets the selected jobs that were not cancelled", async () => {
+  const queue = `${name}-eu`;
+  await client.createTopic(name);
+  const cancelled = await client.publish(name, "cancelled", { headers: { region: "eu" } });
+  ok(await client.createQueue(queue, { source: name, filter: "region = 'eu'", fromBeginning: true }));
+  ok(await client.cancel(cancelled, { queue }));
+  for (const region of ["us", "eu"]) await client.publish(name, region, { headers: { region } });
+  const runs = [];
+
+  await client.work(queue, (job) => {
+    runs.push([job.topic, job.text]);
+    client.stop();
+  });
+
+  deepEqual(runs, [[name, "eu"]]);
+});
+
 test("a share group needs one name and an array of topics", async () => {
   const work = (names, topics) => client.work(names, () => {}, { topics });
   for (const names of [["a", "b"], []]) await rejects(work(names, [name]), /with topics, work takes one share group/);

@@ -295,6 +295,25 @@ class ClientTest(unittest.TestCase):
 
         self.assertEqual((runs, depths(self.client, group)), ([(1, False)], [0]))
 
+    def test_bound_queue_gets_the_selected_jobs_that_were_not_cancelled(self) -> None:
+        queue = f"{self.name}-eu"
+        self.client.create_topic(self.name)
+        cancelled = self.client.publish(self.name, "cancelled", headers={"region": "eu"})
+        self.assertTrue(self.client.create_queue(queue, source=self.name, filter="region = 'eu'", from_beginning=True))
+        self.assertTrue(self.client.cancel(cancelled, queue=queue))
+        for region in "us", "eu":
+            self.client.publish(self.name, region, headers={"region": region})
+        runs = []
+
+        def handle(job: flotilla.Job) -> None:
+            runs.append((job.topic, job.text))
+            self.client.stop()
+
+        with self.assertNoLogs("flotilla"):
+            self.client.work(queue, handle)
+
+        self.assertEqual(runs, [(self.name, "eu")])
+
     def test_share_group_needs_one_name_and_a_list_of_topics(self) -> None:
         for names in ["a", "b"], []:
             with self.fails("INVALID_REQUEST: with topics, work takes one share group"):

@@ -22,16 +22,18 @@ class AlterQueueResponse(_message.Message):
     def __init__(self) -> None: ...
 
 class CancelJobRequest(_message.Message):
-    __slots__ = ["dead_letter", "name", "offset", "partition"]
+    __slots__ = ["dead_letter", "name", "offset", "partition", "topic"]
     DEAD_LETTER_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
+    TOPIC_FIELD_NUMBER: _ClassVar[int]
     dead_letter: bool
     name: str
     offset: int
     partition: int
-    def __init__(self, name: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., dead_letter: bool = ...) -> None: ...
+    topic: str
+    def __init__(self, name: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., dead_letter: bool = ..., topic: _Optional[str] = ...) -> None: ...
 
 class CancelJobResponse(_message.Message):
     __slots__ = ["cancelled", "locked"]
@@ -42,7 +44,7 @@ class CancelJobResponse(_message.Message):
     def __init__(self, cancelled: bool = ..., locked: bool = ...) -> None: ...
 
 class CreateQueueRequest(_message.Message):
-    __slots__ = ["adopt", "configs", "name", "partitions", "replication_factor"]
+    __slots__ = ["adopt", "configs", "filter", "from_beginning", "name", "partitions", "replication_factor", "source"]
     class ConfigsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -52,15 +54,21 @@ class CreateQueueRequest(_message.Message):
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     ADOPT_FIELD_NUMBER: _ClassVar[int]
     CONFIGS_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    FROM_BEGINNING_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     REPLICATION_FACTOR_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
     adopt: bool
     configs: _containers.ScalarMap[str, str]
+    filter: str
+    from_beginning: bool
     name: str
     partitions: int
     replication_factor: int
-    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ..., replication_factor: _Optional[int] = ..., configs: _Optional[_Mapping[str, str]] = ..., adopt: bool = ...) -> None: ...
+    source: str
+    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ..., replication_factor: _Optional[int] = ..., configs: _Optional[_Mapping[str, str]] = ..., adopt: bool = ..., source: _Optional[str] = ..., filter: _Optional[str] = ..., from_beginning: bool = ...) -> None: ...
 
 class CreateQueueResponse(_message.Message):
     __slots__ = ["adopted", "created", "warnings"]
@@ -101,7 +109,7 @@ class DescribeQueueRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ..., details: bool = ...) -> None: ...
 
 class DescribeQueueResponse(_message.Message):
-    __slots__ = ["configs", "dead_lettering", "dead_letters", "depth", "locked", "name", "oldest_age_ms", "oldest_dead_letters", "partitions", "replication_factor", "share_partitions", "waiting", "warnings", "workers"]
+    __slots__ = ["configs", "dead_lettering", "dead_letters", "depth", "filter", "locked", "name", "oldest_age_ms", "oldest_dead_letters", "partitions", "paused", "replication_factor", "share_partitions", "source", "waiting", "warnings", "workers"]
     class ConfigsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -113,13 +121,16 @@ class DescribeQueueResponse(_message.Message):
     DEAD_LETTERING_FIELD_NUMBER: _ClassVar[int]
     DEAD_LETTERS_FIELD_NUMBER: _ClassVar[int]
     DEPTH_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
     LOCKED_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OLDEST_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     OLDEST_DEAD_LETTERS_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    PAUSED_FIELD_NUMBER: _ClassVar[int]
     REPLICATION_FACTOR_FIELD_NUMBER: _ClassVar[int]
     SHARE_PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
     WAITING_FIELD_NUMBER: _ClassVar[int]
     WARNINGS_FIELD_NUMBER: _ClassVar[int]
     WORKERS_FIELD_NUMBER: _ClassVar[int]
@@ -127,17 +138,20 @@ class DescribeQueueResponse(_message.Message):
     dead_lettering: int
     dead_letters: int
     depth: int
+    filter: str
     locked: int
     name: str
     oldest_age_ms: int
     oldest_dead_letters: _containers.RepeatedCompositeFieldContainer[DeadLetterId]
     partitions: int
+    paused: bool
     replication_factor: int
     share_partitions: _containers.RepeatedCompositeFieldContainer[_share_groups_pb2.SharePartitionDescription]
+    source: str
     waiting: int
     warnings: _containers.RepeatedScalarFieldContainer[str]
     workers: _containers.RepeatedCompositeFieldContainer[QueueWorker]
-    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ..., replication_factor: _Optional[int] = ..., configs: _Optional[_Mapping[str, str]] = ..., depth: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., locked: _Optional[int] = ..., waiting: _Optional[int] = ..., dead_lettering: _Optional[int] = ..., dead_letters: _Optional[int] = ..., share_partitions: _Optional[_Iterable[_Union[_share_groups_pb2.SharePartitionDescription, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ..., workers: _Optional[_Iterable[_Union[QueueWorker, _Mapping]]] = ..., oldest_dead_letters: _Optional[_Iterable[_Union[DeadLetterId, _Mapping]]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ..., replication_factor: _Optional[int] = ..., configs: _Optional[_Mapping[str, str]] = ..., depth: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., locked: _Optional[int] = ..., waiting: _Optional[int] = ..., dead_lettering: _Optional[int] = ..., dead_letters: _Optional[int] = ..., share_partitions: _Optional[_Iterable[_Union[_share_groups_pb2.SharePartitionDescription, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ..., workers: _Optional[_Iterable[_Union[QueueWorker, _Mapping]]] = ..., oldest_dead_letters: _Optional[_Iterable[_Union[DeadLetterId, _Mapping]]] = ..., source: _Optional[str] = ..., filter: _Optional[str] = ..., paused: bool = ...) -> None: ...
 
 class ListQueuesRequest(_message.Message):
     __slots__ = []
@@ -150,36 +164,48 @@ class ListQueuesResponse(_message.Message):
     def __init__(self, queues: _Optional[_Iterable[_Union[ListedQueue, _Mapping]]] = ...) -> None: ...
 
 class ListedQueue(_message.Message):
-    __slots__ = ["name", "partitions"]
+    __slots__ = ["name", "partitions", "paused", "source"]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    PAUSED_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_FIELD_NUMBER: _ClassVar[int]
     name: str
     partitions: int
-    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ...) -> None: ...
+    paused: bool
+    source: str
+    def __init__(self, name: _Optional[str] = ..., partitions: _Optional[int] = ..., source: _Optional[str] = ..., paused: bool = ...) -> None: ...
 
 class PurgeQueueRequest(_message.Message):
-    __slots__ = ["dead_letters", "dry_run", "end_offsets", "name", "topic_id"]
+    __slots__ = ["dead_letters", "dry_run", "end_offsets", "name", "source_end_offsets", "source_topic_id", "topic_id"]
     DEAD_LETTERS_FIELD_NUMBER: _ClassVar[int]
     DRY_RUN_FIELD_NUMBER: _ClassVar[int]
     END_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_END_OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     dead_letters: bool
     dry_run: bool
     end_offsets: _containers.RepeatedScalarFieldContainer[int]
     name: str
+    source_end_offsets: _containers.RepeatedScalarFieldContainer[int]
+    source_topic_id: str
     topic_id: str
-    def __init__(self, name: _Optional[str] = ..., dead_letters: bool = ..., dry_run: bool = ..., end_offsets: _Optional[_Iterable[int]] = ..., topic_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., dead_letters: bool = ..., dry_run: bool = ..., end_offsets: _Optional[_Iterable[int]] = ..., topic_id: _Optional[str] = ..., source_end_offsets: _Optional[_Iterable[int]] = ..., source_topic_id: _Optional[str] = ...) -> None: ...
 
 class PurgeQueueResponse(_message.Message):
-    __slots__ = ["end_offsets", "purged", "topic_id"]
+    __slots__ = ["end_offsets", "purged", "source_end_offsets", "source_topic_id", "topic_id"]
     END_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     PURGED_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_END_OFFSETS_FIELD_NUMBER: _ClassVar[int]
+    SOURCE_TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     end_offsets: _containers.RepeatedScalarFieldContainer[int]
     purged: int
+    source_end_offsets: _containers.RepeatedScalarFieldContainer[int]
+    source_topic_id: str
     topic_id: str
-    def __init__(self, purged: _Optional[int] = ..., end_offsets: _Optional[_Iterable[int]] = ..., topic_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, purged: _Optional[int] = ..., end_offsets: _Optional[_Iterable[int]] = ..., topic_id: _Optional[str] = ..., source_end_offsets: _Optional[_Iterable[int]] = ..., source_topic_id: _Optional[str] = ...) -> None: ...
 
 class QueueWorker(_message.Message):
     __slots__ = ["client_id", "host", "last_request_age_ms", "protocol"]

@@ -7,7 +7,8 @@ from flotilla.v1 import queues_pb2 as flotilla_dot_v1_dot_queues__pb2
 
 class QueuesServiceStub(object):
     """Queue NAME consists of the topics NAME and NAME.dlq, each retained for the share group of the same name. Any broker
-    accepts these RPCs. They need feature level 15, and an unknown queue fails with RESOURCE_NOT_FOUND.
+    accepts these RPCs. They need feature level 15, and an unknown queue fails with RESOURCE_NOT_FOUND. A queue that is
+    bound to a source topic also has that topic's records as jobs.
     """
 
     def __init__(self, channel):
@@ -65,7 +66,8 @@ class QueuesServiceStub(object):
 
 class QueuesServiceServicer(object):
     """Queue NAME consists of the topics NAME and NAME.dlq, each retained for the share group of the same name. Any broker
-    accepts these RPCs. They need feature level 15, and an unknown queue fails with RESOURCE_NOT_FOUND.
+    accepts these RPCs. They need feature level 15, and an unknown queue fails with RESOURCE_NOT_FOUND. A queue that is
+    bound to a source topic also has that topic's records as jobs.
     """
 
     def CreateQueue(self, request, context):
@@ -73,7 +75,7 @@ class QueuesServiceServicer(object):
         queue differs from a given setting, or an unrelated topic or group has one of its names. Needs CREATE on both
         topics, READ on both groups and on topic NAME, WRITE on topic NAME.dlq, and ALTER_CONFIGS on group NAME.
         An auto-created topic NAME that no other group reads is adopted with its records. Adoption also needs ALTER_CONFIGS
-        on the topic, and ALTER to add partitions.
+        on the topic, and ALTER to add partitions. A source needs feature level 18, and READ and ALTER_CONFIGS on it.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -95,7 +97,7 @@ class QueuesServiceServicer(object):
 
     def AlterQueue(self, request, context):
         """Changes configs and adds partitions. An invalid request changes nothing. Needs DESCRIBE on topic NAME, and the ACLs
-        of AlterConfigs and CreatePartitions for what it changes.
+        of AlterConfigs and CreatePartitions for what it changes. share.paused=true pauses the queue.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -103,7 +105,7 @@ class QueuesServiceServicer(object):
 
     def PurgeQueue(self, request, context):
         """Removes all unfinished jobs, even locked ones, or all dead letters. Workers can keep running. Needs READ on the
-        topic and the group that it purges. To retry it safely, pass the end_offsets and topic_id of a dry run.
+        topics and the group that it purges. To retry it safely, pass the end offsets and topic ids of a dry run.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -128,8 +130,8 @@ class QueuesServiceServicer(object):
         raise NotImplementedError('Method not implemented!')
 
     def RedriveDeadLetter(self, request, context):
-        """Publishes one dead letter to the queue as a new job, and then removes it. A failure in between, or a concurrent
-        redrive, can duplicate the job. Needs feature level 16, and the ACLs of RedriveQueue.
+        """Publishes one dead letter to the queue as a new job, and then removes it. A failure in between can duplicate
+        the job, but of concurrent redrives only one publishes it. Needs feature level 16, and the ACLs of RedriveQueue.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')
@@ -201,7 +203,8 @@ def add_QueuesServiceServicer_to_server(servicer, server):
  # This class is part of an EXPERIMENTAL API.
 class QueuesService(object):
     """Queue NAME consists of the topics NAME and NAME.dlq, each retained for the share group of the same name. Any broker
-    accepts these RPCs. They need feature level 15, and an unknown queue fails with RESOURCE_NOT_FOUND.
+    accepts these RPCs. They need feature level 15, and an unknown queue fails with RESOURCE_NOT_FOUND. A queue that is
+    bound to a source topic also has that topic's records as jobs.
     """
 
     @staticmethod

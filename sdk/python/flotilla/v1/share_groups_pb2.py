@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 from flotilla.v1 import error_pb2 as flotilla_dot_v1_dot_error__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1e\x66lotilla/v1/share_groups.proto\x12\x0b\x66lotilla.v1\x1a\x17\x66lotilla/v1/error.proto\"\x18\n\x16ListShareGroupsRequest\"l\n\x17ListShareGroupsResponse\x12-\n\x06groups\x18\x01 \x03(\x0b\x32\x1d.flotilla.v1.ListedShareGroup\x12\"\n\x06\x65rrors\x18\x02 \x03(\x0b\x32\x12.flotilla.v1.Error\"2\n\x10ListedShareGroup\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0f\n\x07members\x18\x02 \x01(\x05\"*\n\x19\x44\x65scribeShareGroupRequest\x12\r\n\x05group\x18\x01 \x01(\t\"\xe0\x01\n\x1a\x44\x65scribeShareGroupResponse\x12\x16\n\x0e\x63oordinator_id\x18\x01 \x01(\x05\x12\x1c\n\x14\x63oordinator_endpoint\x18\x02 \x01(\t\x12.\n\x07members\x18\x03 \x03(\x0b\x32\x1d.flotilla.v1.ShareGroupMember\x12:\n\npartitions\x18\x04 \x03(\x0b\x32&.flotilla.v1.SharePartitionDescription\x12\x10\n\x08warnings\x18\n \x03(\t\x12\x0e\n\x06\x66ilter\x18\x0b \x01(\t\"V\n\x10ShareGroupMember\x12\x11\n\tmember_id\x18\x01 \x01(\t\x12\x11\n\tclient_id\x18\x02 \x01(\t\x12\x0c\n\x04host\x18\x03 \x01(\t\x12\x0e\n\x06topics\x18\x04 \x03(\t\"\xfa\x02\n\x19SharePartitionDescription\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\x05\x12\x14\n\x0cstart_offset\x18\x03 \x01(\x03\x12\x12\n\x05\x64\x65pth\x18\x04 \x01(\x03H\x00\x88\x01\x01\x12\x1a\n\roldest_age_ms\x18\x05 \x01(\x03H\x01\x88\x01\x01\x12\x0e\n\x06locked\x18\x06 \x01(\x05\x12\x0f\n\x07waiting\x18\x07 \x01(\x05\x12\x16\n\x0e\x64\x65\x61\x64_lettering\x18\x08 \x01(\x05\x12\x13\n\x0bredelivered\x18\t \x01(\x03\x12\x15\n\rdead_lettered\x18\n \x01(\x03\x12\x0f\n\x07\x64ropped\x18\x0b \x01(\x03\x12\x0c\n\x04lost\x18\x0c \x01(\x03\x12\x0e\n\x06purged\x18\r \x01(\x03\x12\x17\n\nend_offset\x18\x0e \x01(\x03H\x02\x88\x01\x01\x12\x0c\n\x04\x66ull\x18\x0f \x01(\x08\x12\x0f\n\x07skipped\x18\x10 \x01(\x03\x42\x08\n\x06_depthB\x10\n\x0e_oldest_age_msB\r\n\x0b_end_offset\"^\n\x1dResetShareGroupOffsetsRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12.\n\x07offsets\x18\x02 \x03(\x0b\x32\x1d.flotilla.v1.ShareStartOffset\"D\n\x10ShareStartOffset\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\x05\x12\x0e\n\x06offset\x18\x03 \x01(\x03\"R\n\x1eResetShareGroupOffsetsResponse\x12\x30\n\x07results\x18\x01 \x03(\x0b\x32\x1f.flotilla.v1.ShareOffsetsResult\"7\n\x12ShareOffsetsResult\x12!\n\x05\x65rror\x18\x01 \x01(\x0b\x32\x12.flotilla.v1.Error\"?\n\x1e\x44\x65leteShareGroupOffsetsRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0e\n\x06topics\x18\x02 \x03(\t\"S\n\x1f\x44\x65leteShareGroupOffsetsResponse\x12\x30\n\x07results\x18\x01 \x03(\x0b\x32\x1f.flotilla.v1.ShareOffsetsResult\"(\n\x17\x44\x65leteShareGroupRequest\x12\r\n\x05group\x18\x01 \x01(\t\"\x1a\n\x18\x44\x65leteShareGroupResponse\"\x87\x01\n\x0eRedriveRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\r\n\x05topic\x18\x02 \x01(\t\x12\x11\n\tpartition\x18\x03 \x01(\x05\x12\x13\n\x06offset\x18\x04 \x01(\x03H\x00\x88\x01\x01\x12\x13\n\x0bmax_records\x18\x05 \x01(\x05\x12\x0f\n\x07\x64ry_run\x18\x06 \x01(\x08\x42\t\n\x07_offset\"\x89\x01\n\x0fRedriveResponse\x12\x14\n\x0c\x66irst_offset\x18\x01 \x01(\x03\x12\x13\n\x0bnext_offset\x18\x02 \x01(\x03\x12\x12\n\nend_offset\x18\x03 \x01(\x03\x12\x10\n\x08reopened\x18\x04 \x01(\x05\x12\x0f\n\x07skipped\x18\x05 \x01(\x05\x12\x14\n\x0cgone_offsets\x18\x06 \x03(\x03\x32\xe9\x04\n\x12ShareGroupsService\x12\\\n\x0fListShareGroups\x12#.flotilla.v1.ListShareGroupsRequest\x1a$.flotilla.v1.ListShareGroupsResponse\x12\x65\n\x12\x44\x65scribeShareGroup\x12&.flotilla.v1.DescribeShareGroupRequest\x1a\'.flotilla.v1.DescribeShareGroupResponse\x12q\n\x16ResetShareGroupOffsets\x12*.flotilla.v1.ResetShareGroupOffsetsRequest\x1a+.flotilla.v1.ResetShareGroupOffsetsResponse\x12t\n\x17\x44\x65leteShareGroupOffsets\x12+.flotilla.v1.DeleteShareGroupOffsetsRequest\x1a,.flotilla.v1.DeleteShareGroupOffsetsResponse\x12_\n\x10\x44\x65leteShareGroup\x12$.flotilla.v1.DeleteShareGroupRequest\x1a%.flotilla.v1.DeleteShareGroupResponse\x12\x44\n\x07Redrive\x12\x1b.flotilla.v1.RedriveRequest\x1a\x1c.flotilla.v1.RedriveResponseB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x1e\x66lotilla/v1/share_groups.proto\x12\x0b\x66lotilla.v1\x1a\x17\x66lotilla/v1/error.proto\"\x18\n\x16ListShareGroupsRequest\"l\n\x17ListShareGroupsResponse\x12-\n\x06groups\x18\x01 \x03(\x0b\x32\x1d.flotilla.v1.ListedShareGroup\x12\"\n\x06\x65rrors\x18\x02 \x03(\x0b\x32\x12.flotilla.v1.Error\"2\n\x10ListedShareGroup\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0f\n\x07members\x18\x02 \x01(\x05\"*\n\x19\x44\x65scribeShareGroupRequest\x12\r\n\x05group\x18\x01 \x01(\t\"\xe0\x01\n\x1a\x44\x65scribeShareGroupResponse\x12\x16\n\x0e\x63oordinator_id\x18\x01 \x01(\x05\x12\x1c\n\x14\x63oordinator_endpoint\x18\x02 \x01(\t\x12.\n\x07members\x18\x03 \x03(\x0b\x32\x1d.flotilla.v1.ShareGroupMember\x12:\n\npartitions\x18\x04 \x03(\x0b\x32&.flotilla.v1.SharePartitionDescription\x12\x10\n\x08warnings\x18\n \x03(\t\x12\x0e\n\x06\x66ilter\x18\x0b \x01(\t\"V\n\x10ShareGroupMember\x12\x11\n\tmember_id\x18\x01 \x01(\t\x12\x11\n\tclient_id\x18\x02 \x01(\t\x12\x0c\n\x04host\x18\x03 \x01(\t\x12\x0e\n\x06topics\x18\x04 \x03(\t\"\x8e\x03\n\x19SharePartitionDescription\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\x05\x12\x14\n\x0cstart_offset\x18\x03 \x01(\x03\x12\x12\n\x05\x64\x65pth\x18\x04 \x01(\x03H\x00\x88\x01\x01\x12\x1a\n\roldest_age_ms\x18\x05 \x01(\x03H\x01\x88\x01\x01\x12\x0e\n\x06locked\x18\x06 \x01(\x05\x12\x0f\n\x07waiting\x18\x07 \x01(\x05\x12\x16\n\x0e\x64\x65\x61\x64_lettering\x18\x08 \x01(\x05\x12\x13\n\x0bredelivered\x18\t \x01(\x03\x12\x15\n\rdead_lettered\x18\n \x01(\x03\x12\x0f\n\x07\x64ropped\x18\x0b \x01(\x03\x12\x0c\n\x04lost\x18\x0c \x01(\x03\x12\x0e\n\x06purged\x18\r \x01(\x03\x12\x17\n\nend_offset\x18\x0e \x01(\x03H\x02\x88\x01\x01\x12\x0c\n\x04\x66ull\x18\x0f \x01(\x08\x12\x0f\n\x07skipped\x18\x10 \x01(\x03\x12\x12\n\nunreadable\x18\x11 \x01(\x03\x42\x08\n\x06_depthB\x10\n\x0e_oldest_age_msB\r\n\x0b_end_offset\"^\n\x1dResetShareGroupOffsetsRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12.\n\x07offsets\x18\x02 \x03(\x0b\x32\x1d.flotilla.v1.ShareStartOffset\"D\n\x10ShareStartOffset\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\x05\x12\x0e\n\x06offset\x18\x03 \x01(\x03\"R\n\x1eResetShareGroupOffsetsResponse\x12\x30\n\x07results\x18\x01 \x03(\x0b\x32\x1f.flotilla.v1.ShareOffsetsResult\"7\n\x12ShareOffsetsResult\x12!\n\x05\x65rror\x18\x01 \x01(\x0b\x32\x12.flotilla.v1.Error\"?\n\x1e\x44\x65leteShareGroupOffsetsRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\x0e\n\x06topics\x18\x02 \x03(\t\"S\n\x1f\x44\x65leteShareGroupOffsetsResponse\x12\x30\n\x07results\x18\x01 \x03(\x0b\x32\x1f.flotilla.v1.ShareOffsetsResult\"(\n\x17\x44\x65leteShareGroupRequest\x12\r\n\x05group\x18\x01 \x01(\t\"\x1a\n\x18\x44\x65leteShareGroupResponse\"\x87\x01\n\x0eRedriveRequest\x12\r\n\x05group\x18\x01 \x01(\t\x12\r\n\x05topic\x18\x02 \x01(\t\x12\x11\n\tpartition\x18\x03 \x01(\x05\x12\x13\n\x06offset\x18\x04 \x01(\x03H\x00\x88\x01\x01\x12\x13\n\x0bmax_records\x18\x05 \x01(\x05\x12\x0f\n\x07\x64ry_run\x18\x06 \x01(\x08\x42\t\n\x07_offset\"\x89\x01\n\x0fRedriveResponse\x12\x14\n\x0c\x66irst_offset\x18\x01 \x01(\x03\x12\x13\n\x0bnext_offset\x18\x02 \x01(\x03\x12\x12\n\nend_offset\x18\x03 \x01(\x03\x12\x10\n\x08reopened\x18\x04 \x01(\x05\x12\x0f\n\x07skipped\x18\x05 \x01(\x05\x12\x14\n\x0cgone_offsets\x18\x06 \x03(\x03\x32\xe9\x04\n\x12ShareGroupsService\x12\\\n\x0fListShareGroups\x12#.flotilla.v1.ListShareGroupsRequest\x1a$.flotilla.v1.ListShareGroupsResponse\x12\x65\n\x12\x44\x65scribeShareGroup\x12&.flotilla.v1.DescribeShareGroupRequest\x1a\'.flotilla.v1.DescribeShareGroupResponse\x12q\n\x16ResetShareGroupOffsets\x12*.flotilla.v1.ResetShareGroupOffsetsRequest\x1a+.flotilla.v1.ResetShareGroupOffsetsResponse\x12t\n\x17\x44\x65leteShareGroupOffsets\x12+.flotilla.v1.DeleteShareGroupOffsetsRequest\x1a,.flotilla.v1.DeleteShareGroupOffsetsResponse\x12_\n\x10\x44\x65leteShareGroup\x12$.flotilla.v1.DeleteShareGroupRequest\x1a%.flotilla.v1.DeleteShareGroupResponse\x12\x44\n\x07Redrive\x12\x1b.flotilla.v1.RedriveRequest\x1a\x1c.flotilla.v1.RedriveResponseB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'flotilla.v1.share_groups_pb2', globals())
@@ -35,27 +35,27 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _SHAREGROUPMEMBER._serialized_start=531
   _SHAREGROUPMEMBER._serialized_end=617
   _SHAREPARTITIONDESCRIPTION._serialized_start=620
-  _SHAREPARTITIONDESCRIPTION._serialized_end=998
-  _RESETSHAREGROUPOFFSETSREQUEST._serialized_start=1000
-  _RESETSHAREGROUPOFFSETSREQUEST._serialized_end=1094
-  _SHARESTARTOFFSET._serialized_start=1096
-  _SHARESTARTOFFSET._serialized_end=1164
-  _RESETSHAREGROUPOFFSETSRESPONSE._serialized_start=1166
-  _RESETSHAREGROUPOFFSETSRESPONSE._serialized_end=1248
-  _SHAREOFFSETSRESULT._serialized_start=1250
-  _SHAREOFFSETSRESULT._serialized_end=1305
-  _DELETESHAREGROUPOFFSETSREQUEST._serialized_start=1307
-  _DELETESHAREGROUPOFFSETSREQUEST._serialized_end=1370
-  _DELETESHAREGROUPOFFSETSRESPONSE._serialized_start=1372
-  _DELETESHAREGROUPOFFSETSRESPONSE._serialized_end=1455
-  _DELETESHAREGROUPREQUEST._serialized_start=1457
-  _DELETESHAREGROUPREQUEST._serialized_end=1497
-  _DELETESHAREGROUPRESPONSE._serialized_start=1499
-  _DELETESHAREGROUPRESPONSE._serialized_end=1525
-  _REDRIVEREQUEST._serialized_start=1528
-  _REDRIVEREQUEST._serialized_end=1663
-  _REDRIVERESPONSE._serialized_start=1666
-  _REDRIVERESPONSE._serialized_end=1803
-  _SHAREGROUPSSERVICE._serialized_start=1806
-  _SHAREGROUPSSERVICE._serialized_end=2423
+  _SHAREPARTITIONDESCRIPTION._serialized_end=1018
+  _RESETSHAREGROUPOFFSETSREQUEST._serialized_start=1020
+  _RESETSHAREGROUPOFFSETSREQUEST._serialized_end=1114
+  _SHARESTARTOFFSET._serialized_start=1116
+  _SHARESTARTOFFSET._serialized_end=1184
+  _RESETSHAREGROUPOFFSETSRESPONSE._serialized_start=1186
+  _RESETSHAREGROUPOFFSETSRESPONSE._serialized_end=1268
+  _SHAREOFFSETSRESULT._serialized_start=1270
+  _SHAREOFFSETSRESULT._serialized_end=1325
+  _DELETESHAREGROUPOFFSETSREQUEST._serialized_start=1327
+  _DELETESHAREGROUPOFFSETSREQUEST._serialized_end=1390
+  _DELETESHAREGROUPOFFSETSRESPONSE._serialized_start=1392
+  _DELETESHAREGROUPOFFSETSRESPONSE._serialized_end=1475
+  _DELETESHAREGROUPREQUEST._serialized_start=1477
+  _DELETESHAREGROUPREQUEST._serialized_end=1517
+  _DELETESHAREGROUPRESPONSE._serialized_start=1519
+  _DELETESHAREGROUPRESPONSE._serialized_end=1545
+  _REDRIVEREQUEST._serialized_start=1548
+  _REDRIVEREQUEST._serialized_end=1683
+  _REDRIVERESPONSE._serialized_start=1686
+  _REDRIVERESPONSE._serialized_end=1823
+  _SHAREGROUPSSERVICE._serialized_start=1826
+  _SHAREGROUPSSERVICE._serialized_end=2443
 # @@protoc_insertion_point(module_scope)

@@ -137,7 +137,7 @@ class ShareOffsetsResult(_message.Message):
     def __init__(self, error: _Optional[_Union[_error_pb2.Error, _Mapping]] = ...) -> None: ...
 
 class SharePartitionDescription(_message.Message):
-    __slots__ = ["dead_lettered", "dead_lettering", "depth", "dropped", "end_offset", "full", "locked", "lost", "oldest_age_ms", "partition", "purged", "redelivered", "skipped", "start_offset", "topic", "waiting"]
+    __slots__ = ["dead_lettered", "dead_lettering", "depth", "dropped", "end_offset", "full", "locked", "lost", "oldest_age_ms", "partition", "purged", "redelivered", "skipped", "start_offset", "topic", "unreadable", "waiting"]
     DEAD_LETTERED_FIELD_NUMBER: _ClassVar[int]
     DEAD_LETTERING_FIELD_NUMBER: _ClassVar[int]
     DEPTH_FIELD_NUMBER: _ClassVar[int]
@@ -153,6 +153,7 @@ class SharePartitionDescription(_message.Message):
     SKIPPED_FIELD_NUMBER: _ClassVar[int]
     START_OFFSET_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
+    UNREADABLE_FIELD_NUMBER: _ClassVar[int]
     WAITING_FIELD_NUMBER: _ClassVar[int]
     dead_lettered: int
     dead_lettering: int
@@ -169,8 +170,9 @@ class SharePartitionDescription(_message.Message):
     skipped: int
     start_offset: int
     topic: str
+    unreadable: int
     waiting: int
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., start_offset: _Optional[int] = ..., depth: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., locked: _Optional[int] = ..., waiting: _Optional[int] = ..., dead_lettering: _Optional[int] = ..., redelivered: _Optional[int] = ..., dead_lettered: _Optional[int] = ..., dropped: _Optional[int] = ..., lost: _Optional[int] = ..., purged: _Optional[int] = ..., end_offset: _Optional[int] = ..., full: bool = ..., skipped: _Optional[int] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., start_offset: _Optional[int] = ..., depth: _Optional[int] = ..., oldest_age_ms: _Optional[int] = ..., locked: _Optional[int] = ..., waiting: _Optional[int] = ..., dead_lettering: _Optional[int] = ..., redelivered: _Optional[int] = ..., dead_lettered: _Optional[int] = ..., dropped: _Optional[int] = ..., lost: _Optional[int] = ..., purged: _Optional[int] = ..., end_offset: _Optional[int] = ..., full: bool = ..., skipped: _Optional[int] = ..., unreadable: _Optional[int] = ...) -> None: ...
 
 class ShareStartOffset(_message.Message):
     __slots__ = ["offset", "partition", "topic"]

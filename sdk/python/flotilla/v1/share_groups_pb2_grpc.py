@@ -98,6 +98,7 @@ class ShareGroupsServiceServicer(object):
         of 0. The group remembers where to continue, so repeat the call until next_offset reaches the first response's
         end_offset. A retry can deliver that call's records twice. Fails with POLICY_VIOLATION if a partition would have
         over 100,000 unfinished records. Needs READ on the group, the dead-letter topic and the source topics.
+        Without a topic, one call retries all failed records that wait in the group for lack of a dead-letter topic.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -17,6 +17,9 @@ public final class BindingRules {
     private static final String SOURCE = GroupConfigKey.SHARE_SOURCE_TOPIC.key();
     private static final String RETAINED_FOR = TopicConfigKey.RETENTION_SHARE_GROUPS.key();
 
+    /** The longest list that a request can set, as a mirror or a restore must. */
+    private static final int LIST_CHARS_MAX = 8_192;
+
     private BindingRules() {}
 
     /** @param configs those that the group would have */
@@ -45,8 +48,10 @@ public final class BindingRules {
         Set<String> retained = retainingGroups(image, after, ofSource);
         retained.add(group);
         return retained.size() > Queues.RETAINING_GROUPS_MAX
-                ? Optional.of("topic '" + after + "' already keeps its records for " + Queues.RETAINING_GROUPS_MAX
-                        + " queues or groups, which is the limit; delete one, or bind the queue to another topic")
+                        || String.join(",", retained).length() > LIST_CHARS_MAX
+                ? Optional.of("topic '" + after + "' keeps its records for at most " + Queues.RETAINING_GROUPS_MAX
+                        + " queues or groups, whose names have " + LIST_CHARS_MAX + " characters in all; delete one,"
+                        + " or bind the queue to another topic")
                 : Optional.empty();
     }
 

@@ -195,7 +195,7 @@ public final class Redrives {
         return partitions
                 .update(group, id, (state, now) -> state.failures().unreadableOffsets())
                 .thenCompose(unreadable -> partitions.read(group, id, (reader, config) -> {
-                    NavigableSet<Long> tested = unreadable.headSet(reader.readableEnd(), false);
+                    NavigableSet<Long> tested = new TreeSet<>(unreadable.headSet(reader.readableEnd()));
                     var all = new ShareLogReader(reader.log(), false); // the first scan applied the isolation level
                     return scanFiltered(partitions, all, config, tested, ScanFilter.Loaded.NONE)
                             .thenCompose(kept -> partitions.update(

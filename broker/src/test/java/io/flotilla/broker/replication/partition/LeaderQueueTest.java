@@ -399,6 +399,7 @@ class LeaderQueueTest {
 
     @Test
     void expiredLockIdIsStoredOnlyFromItsFeatureLevel() {
+        configure("share.retry.backoff.ms", "0");
         produce();
         for (int level : List.of(FeatureRange.QUEUES, FeatureRange.JOB_CONTROL)) {
             image = image.withFeatureLevel(level);

@@ -76,11 +76,11 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
     private void checkMetadata(MetadataImage image) {
         Optional<TopicImage> topic = image.topics().named(call.name());
         Optional<TopicImage> letters = image.topics().named(call.deadLetters());
+        binding().ifPresent(binding -> binding.checkMetadata(image));
         adoption().ifPresent(TopicAdoption::checkMetadata);
         if (letters.isPresent() && !Queues.isDeadLetterTopic(letters.get())) {
             throw taken("topic '" + call.deadLetters() + "' exists, and does not belong to a queue");
         }
-        binding().ifPresent(binding -> binding.checkMetadata(image));
         checkGroupConfigs(image, topic);
         topic.filter(Queues::isQueue).ifPresent(existing -> checkSettings(existing, image));
     }
@@ -192,8 +192,12 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
         // The dead-letter topic does not exist yet, so its name cannot be validated.
         ConfigAlteration trial = call.replaceGroupConfigs(
                 call.name(), Maps.filterKeys(ofGroup, key -> !key.equals(QueueConfigs.DEAD_LETTER_TOPIC)));
+        // Until it has its source, a group with a filter cannot be a queue's.
+        NewTopic unlisted = jobs.toBuilder()
+                .removeConfigs(TopicConfigKey.RETENTION_SHARE_GROUPS.key())
+                .build();
         return call.alterConfigs(existing.filter(Queues::isQueue).isPresent() ? List.of() : List.of(trial), true)
-                .thenCompose(valid -> createIfAbsent(jobs, true))
+                .thenCompose(valid -> createIfAbsent(binding().isPresent() ? unlisted : jobs, true))
                 .thenCompose(valid -> createIfAbsent(letters, false))
                 .thenCompose(first -> QueueCall.partlyApplied(binding()
                         .map(QueueBinding::start)

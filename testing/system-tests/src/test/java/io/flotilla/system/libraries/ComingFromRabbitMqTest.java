@@ -41,7 +41,6 @@ class ComingFromRabbitMqTest {
             Pattern.compile("```python\n(# (\\S+)\n[^`]*)```(?:\\s+```text\n([^`]*)```)?");
     private static final Pattern COMMANDS = Pattern.compile("```sh\n([^`]*)```");
     private static final Pattern FUNCTION = Pattern.compile("(?m)^\\w+\\(\\) \\{.*\n");
-    private static final Pattern RESET = Pattern.compile("`(flotilla share-groups [^`]*)`");
     private static final Pattern CONSUMER = Pattern.compile("(?m)^\\| `python3 receive.py (\\S+)` \\|.*\\| (.*) \\|$");
 
     @RegisterExtension
@@ -78,7 +77,7 @@ class ComingFromRabbitMqTest {
     }
 
     @Test
-    void eachGroupGetsWhatItsBindingWouldAndNothingElse() throws Exception {
+    void eachQueueGetsWhatItsBindingWouldAndNothingElse() throws Exception {
         for (MatchResult commands : find(COMMANDS)) {
             shell(commands.group(1));
         }
@@ -86,18 +85,17 @@ class ComingFromRabbitMqTest {
         find(CONSUMER)
                 .forEach(row -> expected.put(row.group(1), List.of(row.group(2).split(", "))));
         assertThat(expected.keySet())
-                .as("the table has every listed group")
-                .containsExactly(find(Pattern.compile("retention.share.groups=\\[(.*)]"))
-                        .get(0)
-                        .group(1)
-                        .split(","));
+                .as("the table has every queue")
+                .containsExactlyElementsOf(find(Pattern.compile("(?m)^bind_queue (\\S+)")).stream()
+                        .map(command -> command.group(1))
+                        .toList());
 
         for (var row : expected.entrySet()) {
             assertThat(receiveAll(row.getKey())).as(row.getKey()).isEqualTo(row.getValue());
         }
 
         kafkaConsumerGetsTheSameAndItsRejectionsAreDeadLettered(expected.get("pager"));
-        newFilterAndResetGroupGetOnlyLaterRecords(expected.get("audit"));
+        newFilterAndNewQueueGetOnlyLaterRecords(expected.get("audit"));
     }
 
     private void kafkaConsumerGetsTheSameAndItsRejectionsAreDeadLettered(List<String> routes) throws Exception {
@@ -106,19 +104,17 @@ class ComingFromRabbitMqTest {
         assertThat(rejectWithKafkaConsumer("pager", routes.size())).isEqualTo(routes);
         awaitFinished("pager");
         assertThat(shell("flotilla console-consumer --bootstrap-server " + CLUSTER.address(1)
-                        + " --topic logs-dead --from-beginning --max-messages " + routes.size()))
+                        + " --topic pager.dlq --from-beginning --max-messages " + routes.size()))
                 .contains(routes);
     }
 
-    private void newFilterAndResetGroupGetOnlyLaterRecords(List<String> allRoutes) throws Exception {
+    private void newFilterAndNewQueueGetOnlyLaterRecords(List<String> allRoutes) throws Exception {
         String functions = find(FUNCTION).stream().map(MatchResult::group).collect(Collectors.joining());
-        String reset = find(RESET).get(0).group(1).replace("NAME", "late");
-        shell(functions + reset + """
-
-                filter pager "route = 'kern'"
-                alter topics logs "retention.share.groups=[pager,late]"
+        shell(functions + """
+                flotilla queues --bootstrap-server %s --alter --queue pager --filter "route = 'kern'"
+                bind_queue late ""
                 python3 emit.py
-                """);
+                """.formatted(CLUSTER.address(1)));
 
         assertThat(receiveAll("pager")).containsExactly("kern");
         assertThat(receiveAll("late")).isEqualTo(allRoutes);
@@ -160,7 +156,7 @@ class ComingFromRabbitMqTest {
                 "bootstrap.servers", CLUSTER.address(1), "group.id", group, "share.acknowledgement.mode", "explicit");
         List<String> routes = new ArrayList<>();
         try (var consumer = new KafkaShareConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
-            consumer.subscribe(List.of("logs"));
+            consumer.subscribe(List.of("logs", group));
             await().pollInSameThread().atMost(ClientProcess.TIMEOUT).until(() -> {
                 for (var record : consumer.poll(Duration.ofMillis(100))) {
                     routes.add(new String(record.headers().lastHeader("route").value(), UTF_8));

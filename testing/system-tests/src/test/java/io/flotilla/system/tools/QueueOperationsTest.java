@@ -24,6 +24,7 @@ import io.flotilla.proto.v1.QueuesServiceGrpc;
 import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.flotilla.proto.v1.TransactRequest;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.StubQueue;
 import io.flotilla.testkit.internal.Await;
@@ -62,6 +63,24 @@ class QueueOperationsTest {
     void closeClients() {
         admin.close();
         channel.shutdownNow();
+    }
+
+    @Test
+    void transactionWithTheKeyAsItsIdPublishesAJobAtMostOnce() {
+        queues.createQueue("invoices");
+        var request =
+                TransactRequest.newBuilder().setTransactionalId("invoices:17").setSequence(1);
+        request.addTopicsBuilder().setTopic("invoices").addRecords(StubQueue.record("send"));
+
+        assertThat(stream.transact(request.build()).getDuplicate()).isFalse();
+        assertThat(stream.transact(request.build()).getDuplicate()).isTrue();
+        request.getTopicsBuilder(0).setRecords(0, StubQueue.record("send again"));
+        assertThatThrownBy(() -> stream.transact(request.build())).hasMessageContaining("INVALID_");
+
+        Await.until(
+                "one job",
+                TIMEOUT,
+                () -> queues.describeQueue("invoices").depth().orElse(0) == 1);
     }
 
     @Test
