@@ -113,19 +113,38 @@ groups:
           summary: "Group {{ $labels.group }} is over 15 minutes behind on {{ $labels.topic }}"
           runbook: docs/operate/monitoring.md#consumer-lag
       - alert: FlotillaOldQueueRecord
-        expr: max by (job, group, topic) (flotilla_share_group_oldest_age_seconds) > 900
+        expr: >-
+          max by (job, group, topic) (flotilla_share_group_oldest_age_seconds) > 900
+          unless on (job, group) flotilla_share_group_paused > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Share group {{ $labels.group }} has not finished a record of {{ $labels.topic }} for over 15 minutes"
           runbook: docs/operate/monitoring.md#old-queue-record
+      - alert: FlotillaQueuePaused
+        expr: max by (job, group) (flotilla_share_group_paused) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Share group {{ $labels.group }} has been paused for over an hour"
+          runbook: docs/operate/monitoring.md#paused-queue
       - alert: FlotillaDeadLettersStuck
         expr: max by (job, group, topic) (flotilla_share_group_dead_letters_blocked + flotilla_share_group_dead_lettering) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Share group {{ $labels.group }} cannot dead-letter records of {{ $labels.topic }}"
+          summary: "Share group {{ $labels.group }} cannot dead-letter records of {{ $labels.topic }}; those that fail wait for a fix or a redrive"
           runbook: docs/operate/monitoring.md#stuck-dead-letters
+      - alert: FlotillaUnreadableRecords
+        # A new group can count records before its first scrape, which increase() does not see.
+        expr: >-
+          sum by (job, group, topic) (increase(flotilla_share_group_unreadable_total[1h])) > 0
+          or (sum by (job, group, topic) (flotilla_share_group_unreadable_total) > 0
+          unless on (job, group, topic) last_over_time(flotilla_share_group_unreadable_total[1h] offset 1h))
+        labels: {severity: warning}
+        annotations:
+          summary: "The filter of share group {{ $labels.group }} could not read records of {{ $labels.topic }}"
+          runbook: docs/operate/monitoring.md#unreadable-records
       - alert: FlotillaQueueRecordsDiscarded
         expr: >-
           sum by (job, group, topic) (increase(flotilla_share_group_lost_total[1h])) > 0

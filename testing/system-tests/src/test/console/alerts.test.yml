@@ -79,6 +79,61 @@ tests:
               summary: Share group g has not finished a record of t for over 15 minutes
               runbook: docs/operate/monitoring.md#old-queue-record
       - {eval_time: 31m, alertname: FlotillaOldQueueRecord, exp_alerts: []}
+  - name: a bound queue is paused for 70 minutes, and then does not catch up with its source
+    interval: 1m
+    input_series:
+      - series: flotilla_share_group_oldest_age_seconds{group="eu",topic="orders",partition="0"}
+        values: 0+60x90
+      - series: flotilla_share_group_paused{group="eu",topic="orders",partition="0"}
+        values: 1x70 0x20
+      - series: flotilla_share_group_paused{group="eu",topic="eu",partition="0"}
+        values: 1x70 0x20
+      - series: flotilla_share_group_paused{group="other",topic="orders",partition="0"}
+        values: 0x70 1x20
+    alert_rule_test:
+      - {eval_time: 59m, alertname: FlotillaQueuePaused, exp_alerts: []}
+      - eval_time: 61m
+        alertname: FlotillaQueuePaused
+        exp_alerts:
+          - exp_labels: {severity: warning, group: eu}
+            exp_annotations:
+              summary: Share group eu has been paused for over an hour
+              runbook: docs/operate/monitoring.md#paused-queue
+      - {eval_time: 72m, alertname: FlotillaQueuePaused, exp_alerts: []}
+      - {eval_time: 70m, alertname: FlotillaOldQueueRecord, exp_alerts: []}
+      - {eval_time: 80m, alertname: FlotillaOldQueueRecord, exp_alerts: []}
+      - eval_time: 82m
+        alertname: FlotillaOldQueueRecord
+        exp_alerts:
+          - exp_labels: {severity: warning, group: eu, topic: orders}
+            exp_annotations:
+              summary: Share group eu has not finished a record of orders for over 15 minutes
+              runbook: docs/operate/monitoring.md#old-queue-record
+  - name: an old group and a new one meet unreadable records, and the coordinator of a third moves
+    interval: 1m
+    input_series:
+      - series: flotilla_share_group_unreadable_total{group="old",topic="t"}
+        values: 0x70 1x70
+      - series: flotilla_share_group_unreadable_total{group="new",topic="t"}
+        values: _x71 3x70
+      - series: flotilla_share_group_unreadable_total{group="moved",topic="t",instance="a"}
+        values: 7x70
+      - series: flotilla_share_group_unreadable_total{group="moved",topic="t",instance="b"}
+        values: _x71 7x70
+    alert_rule_test:
+      - {eval_time: 70m, alertname: FlotillaUnreadableRecords, exp_alerts: []}
+      - eval_time: 75m
+        alertname: FlotillaUnreadableRecords
+        exp_alerts:
+          - exp_labels: {severity: warning, group: old, topic: t}
+            exp_annotations:
+              summary: The filter of share group old could not read records of t
+              runbook: docs/operate/monitoring.md#unreadable-records
+          - exp_labels: {severity: warning, group: new, topic: t}
+            exp_annotations:
+              summary: The filter of share group new could not read records of t
+              runbook: docs/operate/monitoring.md#unreadable-records
+      - {eval_time: 135m, alertname: FlotillaUnreadableRecords, exp_alerts: []}
   - name: a queue fills up, and is purged
     interval: 1m
     input_series:
@@ -106,7 +161,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, group: g, topic: t}
             exp_annotations:
-              summary: Share group g cannot dead-letter records of t
+              summary: Share group g cannot dead-letter records of t; those that fail wait for a fix or a redrive
               runbook: docs/operate/monitoring.md#stuck-dead-letters
       - {eval_time: 15m, alertname: FlotillaDeadLettersStuck, exp_alerts: []}
   - name: one group loses a record, one drops a record, and the coordinator of a third moves

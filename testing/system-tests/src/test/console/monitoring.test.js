@@ -69,13 +69,13 @@ before(async () => {
 
 after(() => cluster.close());
 
-test("the queue panels show held, retried, dead-lettered, dropped, skipped and lost records", async () => {
+test("the queue panels show held, retried, dead-lettered, dropped, skipped, unreadable and lost records, and a pause", async () => {
   await cluster.api("topics", { name: "jobs", partitions: 1 });
   const configs = { "errors.deadletterqueue.group.enable": "true", "partition.max.bytes": "1073741824" };
   await cluster.api("topics", { name: "jobs-dead", partitions: 1, configs });
   const deadLetters = "--add-config=errors.deadletterqueue.topic.name=jobs-dead";
   await cluster.flotilla("configs", "--alter", "--entity-type=groups", "--entity-name=careful", deadLetters);
-  const filter = "--add-config=share.filter=region IS NOT NULL";
+  const filter = "--add-config=share.filter=$value.region IS NOT NULL";
   await cluster.flotilla("configs", "--alter", "--entity-type=groups", "--entity-name=selective", filter);
   const failJob = async (group, type) => {
     const { records } = await cluster.api(`groups/${group}/receive`, { topics: ["jobs"], wait_ms: 5_000 });
@@ -83,12 +83,14 @@ test("the queue panels show held, retried, dead-lettered, dropped, skipped and l
     await cluster.api(`groups/${group}/acknowledge`, { acknowledgements });
   };
   const failJobs = async () => {
-    await cluster.api("topics/jobs/records", { records: [{ value: "job" }] });
+    await cluster.api("topics/jobs/records", { records: [{ value: "job" }, { value: '{"region": ' }] });
     await failJob("careful", "RELEASE");
     await failJob("careful", "REJECT");
     await failJob("careless", "REJECT");
   };
   await eventually(failJobs);
+  await cluster.api("queues", { name: "held", source: "orders" });
+  await cluster.api("queues/held/pause", {});
   await cluster.api("topics/jobs/records", { records: [{ value: "deleted unfinished" }] });
   // A rate needs a sample from before the increase.
   await eventually(() => assertWasPositive('flotilla_share_group_depth{group="careless"}'));

@@ -31,6 +31,7 @@ import io.flotilla.server.config.KafkaConfig;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.config.VotersFile;
 import io.flotilla.server.diagnostics.ClusterHealthApi;
+import io.flotilla.server.diagnostics.FailedRecordGauges;
 import io.flotilla.server.diagnostics.NodeReporter;
 import io.flotilla.server.http.Health;
 import io.flotilla.server.http.api.Backend;
@@ -335,7 +336,8 @@ public final class BrokerRole implements AutoCloseable {
                 directories.metrics(),
                 new ClockMetrics(base.clock),
                 remoteMetrics(),
-                mirrorMetrics()));
+                mirrorMetrics(),
+                new FailedRecordGauges(broker.groups.shards, base.applied::image, base.security.authorizer())));
         var ports = new ClusterHealthApi.Ports(
                 base.clock, base.security, base.applied::image, base.revisions, base.forwarder, base.voters);
         return new ClusterHealthApi(base.config, ports, reporter, threads.onDemand("health-survey", 1));

@@ -63,6 +63,8 @@ record BrokerGauges(Readings readings, Findings findings) {
     void checkOthers() {
         above("clock_expiry_paused", 0, Problem.CLOCK_NOT_TRUSTED, "nothing expires until other brokers confirm it");
         above("partition_max_bytes_ratio", Math.nextDown(1.0), Problem.QUEUE_FULL, "{} rejects new records");
+        above(FailedRecordGauges.WAITING, 0, Problem.FAILED_RECORDS_WAITING, "failed or unreadable records of {}: #");
+        above(FailedRecordGauges.INCOMPLETE, 0, Problem.SHARE_GROUPS_NOT_CHECKED, "its coordinator is loading or busy");
     }
 
     /** @param detail {} stands for the label, and # for the value */

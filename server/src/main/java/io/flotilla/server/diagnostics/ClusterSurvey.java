@@ -6,8 +6,10 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.ConfigDifference;
 import io.flotilla.model.image.ConfigDrift;
+import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.SecurityDrift;
 import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.image.TopicConfigKey;
@@ -51,6 +53,7 @@ record ClusterSurvey(
             checkPartitions(topic, collected);
         }
         checkReplicationFactors(collected);
+        checkPauses(collected);
         checkDrift(collected);
         List<HealthFinding> findings = collected.toList();
         var response = DescribeHealthResponse.newBuilder()
@@ -149,6 +152,16 @@ record ClusterSurvey(
         if (anyNode(ReportNodeResponse::getTakesCheckpoints) && !anyNode(ReportNodeResponse::getKnowsCheckpoint)) {
             findings.add(Problem.NO_CHECKPOINT_YET, "no broker has heard of a checkpoint since it started");
         }
+    }
+
+    private void checkPauses(Findings findings) {
+        image.groupConfigs().forEach((group, overrides) -> {
+            if (Boolean.parseBoolean(GroupConfigKey.SHARE_PAUSED.valueIn(overrides))) {
+                boolean isQueue =
+                        image.topics().named(group).filter(Queues::isQueue).isPresent();
+                findings.add(Problem.QUEUE_PAUSED, (isQueue ? "queue " : "share group ") + group);
+            }
+        });
     }
 
     private void checkDrift(Findings findings) {

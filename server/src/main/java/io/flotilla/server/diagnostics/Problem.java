@@ -228,6 +228,26 @@ public enum Problem {
             "no checkpoint seen yet",
             "Wait for twice backup.interval.ms, or run 'flotilla backup list'",
             "backup.md#checkpoints"),
+    QUEUE_PAUSED(
+            Check.QUEUES,
+            HEALTH_STATUS_HEALTHY,
+            "# queue(s) or share group(s) paused",
+            "Workers get no jobs. Run 'flotilla queues --resume --queue NAME', or set a share group's"
+                    + " share.paused=false",
+            "monitoring.md#paused-queue"),
+    FAILED_RECORDS_WAITING(
+            Check.QUEUES,
+            HEALTH_STATUS_HEALTHY,
+            "# share group(s) with failed records that wait",
+            "Fix the cause and run 'flotilla share-groups --redrive --execute --group NAME', or give the group a"
+                    + " working dead-letter topic",
+            "monitoring.md#stuck-dead-letters"),
+    SHARE_GROUPS_NOT_CHECKED(
+            Check.QUEUES,
+            HEALTH_STATUS_HEALTHY,
+            "share groups of # broker(s) not checked for failed records",
+            "Repeat this in a few seconds",
+            "monitoring.md#stuck-dead-letters"),
     FEW_REPLICAS_BY_CHOICE(
             Check.REPLICAS,
             HEALTH_STATUS_HEALTHY,

@@ -4,6 +4,7 @@ import io.flotilla.broker.request.api.group.GroupLag;
 import io.flotilla.broker.request.api.group.GroupLagCollector;
 import io.flotilla.broker.request.api.share.ShareLag;
 import io.flotilla.broker.request.api.share.ShareLagCollector;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.proto.v1.SharePartitionDescription;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -55,19 +56,30 @@ public final class GroupLagMetrics implements MetricGroup {
                     labels,
                     ageMs / MS_PER_SECOND);
         });
-        await(shares).forEach(lag -> read(lag, readings));
+        MetadataImage image = shareLags.image().get();
+        for (ShareLag lag : await(shares)) {
+            SharePartitionDescription counts = lag.partition();
+            Map<String, String> labels = Map.of(
+                    "group",
+                    lag.group(),
+                    "topic",
+                    counts.getTopic(),
+                    "partition",
+                    Integer.toString(counts.getPartition()));
+            boolean paused = image.shareGroupConfig(lag.group()).paused();
+            readings.gauge("share_group_paused", "1 while delivery is paused.", labels, paused ? 1 : 0);
+            read(lag, labels, readings);
+        }
     }
 
-    private static void read(ShareLag lag, Readings readings) {
+    private static void read(ShareLag lag, Map<String, String> labels, Readings readings) {
         SharePartitionDescription counts = lag.partition();
-        Map<String, String> labels = Map.of(
-                "group", lag.group(), "topic", counts.getTopic(), "partition", Integer.toString(counts.getPartition()));
         readings.gauge("share_group_locked", "Records that consumers hold.", labels, counts.getLocked());
         readings.gauge(
                 "share_group_waiting", "Records that wait for a delay or a back-off.", labels, counts.getWaiting());
         readings.gauge(
                 "share_group_dead_lettering",
-                "Failed records that wait for their dead letter.",
+                "Failed records that wait for their dead letter, or for a redrive.",
                 labels,
                 counts.getDeadLettering());
         readings.gauge(
@@ -83,13 +95,21 @@ public final class GroupLagMetrics implements MetricGroup {
                 labels,
                 counts.getDeadLettered());
         readings.counter(
-                "share_group_dropped_total", "Failed records that have no dead letter.", labels, counts.getDropped());
+                "share_group_dropped_total",
+                "Records discarded for lack of a dead-letter topic.",
+                labels,
+                counts.getDropped());
         readings.counter("share_group_purged_total", "Records removed by a purge.", labels, counts.getPurged());
         readings.counter(
                 "share_group_skipped_total",
                 "Records that the group's filter did not select.",
                 labels,
                 counts.getSkipped());
+        readings.counter(
+                "share_group_unreadable_total",
+                "Records that the group's filter could not read.",
+                labels,
+                counts.getUnreadable());
         if (counts.hasDepth()) {
             readings.gauge("share_group_depth", "Records that a share group has yet to finish.", labels, (double)
                     counts.getDepth());

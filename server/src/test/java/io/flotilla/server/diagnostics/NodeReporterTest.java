@@ -44,7 +44,9 @@ class NodeReporterTest {
         "remote_ready, 1, 0, bucket-unusable",
         "restore_expiry_held, 0, 1, restore-not-adopted",
         "mirror_lag_seconds, 300, 301, mirror-behind",
-        "partition_max_bytes_ratio, 0.99, 1, queue-full"
+        "partition_max_bytes_ratio, 0.99, 1, queue-full",
+        "share_group_failed_records, 0, 1, failed-records-waiting",
+        "share_groups_incomplete, 0, 1, share-groups-not-checked"
     })
     void aGaugePastItsLimitIsAFinding(String gauge, double good, double bad, String code) throws Exception {
         assertThat(codes(gauge, good)).isEmpty();

@@ -6,9 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.system.security.CertificateAuthority;
 import io.flotilla.system.support.Command;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.system.support.Scrape;
+import io.flotilla.system.support.StubQueue;
 import io.flotilla.system.support.TcpProxy;
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ClusterLayout;
@@ -240,6 +243,42 @@ class ClusterHealthTest {
             assertThat(result.code()).as(result.output()).isEqualTo(DEGRADED);
             assertThat(result.output())
                     .contains("node 2 has log.cleanup.policy=compact, but the cluster uses delete; correct the file");
+        }
+    }
+
+    @Test
+    void pausesAndFailedRecordsAreNotesThatLeaveTheVerdictHealthy() throws Exception {
+        var settings = Map.of("http.api.enable", "true", "offsets.topic.num.partitions", "1");
+        try (var cluster = InProcessCluster.ofNodes(1, settings).start();
+                var group = new StubQueue(cluster, "parcels")) {
+            String broker = cluster.address(1);
+            String http = cluster.layout().http(1);
+            run(broker, "queues --create --queue eu --from parcels");
+            run(broker, "queues --pause --queue eu");
+            group.configure("share.filter", "$value.total > 1");
+            group.publish("{\"total\": 2}", "{\"total\": ");
+            group.finish(1, AcknowledgeType.ACKNOWLEDGE_TYPE_REJECT);
+            await(broker, 0, "note: 1 share group with failed records", "records of parcels: 2", "--redrive");
+            group.configure("errors.deadletterqueue.topic.name", "");
+            group.configure("share.paused", "true");
+
+            await(broker, 0, "2 queues or share groups paused", "- queue eu", "- share group parcels", "--resume");
+            assertThat(get("http://" + http + "/v1/cluster/health").findValuesAsText("code"))
+                    .contains("queue-paused", "failed-records-waiting");
+            String series = "flotilla_share_group_%s{group=\"%s\",partition=\"0\",topic=\"parcels\"}";
+            assertThat(Scrape.of(http).value(series.formatted("unreadable_total", "parcels")))
+                    .isOne();
+            assertThat(Scrape.of(http).value(series.formatted("paused", "eu"))).isOne();
+
+            run(broker, "queues --resume --queue eu");
+            group.configure("share.paused", "false");
+            group.createDeadLetterTopic(Map.of(StubQueue.OPT_IN, "true"));
+            group.configure("errors.deadletterqueue.topic.name", group.deadLetterTopic);
+            Await.until(
+                    "no note is left",
+                    TIMEOUT,
+                    () -> !await(broker, 0, "Healthy").contains("note:"));
+            assertThat(Scrape.of(http).value(series.formatted("paused", "eu"))).isZero();
         }
     }
 
