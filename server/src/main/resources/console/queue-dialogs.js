@@ -7,28 +7,52 @@ import { creationDialog, keyValueLines } from "./topics.js";
 
 /** @typedef {(outcome: string) => void} Report */
 
-/** The records that a purge or redrive covers. @param {{end_offsets: number[], topic_id: string}} response */
-const rangeOf = ({ end_offsets, topic_id }) => ({ end_offsets, topic_id });
+const FILTER = "share.filter";
+
+/**
+ * The records that a purge or redrive covers.
+ * @param {{end_offsets: number[], topic_id: string, source_end_offsets?: number[], source_topic_id?: string}} response
+ */
+const rangeOf = ({ end_offsets, topic_id, source_end_offsets, source_topic_id }) => ({ end_offsets, topic_id, source_end_offsets, source_topic_id });
+
+const filterInput = (value = "") => h("textarea", { rows: 2, value, placeholder: "none; for example region = 'eu'", spellcheck: false });
 
 export function createQueue() {
   const adopt = h("input", { type: "checkbox" });
+  const source = h("input", { placeholder: "none" });
+  const filter = filterInput();
+  const fromBeginning = h("input", { type: "checkbox" });
+  const options = [
+    h("label", { className: "check" }, adopt, "Adopt an existing topic, and turn its records into jobs"),
+    field("Source topic", source),
+    field("Filter", filter),
+    h("label", { className: "check" }, fromBeginning, "Start from the beginning of the source"),
+    muted("The source's new records that match the filter become jobs. Partitions then applies only to redriven jobs, and defaults to 1."),
+  ];
   creationDialog("Create queue", "share.delivery.count.limit=10", async (queue) => {
-    /** @type {{warnings: string[]}} */
-    const { warnings } = await request("POST", url(["queues"]), { ...queue, adopt: adopt.checked });
+    const binding = { source: source.value.trim(), filter: filter.value.trim(), from_beginning: fromBeginning.checked };
+    /** @type {{adopted: boolean, warnings: string[]}} */
+    const { adopted, warnings } = await request("POST", url(["queues"]), { ...queue, ...binding, adopt: adopt.checked });
     const open = async () => (location.hash = href("queues", queue.name));
     if (!warnings.length) await open();
-    else dialog(`Adopted ${queue.name}`, warnings.map((warning) => div("notice warn", warning)), { label: "Open queue", submit: open });
-  }, [h("label", { className: "check" }, adopt, "Adopt an existing topic, and turn its records into jobs")]);
+    else dialog(`${adopted ? "Adopted" : "Created"} ${queue.name}`, warnings.map((warning) => div("notice warn", warning)), { label: "Open queue", submit: open });
+  }, options);
 }
 
 /** Sends only what the user has edited, which keeps concurrent changes. @param {import("./queue.js").Queue} queue @param {Report} report */
 export function editQueue(queue, report) {
-  const lines = Object.entries(queue.configs).sort().map(([key, value]) => `${key}=${value}\n`).join("");
+  // A filter can span lines, and the source never changes.
+  const editable = Object.entries(queue.configs).filter(([key]) => key !== FILTER && key !== "share.source.topic");
+  const filter = filterInput(queue.filter);
+  const filterBefore = filter.value;
+  const lines = editable.sort().map(([key, value]) => `${key}=${value}\n`).join("");
   const partitions = h("input", { type: "number", required: true, min: String(queue.partitions), value: String(queue.partitions) });
   const configs = h("textarea", { rows: 12, value: lines, spellcheck: false });
   const cost = costNotice(queue.name);
   const content = [
+    Boolean(queue.source || queue.filter) && field("Filter", filter),
     field("Partitions", partitions),
+    Boolean(queue.source) && muted(`These hold only the jobs that are redriven, or published to ${queue.name}. The others stay in the partitions of ${queue.source}.`),
     muted("Partitions cannot be removed. Adding some moves keys, so a key's new jobs can pass its older ones."),
     field("Configs, one KEY=VALUE per line", configs),
     muted("Topic configs and share.* group configs. Remove a line to restore its default."),
@@ -39,6 +63,7 @@ export function editQueue(queue, report) {
     async submit() {
       const [before, after] = [lines, configs.value].map((text) => Object.fromEntries(keyValueLines(text)));
       const changes = Object.keys({ ...before, ...after }).filter((key) => before[key] !== after[key]).map((key) => ({ key, value: after[key] }));
+      if (filter.value !== filterBefore) changes.push({ key: FILTER, value: filter.value.trim() || undefined });
       const grows = partitions.valueAsNumber !== queue.partitions;
       if (!changes.length && !grows) return;
       if (!(await cost.isAccepted(changes))) return false;
@@ -48,9 +73,10 @@ export function editQueue(queue, report) {
   });
 }
 
-/** @param {string} name @param {"job" | "dead letter"} kind @param {Report} report */
-export function purgeQueue(name, kind, report) {
+/** @param {string} name @param {"job" | "dead letter"} kind @param {Report} report @param {string} source of the jobs, if the queue is bound */
+export function purgeQueue(name, kind, report, source = "") {
   const loss = ["This deletes all ", h("b", {}, `${kind}s of ${name}`), kind === "job" ? ", even those in progress. Its dead letters stay." : ". Its other jobs stay."];
+  if (source) loss.push(` Other readers of ${source} keep their records.`);
   /** @param {object} fields */
   const purge = (fields) => request("POST", url(["queues", name, "purge"]), { dead_letters: kind !== "job", ...fields });
   /** Kept after an error, so that a retry spares newer records. @type {object | undefined} */
@@ -107,9 +133,9 @@ export function deleteLetter(name, { partition, offset }, report) {
   });
 }
 
-/** @param {string} name */
-export function deleteQueue(name) {
-  confirmByName("queue", name, "all its jobs, dead letters and configs", async () => {
+/** @param {string} name @param {string} source if the queue is bound */
+export function deleteQueue(name, source = "") {
+  confirmByName("queue", name, `all its jobs, dead letters and configs${source && `, but not topic ${source}`}`, async () => {
     await request("DELETE", url(["queues", name]));
     location.hash = "#/queues";
   });

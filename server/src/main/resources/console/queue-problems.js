@@ -1,7 +1,7 @@
 import { ApiError, get, getPartial, isDenial } from "./api.js";
 import { Alert, card, fill, h, link } from "./dom.js";
 import { count, plural } from "./format.js";
-import { sum } from "./share-group.js";
+import { sum, warningKind } from "./share-group.js";
 import { Table } from "./table.js";
 
 /** @typedef {{group: string, stuck: number, dropped: number, lost: number, warnings: string[], failingSinceMs?: number}} Check */
@@ -15,7 +15,8 @@ const STUCK_MS = 10_000;
 /** @param {string} group @param {Check | undefined} previous @returns {Promise<Check>} */
 async function check(group, previous) {
   /** @type {import("./share-group.js").ShareGroup} */
-  const { partitions, warnings } = await get(["share-groups", group]);
+  const { partitions, warnings: all } = await get(["share-groups", group]);
+  const warnings = all.filter((warning) => warningKind(warning) !== "paused"); // the health check shows a pause
   const failed = sum(partitions, "dead_lettering");
   const sinceMs = previous?.failingSinceMs ?? performance.now();
   const stuck = warnings.length || performance.now() - sinceMs >= STUCK_MS ? failed : 0;
@@ -91,7 +92,7 @@ function cause({ stuck, dropped, lost, warnings }) {
   const causes = [
     ...warnings,
     stuck && !warnings.length && "dead letters are not being written, and the partition leader's log says why",
-    dropped && "failed without a dead-letter topic",
+    dropped && "dropped for lack of a dead-letter topic",
     lost && "deleted from the topic before they were processed",
   ];
   return causes.filter(Boolean).join("; ");

@@ -8,8 +8,15 @@ const SAMPLE_MIN_MS = 1000;
 /** @param {number | undefined} rate */
 export const perSecond = (rate) => (rate === undefined ? "–" : `${compact(rate)}/s`);
 
+/** The filter itself is visible only with DescribeConfigs. @param {{filter?: string, share_partitions?: import("./share-group.js").SharePartition[]}} queue */
+export const isFiltered = ({ filter, share_partitions: partitions = [] }) => !!filter || sum(partitions, "skipped") > 0;
+
 export class RateMeter {
-  /** Jobs per second: published, finished, retried and dead-lettered. Empty until the second sample. @type {number[]} */
+  /**
+   * Jobs per second: published, finished, retried and dead-lettered. Empty until the second sample. Published includes
+   * the records that a filter skips, because the filter may test a record long after it was written.
+   * @type {number[]}
+   */
   rates = [];
   /** @type {{atMs: number, counts: number[]} | undefined} */
   #last;
@@ -22,7 +29,7 @@ export class RateMeter {
     const [before, atMs] = [this.#last, performance.now()];
     const published = total(partitions.map((partition) => partition.end_offset));
     if (depth === undefined || published === undefined || (before && atMs - before.atMs < SAMPLE_MIN_MS)) return false;
-    const counts = [published, published - depth, sum(partitions, "redelivered"), sum(partitions, "dead_lettered")];
+    const counts = [published, published - depth - sum(partitions, "skipped"), sum(partitions, "redelivered"), sum(partitions, "dead_lettered")];
     this.#last = { atMs, counts };
     if (!before) return false;
     this.rates = counts.map((now, i) => (Math.max(0, now - before.counts[i]) * 1000) / (atMs - before.atMs));

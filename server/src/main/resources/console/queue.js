@@ -1,14 +1,14 @@
 // The page of a queue.
-import { get } from "./api.js";
+import { get, request, url } from "./api.js";
 import { Chart } from "./chart.js";
 import { cell } from "./decoded.js";
 import { Decoding } from "./decoding.js";
-import { Alert, button, card, div, fill, muted } from "./dom.js";
+import { Alert, badge, button, card, div, fill, muted } from "./dom.js";
 import { duration, time } from "./format.js";
 import { deleteLetter, deleteQueue, editQueue, purgeQueue, redriveQueue, retryLetter } from "./queue-dialogs.js";
-import { perSecond, RateMeter } from "./queue-rates.js";
+import { isFiltered, perSecond, RateMeter } from "./queue-rates.js";
 import { failureReason, publish, showRecord } from "./record.js";
-import { Progress } from "./share-group.js";
+import { Progress, Routing } from "./share-group.js";
 import { Table } from "./table.js";
 
 /** @import {Page} from "./page.js" */
@@ -16,7 +16,7 @@ import { Table } from "./table.js";
 /** @import {SharePartition, Summary} from "./share-group.js" */
 /** @typedef {{protocol: string, client_id: string, host: string, last_request_age_ms: number}} Worker */
 /** @typedef {{partition: number, offset: number}} LetterId */
-/** @typedef {Summary & {name: string, partitions: number, configs: Record<string, string>, share_partitions: SharePartition[], workers: Worker[], oldest_dead_letters: LetterId[]}} Queue */
+/** @typedef {Summary & {name: string, source: string, filter: string, paused: boolean, partitions: number, configs: Record<string, string>, share_partitions: SharePartition[], workers: Worker[], oldest_dead_letters: LetterId[]}} Queue */
 
 /** Returns the function that loads the page. @param {Page} page @param {string} name @param {HTMLElement} actions */
 export function showQueue(page, name, actions) {
@@ -26,20 +26,28 @@ export function showQueue(page, name, actions) {
   /** @param {string} text */
   const report = (text) => (outcome.show(text, "good"), page.refresh());
   const progress = new Progress("Dead letters");
+  const routing = new Routing();
   /** @type {Table<[string, string]>} */
   const configs = new Table([["Key", ([key]) => key, "key"], ["Value", ([, value]) => value]], "Seeing the configs needs DescribeConfigs on the topic and the group.");
   const edit = Object.assign(button("Edit queue", () => latest && editQueue(latest, report)), { disabled: true });
+  /** @param {"pause" | "resume"} verb @param {string} done */
+  const change = (verb, done) => request("POST", url(["queues", name, verb])).then(() => report(done), (error) => outcome.show(error));
+  const paused = badge("warn", "paused");
+  const pause = button("Pause", () => change("pause", "Paused the queue. Workers get no more jobs, and failures use up no attempts."));
+  const resume = button("Resume", () => change("resume", "Resumed the queue."), "primary");
+  paused.hidden = pause.hidden = resume.hidden = true;
   fill(
     actions,
-    button("Publish job", () => publish(name)),
+    div("row centered", paused, pause, resume),
+    button("Publish job", () => publish(name, latest?.source ? `The job bypasses the filter, and reaches no other reader of ${latest.source}.` : "")),
     edit,
     button("Redrive dead letters", () => redriveQueue(name, report)),
-    button("Purge jobs", () => purgeQueue(name, "job", report), "danger"),
+    button("Purge jobs", () => purgeQueue(name, "job", report, latest?.source), "danger"),
     button("Purge dead letters", () => purgeQueue(name, "dead letter", report), "danger"),
-    button("Delete queue", () => deleteQueue(name), "danger"),
+    button("Delete queue", () => deleteQueue(name, latest?.source), "danger"),
   );
   actions.onclick = () => outcome.show(null);
-  const letters = oldestLetters(page, name, () => latest?.oldest_dead_letters ?? [], report);
+  const letters = oldestLetters(page, name, () => latest, report);
   const charts = rateCharts();
   /** @type {Table<Worker>} */
   const workers = new Table(
@@ -52,14 +60,17 @@ export function showQueue(page, name, actions) {
     "No worker has asked for a job in the last 5 minutes.",
     10,
   );
-  page.add(outcome.element, progress.totals, charts.element, letters, card("Workers", workers.element), progress.partitions, card("Configs", configs.element));
+  page.add(outcome.element, routing.element, progress.totals, charts.element, letters, card("Workers", workers.element), progress.partitions, card("Configs", configs.element));
   return async () => {
     /** @type {Queue} */
     const queue = (latest = await get(["queues", name], { details: "true" }));
     const seesGroupConfigs = Object.keys(queue.configs).some((key) => key.startsWith("share."));
     progress.show(queue, queue.share_partitions, queue.configs["errors.deadletterqueue.topic.name"] ?? (seesGroupConfigs ? "" : undefined));
     configs.show(Object.entries(queue.configs).sort());
+    routing.show(queue, queue.share_partitions);
     edit.disabled = false;
+    pause.hidden = queue.paused;
+    paused.hidden = resume.hidden = !queue.paused;
     charts.add(queue);
     workers.show(queue.workers.sort((a, b) => `${a.client_id} ${a.host}`.localeCompare(`${b.client_id} ${b.host}`)));
     if (letters.hidden && queue.dead_letters) page.refresh();
@@ -71,32 +82,37 @@ function rateCharts() {
   const chart = new Chart(["Published", "Finished"], perSecond);
   const failures = new Chart(["Retried", "Dead-lettered"], perSecond);
   const meter = new RateMeter();
+  const note = Object.assign(muted("Published includes the records that the filter skips."), { hidden: true });
   /** @param {Queue} queue */
   function add(queue) {
+    note.hidden = !isFiltered(queue);
     if (!meter.sample(queue)) return;
     chart.add(meter.rates.slice(0, 2));
     failures.add(meter.rates.slice(2));
   }
-  return { element: div("columns", card("Jobs", chart.element), card("Failures", failures.element)), add };
+  return { element: div("columns", card("Jobs", chart.element, note), card("Failures", failures.element)), add };
 }
 
 /**
  * A card that loads unless it is hidden. It reads the letters one by one, because their topic keeps redriven and deleted
  * ones for a while.
- * @param {Page} page @param {string} queue @param {() => LetterId[]} oldest @param {(outcome: string) => void} report
+ * @param {Page} page @param {string} queue @param {() => Queue | undefined} latest @param {(outcome: string) => void} report
  */
-function oldestLetters(page, queue, oldest, report) {
+function oldestLetters(page, queue, latest, report) {
   const topic = `${queue}.dlq`;
   const alert = new Alert();
-  const decoding = new Decoding(queue, () => {});
+  /** @type {Decoding | undefined} */
+  let views;
+  /** As the user has chosen for the topic that the jobs come from. */
+  const decoding = () => (views ??= new Decoding(latest()?.source || queue, () => {}));
   /** @type {Table<StoredRecord>} */
   const table = new Table(
     [
       ["Offset", (letter) => letter.offset, "number"],
       ["Failed at", (letter) => time(letter.timestamp_ms), "nowrap"],
       ["Reason", failureReason, "key"],
-      ["Value", (letter) => cell(topic, letter, "value", decoding), "wide"],
-      ["", (letter) => button("Open", () => showRecord(topic, letter, decoding), "link"), "number"],
+      ["Value", (letter) => cell(topic, letter, "value", decoding()), "wide"],
+      ["", (letter) => button("Open", () => showRecord(topic, letter, decoding()), "link"), "number"],
       ["", (letter) => button("Retry", () => retryLetter(queue, letter, report), "link"), "number"],
       ["", (letter) => button("Delete", () => deleteLetter(queue, letter, report), "link"), "number"],
     ],
@@ -108,7 +124,7 @@ function oldestLetters(page, queue, oldest, report) {
   let letters = [];
   let shown = "";
   page.poll(async () => {
-    const ids = oldest();
+    const ids = latest()?.oldest_dead_letters ?? [];
     if (element.hidden || JSON.stringify(ids) === shown) return;
     const loaded = [];
     for (const { partition, offset } of ids) {

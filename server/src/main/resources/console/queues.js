@@ -1,41 +1,42 @@
 // Lists queues and other share groups, and chooses the page for one of them.
 import { get, getPartial } from "./api.js";
-import { badge, button, div } from "./dom.js";
+import { button, div, link, muted } from "./dom.js";
 import { known } from "./format.js";
 import { showGroupList } from "./group-list.js";
 import { createQueue } from "./queue-dialogs.js";
-import { perSecond, RateMeter } from "./queue-rates.js";
+import { isFiltered, perSecond, RateMeter } from "./queue-rates.js";
 import { showQueue } from "./queue.js";
-import { age, showShareGroup, summarize } from "./share-group.js";
+import { age, showShareGroup, stateBadges, summarize } from "./share-group.js";
 
 /** @import {Page} from "./page.js" */
-/** @typedef {{group: string, isQueue: boolean, rates?: number[], workers?: object[]} & Partial<import("./share-group.js").Summary>} Row */
+/** @typedef {{group: string, isQueue: boolean, rates?: number[]} & Partial<import("./queue.js").Queue>} Row */
 
-async function queueNames() {
-  /** @type {{queues: {name: string}[]}} */
-  const { queues } = await get(["queues"]);
-  return queues.map(({ name }) => name);
-}
+/** @returns {Promise<{name: string, source: string, paused: boolean}[]>} */
+const listQueues = async () => (await get(["queues"])).queues;
 
 /** The queues, then the share groups that are not part of one. */
 async function list() {
-  /** @type {[string[], {groups: {group: string}[], error?: object}]} */
-  const [queues, { groups, error }] = await Promise.all([queueNames(), getPartial(["share-groups"], "groups")]);
-  const parts = new Set(queues.flatMap((name) => [name, `${name}.dlq`]));
-  const others = groups.map(({ group }) => group).filter((group) => !parts.has(group));
-  return { groups: [...queues, ...others].map((group) => ({ group, isQueue: parts.has(group) })), error };
+  /** @type {Promise<{groups: {group: string}[], error?: object}>} */
+  const listing = getPartial(["share-groups"], "groups");
+  const [queues, { groups, error }] = await Promise.all([listQueues(), listing]);
+  const parts = new Set(queues.flatMap(({ name }) => [name, `${name}.dlq`]));
+  const others = groups.filter(({ group }) => !parts.has(group)).map(({ group }) => ({ group, isQueue: false }));
+  return { groups: [...queues.map(({ name, source, paused }) => ({ group: name, isQueue: true, source, paused })), ...others], error };
 }
+
+/** @param {Row} row */
+const type = ({ isQueue, source }) => (source ? div("", "queue, bound to ", link("topics", source)) : isQueue ? "queue" : "share group");
 
 /** @param {Page} page */
 export function showQueues(page) {
   /** @type {import("./table.js").Column<Row>[]} */
   const columns = [
-    ["Type", (row) => div("row", row.isQueue ? "queue" : "share group", !!row.warnings?.length && badge("warn", row.warnings.some((warning) => warning.includes("partition.max.bytes")) ? "full" : "misconfigured"))],
+    ["Type", (row) => div("row", type(row), ...stateBadges(row))],
     ["Depth", (row) => known(row.depth), "number"],
     ["Oldest record", (row) => age(row.depth, row.oldest_age_ms), "number"],
     ["In progress", (row) => known(row.locked), "number"],
     ["Dead letters", (row) => known(row.dead_letters) + (!row.isQueue && row.dead_letters ? " in total" : ""), "number"],
-    ["Published", (row) => perSecond(row.rates?.[0]), "number"],
+    ["Published", (row) => div("", perSecond(row.rates?.[0]), isFiltered(row) && muted(" before the filter")), "number"],
     ["Finished", (row) => perSecond(row.rates?.[1]), "number"],
     ["Workers", (row) => (row.isQueue ? known(row.workers?.length) : "–"), "number"],
   ];
@@ -67,7 +68,7 @@ export function showQueueOrGroup(page, name) {
   let load;
   page.start(name, actions);
   page.poll(async () => {
-    load ??= ((await queueNames()).includes(name) ? showQueue : showShareGroup)(page, name, actions);
+    load ??= ((await listQueues()).some((queue) => queue.name === name) ? showQueue : showShareGroup)(page, name, actions);
     await load();
   });
 }

@@ -62,15 +62,15 @@ function download(name, content) {
   setTimeout(() => URL.revokeObjectURL(href), REVOKE_MS);
 }
 
-/** @param {string} topic */
-export function publish(topic) {
+/** @param {string} topic @param {string} note who gets the record, if that is not obvious */
+export function publish(topic, note = "") {
   const key = h("input", { placeholder: "null" });
   const value = h("textarea", { rows: 6 });
   const lines = h("textarea", { rows: 2 });
   const partition = h("input", { type: "number", min: "0", placeholder: "chosen from the key" });
   const result = h("p", { className: "notice good", role: "status", hidden: true });
   const fields = [field("Key", key), field("Value", value), field("Headers, one KEY=VALUE per line", lines)];
-  dialog(`Publish to ${topic}`, [...fields, field("Partition", partition), result], {
+  dialog(`Publish to ${topic}`, [note !== "" && muted(note), ...fields, field("Partition", partition), result], {
     label: "Publish",
     async submit() {
       result.hidden = true;

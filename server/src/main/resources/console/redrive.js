@@ -1,5 +1,5 @@
 import { get, request, url } from "./api.js";
-import { div, field, fill, h, previewDialog } from "./dom.js";
+import { dialog, div, field, fill, h, previewDialog } from "./dom.js";
 import { count, plural } from "./format.js";
 
 /** @typedef {{first_offset: number, next_offset: number, end_offset: number, reopened: number, gone_offsets: number[]}} Result */
@@ -7,6 +7,22 @@ import { count, plural } from "./format.js";
 
 /** One preview covers this many dead letters. */
 const OFFSETS_MAX = 100_000;
+
+/**
+ * Retries the failed records that wait in a group for lack of a dead-letter topic.
+ * @param {string} group @param {(outcome: string, tone: import("./dom.js").Tone) => void} report
+ */
+export function retryFailed(group, report) {
+  const effect = "Delivers them to this group again, with all their attempts. The filter tests the unreadable ones again. Other groups see nothing.";
+  dialog(`Retry the failed records of ${group}`, [h("p", {}, effect)], {
+    label: "Retry",
+    async submit() {
+      const { reopened, skipped } = await request("POST", url(["share-groups", group, "redrive"]), {});
+      const rest = skipped ? ` The filter still cannot read, or now skips, ${plural(skipped, "record")}.` : "";
+      report(`Retried ${plural(reopened, "record")}.${rest}`, skipped ? "warn" : "good");
+    },
+  });
+}
 
 /** Previews a redrive, then runs exactly its steps. @param {string} group @param {string} configuredTopic */
 export function redrive(group, configuredTopic) {

@@ -1,23 +1,42 @@
 // The page of a share group, and the parts that a queue's page shares with it.
 import { get } from "./api.js";
 import { Chart } from "./chart.js";
-import { button, card, div, fill, h, href, link, muted, stat } from "./dom.js";
+import { Alert, badge, button, card, div, fill, h, href, link, muted, stat } from "./dom.js";
 import { compact, count, duration, known, total } from "./format.js";
-import { redrive } from "./redrive.js";
+import { redrive, retryFailed } from "./redrive.js";
 import { Table } from "./table.js";
 
-/** @typedef {"locked" | "waiting" | "redelivered" | "dead_lettering" | "dead_lettered" | "dropped" | "lost" | "purged" | "skipped"} Counter */
+/** @typedef {"locked" | "waiting" | "redelivered" | "dead_lettering" | "dead_lettered" | "dropped" | "lost" | "purged" | "skipped" | "unreadable"} Counter */
 /** @typedef {{topic: string, partition: number, start_offset: number, end_offset?: number, full: boolean, depth?: number, oldest_age_ms?: number} & Record<Counter, number>} SharePartition */
 /** @typedef {{partitions: SharePartition[], warnings: string[], dead_letter_topic?: string, filter?: string}} ShareGroup */
 /** @typedef {{depth?: number, oldest_age_ms?: number, locked: number, waiting: number, dead_letters?: number, warnings: string[]}} Summary */
 
 /** @type {[Counter, string, import("./dom.js").Tone][]} */
 const OUTCOMES = [
-  ["dead_lettering", "Waiting to be dead-lettered", "warn"],
+  ["dead_lettering", "Waiting for a dead letter or a retry", "warn"],
+  ["unreadable", "Unreadable by the filter, in total", "warn"],
   ["dropped", "Dropped for lack of a dead-letter topic", "bad"],
   ["lost", "Deleted from the topic before they were processed", "bad"],
   ["purged", "Purged", "muted"],
 ];
+
+const NO_DEAD_LETTER_TOPIC =
+  "The group has no dead-letter topic, so a record that is unreadable or out of attempts waits for a retry. Unless its topic is retained for the group, " +
+  "a record is dropped if it is rejected, expires, or fails in a group without a filter that only Kafka's consumers use. " +
+  "To dead-letter them all, set the group's errors.deadletterqueue.topic.name.";
+
+/** The first that matches names a warning of the broker. @type {[RegExp, string][]} */
+const WARNING_KINDS = [
+  [/^delivery is paused/, "paused"],
+  [/^\d+ failed records? waits? /, "failed records"],
+  [/^partition .* full, /, "full"],
+];
+
+/** @param {string} warning */
+export const warningKind = (warning) => WARNING_KINDS.find(([pattern]) => pattern.test(warning))?.[1] ?? "misconfigured";
+
+/** One for each kind of warning. A queue's listing says `paused` even if the queue cannot be described. @param {{paused?: boolean, warnings?: string[]}} group */
+export const stateBadges = ({ paused, warnings = [] }) => [...new Set([...(paused ? ["paused"] : []), ...warnings.map(warningKind)])].map((kind) => badge("warn", kind));
 
 /** @param {SharePartition[]} partitions @param {Counter} counter */
 export const sum = (partitions, counter) => partitions.reduce((all, partition) => all + partition[counter], 0);
@@ -90,30 +109,49 @@ export class Progress {
 /** @param {string | undefined} topic */
 function destination(topic) {
   if (topic === undefined) return muted("Seeing the dead-letter topic needs DescribeConfigs on the group.");
-  if (topic === "") return div("notice warn", "Failed records are dropped, unless their topic is retained for the group. To dead-letter them, set the group's errors.deadletterqueue.topic.name.");
+  if (topic === "") return div("notice warn", NO_DEAD_LETTER_TOPIC);
   return div("", "Failed records go to ", h("a", { href: href("topics", topic, "records") }, topic), ".");
+}
+
+/** The records that a group or a bound queue takes. The card is hidden if it takes all those of its own topics. */
+export class Routing {
+  #source = div("");
+  #filter = h("pre");
+  #skipped = div("");
+  #shown = "";
+  element = Object.assign(card("Routing", div("stack", this.#source, this.#filter, this.#skipped)), { hidden: true });
+
+  /** @param {{source?: string, filter?: string}} group @param {SharePartition[]} partitions */
+  show({ source = "", filter = "" }, partitions) {
+    const skipped = sum(partitions, "skipped");
+    this.element.hidden = !source && !filter && skipped === 0;
+    fill(this.#skipped, `Skipped records: ${count(skipped)}`).hidden = !filter && skipped === 0;
+    // Replacing the text would clear a selection.
+    const shown = JSON.stringify([source, filter]);
+    if (shown === this.#shown) return;
+    this.#shown = shown;
+    fill(this.#source, "Bound to topic ", link("topics", source), !!filter && ", with the filter:").hidden = !source;
+    fill(this.#filter, filter).hidden = !filter;
+  }
 }
 
 /** Returns the function that loads the page. @param {import("./page.js").Page} page @param {string} name @param {HTMLElement} actions */
 export function showShareGroup(page, name, actions) {
   let deadLetterTopic = "";
   const progress = new Progress("Dead-lettered");
-  const filter = h("pre");
-  const skipped = div("");
-  let shownFilter = "";
-  const filterCard = card("Filter", div("stack", filter, skipped));
-  filterCard.hidden = true;
-  fill(actions, button("Redrive dead letters", () => redrive(name, deadLetterTopic)));
-  page.add(filterCard, progress.totals, progress.partitions);
+  const routing = new Routing();
+  const outcome = new Alert();
+  const retry = button("Retry failed records", () => retryFailed(name, (text, tone) => (outcome.show(text, tone), page.refresh())), "primary");
+  retry.hidden = true;
+  fill(actions, retry, button("Redrive dead letters", () => redrive(name, deadLetterTopic)));
+  actions.onclick = () => outcome.show(null);
+  page.add(outcome.element, routing.element, progress.totals, progress.partitions);
   return async () => {
     /** @type {ShareGroup} */
     const group = await get(["share-groups", name]);
     deadLetterTopic = group.dead_letter_topic ?? "";
-    const skippedCount = sum(group.partitions, "skipped");
-    filterCard.hidden = !group.filter && skippedCount === 0;
-    // Replacing the text would clear a selection.
-    if (shownFilter !== (group.filter ?? "")) filter.textContent = shownFilter = group.filter ?? "";
-    fill(skipped, `Skipped records: ${count(skippedCount)}`);
+    retry.hidden = deadLetterTopic !== "" || sum(group.partitions, "dead_lettering") === 0;
+    routing.show(group, group.partitions);
     progress.show(summarize(group), group.partitions, group.dead_letter_topic);
   };
 }

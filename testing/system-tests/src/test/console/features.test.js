@@ -250,13 +250,13 @@ test("the overview shows dropped, lost and stuck jobs behind many healthy groups
   assert.deepEqual(await fail("senders", "texts", 1), ["e"]);
   await fail("typo", "texts", 1);
   await open("");
-  await row(/^senders023failed without a dead-letter topic; deleted/).waitFor();
+  await row(/^senders023dropped for lack of a dead-letter topic; deleted/).waitFor();
   await row(/^typo100.*'text-dead' must exist/).waitFor();
   assert.equal(await row("idle-").count(), 0);
   await shoot("overview-jobs");
   await page.getByRole("link", { name: "typo" }).click();
   await see(/Warning: .*'text-dead' must exist/);
-  await see("Waiting to be dead-lettered: 1");
+  await see("Waiting for a dead letter or a retry: 1");
   await shoot("share-group-warning");
   await open("queues");
   await page.getByPlaceholder("Filter by name").fill("typo");
@@ -354,4 +354,99 @@ test("a share group shows its filter as text, and counts the records that it ski
   assert.equal(await page.locator("pre").textContent(), filter);
   assert.equal(await page.locator("#injected").count(), 0);
   await shoot("share-group-filter");
+});
+
+test("a share group without a dead-letter topic shows its failed and unreadable records, and retries them", async () => {
+  const configs = { "share.filter": "$value.total > 1", "share.delivery.count.limit": "1" };
+  await cluster.api("topics", { name: "bills", partitions: 1 });
+  await cluster.api("groups/payers/configs", { changes: Object.entries(configs).map(([key, value]) => ({ key, value })) });
+  await publish("bills", '{"total": 2}', '{"total": ');
+  const receive = async () => (await cluster.api("groups/payers/receive", { topics: ["bills"], wait_ms: 20_000 })).records;
+  await cluster.api("groups/payers/acknowledge", { acknowledgements: [{ receipt: (await receive())[0].receipt, type: "RELEASE" }] });
+
+  await open("queues");
+  await page.getByPlaceholder("Filter by name").fill("payers");
+  await row(/^payersshare groupfailed records2/).getByRole("link").click();
+  await see("Waiting for a dead letter or a retry: 2");
+  await see("Unreadable by the filter, in total: 1");
+  await shoot("share-group-failed");
+  await click("Retry failed records");
+  await click("Retry");
+  await see("Retried 1 record. The filter still cannot read, or now skips, 1 record.");
+  await see("Waiting for a dead letter or a retry: 1");
+  assert.deepEqual((await receive()).map(({ value }) => value), ['{"total": 2}']);
+});
+
+test("a queue is bound to a topic, and shows its source, filter and warnings as text", async () => {
+  const filter = `$value LIKE 'eu-%'\nOR $key = '${MARKUP.replaceAll("'", "''")}'`;
+  await cluster.api("topics", { name: "orders", partitions: 2, configs: { "partition.max.bytes": "1073741824" } });
+  await publish("orders", "eu-0", "us-0", "eu-1");
+  await open("queues");
+  await click("Create queue");
+  await field("Name").fill("eu");
+  await field("Filter").fill(filter);
+  await page.getByLabel("Start from the beginning").check();
+  await click("Create");
+  await see("need a source");
+  await field("Source topic").fill("orders");
+  await click("Create");
+  await see("Created eu");
+  await see("this queue's backlog can fill it");
+  await click("Open queue");
+
+  await see("Skipped records: 1");
+  await stat("Depth, records", "2");
+  assert.equal(await page.locator("pre").textContent(), filter);
+  assert.equal(await page.getByText("Bound to topic").getByRole("link").getAttribute("href"), "#/topics/orders");
+  for (const partition of [/^eu000none/, /^orders002/, /^orders100none/]) await row(partition).waitFor();
+  await shoot("bound-queue");
+  await click("Edit queue");
+  await field("Filter").fill("$value LIKE 'eu-%'");
+  await click("Save");
+  await page.locator("pre").getByText("$value LIKE 'eu-%'", { exact: true }).waitFor();
+});
+
+test("a bound queue's rates do not count a skipped record as finished", async () => {
+  const rates = await page.evaluate(async () => {
+    const { RateMeter } = await import("/console/queue-rates.js");
+    const meter = new RateMeter();
+    const sample = (end_offset, skipped, depth) => meter.sample({ depth, share_partitions: [{ end_offset, skipped, redelivered: 0, dead_lettered: 0 }] });
+    sample(0, 0, 0);
+    while (!sample(100, 90, 5)) await new Promise(globalThis.requestAnimationFrame);
+    return meter.rates;
+  });
+  assert.equal(Math.round((100 * rates[1]) / rates[0]), 5);
+  await see("Published includes the records that the filter skips");
+});
+
+test("a paused queue delivers nothing, and shows on its page, in the list and in the overview", async () => {
+  await click("Pause");
+  await page.locator(".badge", { hasText: "paused" }).waitFor();
+  assert.deepEqual((await cluster.api("groups/eu/receive", { topics: ["orders"] })).records, []);
+  await shoot("paused-queue");
+  await open("");
+  await see("1 queue or share group paused");
+  await open("queues");
+  await row(/^euqueue, bound to orderspaused2.* before the filter/).waitFor();
+  await shoot("queues-bound");
+  await page.getByRole("link", { name: "eu", exact: true }).click();
+  await click("Resume");
+  await page.getByRole("button", { name: "Pause" }).waitFor();
+  assert.deepEqual(await fail("eu", "orders", 1), ["eu-0"]);
+});
+
+test("a bound queue retries a dead letter in its own topic, and a retried purge spares the source's newer jobs", async () => {
+  await row("eu-0").getByRole("button", { name: "Retry" }).click();
+  await click("Retry");
+  await row(/^eu001/).waitFor();
+  await click("Purge jobs");
+  await see("Other readers of orders keep their records");
+  await page.route("**/purge", (route) => (route.request().postDataJSON().dry_run ? route.continue() : route.abort()));
+  await confirm("Purge", "eu");
+  await see("The request may have been applied");
+  await page.unroute("**/purge");
+  await publish("orders", "eu-2");
+  await click("Purge");
+  await see("Purged 2 jobs.");
+  await stat("Depth, records", "1");
 });
