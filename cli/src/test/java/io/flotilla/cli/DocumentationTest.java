@@ -23,6 +23,7 @@ import picocli.CommandLine.ParameterException;
 class DocumentationTest {
     private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
     private static final Set<String> UNTRACKED = Set.of(".git", ".idea", ".vscode", "node_modules", "target");
+    private static final Pattern QUOTED = Pattern.compile("\"[^\"\\n]*\"");
     private static final String CODE_BLOCK = "(?ms)^ *```.*?^ *```";
     private static final CommandLine COMMANDS = Main.commandLine();
 
@@ -157,10 +158,12 @@ class DocumentationTest {
         return anchors;
     }
 
-    /** The calls of our scripts in a page's sh blocks. Quoting is not interpreted. */
+    /** The calls of our scripts in a page's sh blocks. A value in double quotes becomes one word. */
     private static List<String> commands(String markdown) {
         return matches("(?ms)^```sh$(.*?)^```", markdown).stream()
                 .map(block -> block.replace("\\\n", " ").replaceAll("#.*", ""))
+                .map(block ->
+                        QUOTED.matcher(block).replaceAll(value -> value.group().replaceAll("[^\\w\"=.,:/-]", "_")))
                 .flatMap(block -> matches("(?<!\\S)((?:scripts/|flotilla )[^|&;<>\\n]*)", block).stream())
                 .map(String::strip)
                 .toList();

@@ -231,9 +231,8 @@ public final class ShareGroupsCommand implements Callable<Integer> {
         }
         String partitionKeys = "group topic partition startOffset lag lagSeconds locked waiting deadLettering"
                 + (showsOutcomes() ? " redelivered deadLettered dropped lost purged" : "")
-                + (output.isJson() || found.stream().anyMatch(ShareGroupsCommand::isFiltered)
-                        ? " skipped unreadable"
-                        : "")
+                + (output.isJson() || found.stream().anyMatch(ShareGroupsCommand::isFiltered) ? " skipped" : "")
+                + (output.isJson() || found.stream().anyMatch(ShareGroupsCommand::hasUnreadable) ? " unreadable" : "")
                 + (output.isJson() ? " filter" : "");
         var report = new RowsReport(
                 members
@@ -251,6 +250,10 @@ public final class ShareGroupsCommand implements Callable<Integer> {
     private static boolean isFiltered(ShareGroupDescription group) {
         return !group.filter().isEmpty()
                 || group.partitions().values().stream().anyMatch(each -> each.skipped() + each.unreadable() > 0);
+    }
+
+    private static boolean hasUnreadable(ShareGroupDescription group) {
+        return group.partitions().values().stream().anyMatch(each -> each.unreadable() > 0);
     }
 
     private void describe(ShareGroupDescription found, RowsReport report) {

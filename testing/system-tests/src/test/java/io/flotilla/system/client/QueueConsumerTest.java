@@ -7,6 +7,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.flotilla.client.AcknowledgeOutcome;
 import io.flotilla.client.AcknowledgeType;
 import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.QueueConsumer;
@@ -173,6 +175,12 @@ class QueueConsumerTest {
     @Test
     void closeCommitsAndCountsADeliveryOnlyForPolledRecords() {
         publish("close", 1, 4);
+        try (var admin = new Admin(Map.of("bootstrap.servers", CLUSTER.bootstrapServers()))) {
+            var retryAtOnce = List.of(ConfigChange.set("share.retry.backoff.ms", "0"));
+            admin.alterConfigs(Map.of(ConfigResource.group("close"), retryAtOnce))
+                    .getFirst()
+                    .orThrow();
+        }
         try (QueueConsumer consumer = consumer("close", Map.of("max.poll.records", 1, "queue.prefetch.records", 100))) {
             consumer.acknowledge(poll(consumer, 2).get(0));
         }

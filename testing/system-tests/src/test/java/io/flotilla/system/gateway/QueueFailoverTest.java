@@ -29,7 +29,7 @@ class QueueFailoverTest {
         int leader = CLUSTER.leader("ordered", 0);
         try (var atLeader = new QueueClient(CLUSTER.address(leader), "ordered");
                 var queue = new QueueClient(CLUSTER.address(leader % 3 + 1), "ordered")) {
-            atLeader.configure("share.ordering=key");
+            atLeader.configure("share.ordering=key", "share.retry.backoff.ms=0");
             queue.publish("a1", "a2", "b1", "b2", "c1", "c2");
             List<ReceivedRecord> first = queue.expect("a1#1", "b1#1", "c1#1");
             queue.acknowledge(ACKNOWLEDGE_TYPE_RELEASE, first.get(0));

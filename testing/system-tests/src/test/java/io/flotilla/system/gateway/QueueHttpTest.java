@@ -136,7 +136,7 @@ class QueueHttpTest {
         assertThat(post(200, "/v1/groups/plain/receive", "{}").at("/warnings/0").asText())
                 .contains(
                         "'plain' is not a queue",
-                        "dropped after 5 attempts",
+                        "there is no dead-letter topic",
                         "flotilla queues --create --queue plain --adopt");
     }
 

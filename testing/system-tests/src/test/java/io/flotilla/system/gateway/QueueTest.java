@@ -435,9 +435,12 @@ class QueueTest {
         awaitMetric(queue, "depth", 0);
     }
 
+    /** Its group retries at once. */
     private QueueClient queue(String name, int partitions) {
         CLUSTER.createTopic(name, partitions);
-        return client(name);
+        QueueClient queue = client(name);
+        queue.configure("share.retry.backoff.ms=0");
+        return queue;
     }
 
     private QueueClient deadLetterQueue(String name) {

@@ -312,7 +312,7 @@ class ShareGroupToolsTest {
             --redrive --all-groups                           | exactly one --group
             --redrive --group g --to-earliest                | no other option of --reset-offsets
             --redrive --group g --max-records 0              | it must be at least 1
-            --redrive --group g                              | name the dead-letter topic with --topic
+            --redrive --group g --skip-gone                  | name the dead-letter topic with --topic
             --delete --group g --republish                   | require --redrive
             --delete-offsets --group g --topic t:0           | without partitions
             --list --state Asleep                            | is not one of Empty, Stable, Dead
