@@ -60,7 +60,9 @@ record QueueBinding(QueueCall call, CreateQueueRequest request) {
                     "queue '" + call.name() + "' cannot be bound to its own topic; give the queue another name");
         }
         TopicImage source = source();
-        source.requireWritable();
+        if (!Queues.source(image, call.name()).equals(source.name())) { // on a standby, it may already exist
+            source.requireWritable();
+        }
         if (Queues.isQueue(source) && !Queues.source(image, source.name()).isEmpty()) {
             throw QueueCall.error(
                     ErrorCode.INVALID_REQUEST,
