@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class GroupConfigsScript extends KafkaScript {
     private static final ConfigResource GROUP = new ConfigResource(ConfigResource.Type.GROUP, "group-configs");
     private static final String MARKER = "streams.initial.rebalance.delay.ms";
-    private static final Pattern ONLY_IN_FLOTILLA =
-            Pattern.compile("errors\\..*|share\\.(filter|retry|ordering|delivery\\.delay|record\\.ttl).*");
+    private static final Pattern ONLY_IN_FLOTILLA = Pattern.compile(
+            "errors\\..*|share\\.(filter|source|paused|retry|ordering|delivery\\.delay|record\\.ttl).*");
     private static final Set<String> OTHER_DEFAULTS = Set.of("consumer.heartbeat.interval.ms", "share.isolation.level");
 
     private static final String VALUES = """

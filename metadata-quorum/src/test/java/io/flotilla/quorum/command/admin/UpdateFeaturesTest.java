@@ -23,7 +23,7 @@ class UpdateFeaturesTest {
     void loweringTheFeatureLevelIsRejected() {
         assertThat(update(1).getError().getMessage()).contains("downgrades are not supported");
         assertThat(update(1).getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(cluster.image().featureLevel()).isEqualTo(17);
+        assertThat(cluster.image().featureLevel()).isEqualTo(18);
     }
 
     @Test
@@ -39,15 +39,15 @@ class UpdateFeaturesTest {
         assertThat(Decisions.decide(low, raise.build(), 1))
                 .isInstanceOfSatisfying(
                         Decision.Accepted.class,
-                        accepted -> assertThat(accepted.records()).startsWith(new FeatureLevelSet(17)));
+                        accepted -> assertThat(accepted.records()).startsWith(new FeatureLevelSet(18)));
     }
 
     @Test
     void levelThatABrokerDoesNotSupportIsRejected() {
-        UpdateFeaturesResponse refused = update(18);
+        UpdateFeaturesResponse refused = update(19);
 
         assertThat(refused.getError().getReason()).isEqualTo("FEATURE_UPDATE_FAILED");
-        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 17, not 18");
+        assertThat(refused.getError().getMessage()).contains("broker 1 supports feature levels 1 to 18, not 19");
     }
 
     private UpdateFeaturesResponse update(int level) {
