@@ -29,7 +29,10 @@ public final class BindingRules {
         if (after.equals(before)) {
             return Optional.empty();
         } else if (!before.isEmpty()
-                && image.topics().named(group).filter(Queues::isQueue).isPresent()) {
+                && image.topics()
+                        .named(group)
+                        .filter(topic -> Queues.isQueue(topic) && !topic.isMirrored()) // a copy follows its original
+                        .isPresent()) {
             return Optional.of("queue '" + group + "' would lose its unfinished jobs of topic '" + before + "' with"
                     + " another " + SOURCE + "; delete the queue with flotilla queues --delete");
         } else if (after.isEmpty()) {
