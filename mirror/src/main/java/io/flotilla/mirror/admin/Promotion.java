@@ -12,6 +12,7 @@ import io.flotilla.mirror.compare.LogComparison;
 import io.flotilla.mirror.compare.NamePatterns;
 import io.flotilla.mirror.compare.Progress;
 import io.flotilla.mirror.compare.Selection;
+import io.flotilla.mirror.compare.TopicComparison;
 import io.flotilla.mirror.source.SourceAdmin;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -136,6 +137,8 @@ public final class Promotion {
                     var logs = new LogComparison(progress, findings);
                     topics(progress).values().forEach(logs::checkCopy);
                     mirrored(progress).values().forEach(logs::compareLastKnown);
+                    new TopicComparison(mirror, local.image())
+                            .checkQueues(topics(progress).keySet(), findings);
                     progress.findings().stream()
                             .filter(finding -> !finding.getDifference().isEmpty())
                             .forEach(findings::add);

@@ -111,7 +111,7 @@ final class PromotionCheck {
                                     .values()
                                     .forEach(logs::checkCopy);
                             new TopicComparison(pass.mirror(), pass.local().image())
-                                    .checkDeadLetters(compared, pass.findings());
+                                    .checkQueues(compared, pass.findings());
                             boolean behind = false;
                             for (Source.Topic original : originals.values()) {
                                 behind |= logs.compare(original, groups.sourceLogs(), source);

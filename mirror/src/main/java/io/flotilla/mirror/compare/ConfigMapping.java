@@ -148,7 +148,7 @@ public final class ConfigMapping {
         }
     }
 
-    /** The overrides of a share group. The source must not direct dead letters to a topic outside the mirror. */
+    /** The overrides of a share group. The source must not tie it to a topic outside the mirror. */
     public static Map<String, String> shareGroup(
             String group, Config source, Set<String> mirrored, int featureLevel, Findings findings) {
         Map<String, String> configs = new TreeMap<>();
@@ -167,12 +167,13 @@ public final class ConfigMapping {
                         "add that topic to the mirror");
             } else if (entry.name().equals(GroupConfigKey.SHARE_FILTER.key()) && featureLevel < FeatureRange.FILTERS) {
                 if (!value.isEmpty()) { // the controller would reject the group's other configs along with it
-                    findings.difference(
-                            Difference.CONFIG.of(group),
-                            "group " + group,
-                            "its share.filter needs feature level " + FeatureRange.FILTERS + " and this cluster is at "
-                                    + featureLevel + ", so it would get every record here",
-                            "run 'flotilla features --upgrade' here before the promotion");
+                    reportLevel(
+                            group, GroupConfigKey.SHARE_FILTER, featureLevel, "it would get every record", findings);
+                }
+            } else if (entry.name().equals(GroupConfigKey.SHARE_PAUSED.key())
+                    && featureLevel < FeatureRange.BOUND_QUEUES) {
+                if (Boolean.parseBoolean(value)) {
+                    reportLevel(group, GroupConfigKey.SHARE_PAUSED, featureLevel, "it would not be paused", findings);
                 }
             } else {
                 GroupConfigKey.validate(entry.name(), Optional.of(value))
@@ -185,6 +186,51 @@ public final class ConfigMapping {
                                 () -> configs.put(entry.name(), value));
             }
         }
+        String bound = GroupConfigKey.SHARE_SOURCE_TOPIC.valueIn(configs);
+        if (bound.isEmpty() || !checkBinding(group, bound, mirrored, featureLevel, findings)) {
+            configs.remove(GroupConfigKey.SHARE_SOURCE_TOPIC.key());
+            if (!bound.isEmpty() && mirrored.contains(group)) { // only a bound queue can have a filter
+                configs.remove(GroupConfigKey.SHARE_FILTER.key());
+            }
+        }
         return configs;
+    }
+
+    /** Returns whether the queue can be bound to the topic here. */
+    private static boolean checkBinding(
+            String queue, String topic, Set<String> mirrored, int featureLevel, Findings findings) {
+        if (featureLevel < FeatureRange.BOUND_QUEUES) {
+            reportLevel(
+                    queue,
+                    GroupConfigKey.SHARE_SOURCE_TOPIC,
+                    featureLevel,
+                    "it would not be bound to topic " + topic,
+                    findings);
+            return false;
+        } else if (!mirrored.contains(topic)) {
+            findings.difference(
+                    Difference.CONFIG.of(queue),
+                    "group " + queue,
+                    "it is bound to topic " + topic + ", which is not mirrored, so it would lack those jobs",
+                    "add that topic to the mirror");
+            return false;
+        } else if (!mirrored.contains(queue)) {
+            findings.difference(
+                    Difference.CONFIG.of(queue),
+                    "group " + queue,
+                    "topic " + topic + " is retained for it, but it would not be a queue without its own topic",
+                    "add topic " + queue + " to the mirror, or delete the queue here after the promotion");
+        }
+        return true;
+    }
+
+    private static void reportLevel(
+            String group, GroupConfigKey key, int featureLevel, String consequence, Findings findings) {
+        findings.difference(
+                Difference.CONFIG.of(group),
+                "group " + group,
+                "its " + key.key() + " needs feature level " + key.featureLevel() + " and this cluster is at "
+                        + featureLevel + ", so " + consequence + " here",
+                "run 'flotilla features --upgrade' here before the promotion");
     }
 }

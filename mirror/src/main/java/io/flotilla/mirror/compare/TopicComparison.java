@@ -10,6 +10,8 @@ import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicMirror;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -73,14 +75,20 @@ public record TopicComparison(Mirror mirror, MetadataImage image) {
         }
     }
 
-    /** Reports each queue that would be promoted without its dead-letter topic. */
-    public void checkDeadLetters(Set<String> promoting, Findings findings) {
+    /** Reports each queue that would be promoted without its dead-letter topic or its binding. */
+    public void checkQueues(Set<String> promoting, Findings findings) {
         Map<String, TopicImage> copies = copies();
+        for (String group : image.groupConfigs().keySet()) {
+            if (!Queues.source(image, group).isEmpty()) {
+                checkBinding(group, copies, promoting, findings);
+            }
+        }
         Maps.filterKeys(copies, promoting::contains).forEach((queue, topic) -> {
             for (String group : Queues.retainingGroups(topic.configs())) {
                 String name = image.groupOverrides(group)
                         .getOrDefault(GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.key(), "");
-                if (!promoting.contains(name)
+                if (Queues.source(image, group).isEmpty()
+                        && !promoting.contains(name)
                         && copies.containsKey(name)
                         && copies.get(name).isMirrored()) {
                     findings.difference(
@@ -89,6 +97,33 @@ public record TopicComparison(Mirror mirror, MetadataImage image) {
                             "its failed jobs would wait, because topic " + name + " stays read-only",
                             "add that topic to --topics");
                 }
+            }
+        });
+    }
+
+    private void checkBinding(String queue, Map<String, TopicImage> copies, Set<String> promoting, Findings findings) {
+        String source = Queues.source(image, queue);
+        Map<String, TopicImage> parts = Maps.filterKeys(
+                copies, List.of(source, queue, image.shareGroupConfig(queue).deadLetterTopic())::contains);
+        if (Collections.disjoint(parts.keySet(), promoting)) {
+            return;
+        }
+        parts.forEach((name, topic) -> {
+            if (topic.isMirrored() && !promoting.contains(name)) {
+                findings.difference(
+                        Difference.TOPIC.of(name),
+                        "queue " + queue,
+                        "some of its jobs would wait, because topic " + name + " stays read-only",
+                        "add that topic to --topics");
+            } else if (name.equals(source)
+                    && parts.containsKey(queue)
+                    && !Queues.retainingGroups(topic.configs()).contains(queue)) {
+                findings.difference(
+                        Difference.CONFIG.of(queue),
+                        "queue " + queue,
+                        "the source has unbound it from topic " + name + ", which keeps no jobs for it here",
+                        "delete the queue here; to keep it, accept the difference and add it to that topic's "
+                                + TopicConfigKey.RETENTION_SHARE_GROUPS.key() + " after the promotion");
             }
         });
     }

@@ -125,6 +125,42 @@ class ConfigMappingTest {
         });
     }
 
+    /** Without its source, a filter can be stored only if the group is not a queue's here. */
+    @ParameterizedTest
+    @CsvSource({
+        "18, orders eu, share.filter share.source.topic, ",
+        "18, eu, '', add that topic to the mirror",
+        "18, orders, share.filter share.source.topic, add topic eu to the mirror",
+        "17, orders eu, '', flotilla features --upgrade",
+        "17, orders, share.filter, flotilla features --upgrade"
+    })
+    void bindingNeedsItsTopicsAndItsFeatureLevel(int level, String mirrored, String copied, String remedy) {
+        Config config = new Config(List.of(
+                config("share.filter", "a = 1", ConfigSource.DYNAMIC_GROUP_CONFIG)
+                        .get("share.filter"),
+                config("share.source.topic", "orders", ConfigSource.DYNAMIC_GROUP_CONFIG)
+                        .get("share.source.topic")));
+
+        var configs = ConfigMapping.shareGroup("eu", config, Set.of(mirrored.split(" ")), level, findings);
+
+        assertThat(String.join(" ", configs.keySet())).isEqualTo(copied);
+        assertThat(findings.differences())
+                .hasSize(remedy == null ? 0 : 1)
+                .allMatch(finding -> finding.getDifference().equals("config:eu")
+                        && finding.getRemedy().contains(remedy));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"18, true, true, 0", "17, true, , 1", "17, false, , 0"})
+    void pauseNeedsItsFeatureLevel(int level, String value, String copied, int differences) {
+        Config config = config("share.paused", value, ConfigSource.DYNAMIC_GROUP_CONFIG);
+
+        assertThat(ConfigMapping.shareGroup("jobs", config, Set.of(), level, findings)
+                        .get("share.paused"))
+                .isEqualTo(copied);
+        assertThat(findings.differences()).hasSize(differences);
+    }
+
     @Test
     void retainingGroupsThatCannotBeCopiedAreADifference() {
         String groups = IntStream.range(0, 17).mapToObj(n -> "g" + n).collect(Collectors.joining(","));
