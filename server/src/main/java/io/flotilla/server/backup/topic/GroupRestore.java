@@ -21,9 +21,16 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 
 /** Gives the groups of a topic that is being restored what its deletion took from them. Can be repeated. One thread. */
-record GroupRestore(Admin admin, SavedTopic topic, ByteString topicId, Set<String> skipped, Consumer<String> notes) {
+record GroupRestore(
+        Admin admin,
+        SavedTopic topic,
+        ByteString topicId,
+        Set<String> skipped,
+        BindingRestore bindings,
+        Consumer<String> notes) {
 
     /** Tries every group, and then throws if one has failed. */
     void run(SortedMap<String, List<SavedGroupState>> states) throws IOException {
@@ -37,6 +44,9 @@ record GroupRestore(Admin admin, SavedTopic topic, ByteString topicId, Set<Strin
                 if (isOfQueue(topic) && group.equals(topic.image().name())) {
                     restoreConfigs(group);
                 } else {
+                    if (BindingRestore.boundQueues(topic).contains(group)) {
+                        restoreConfigs(group);
+                    }
                     restoreFilter(group);
                 }
                 restoreState(group, states.getOrDefault(group, List.of()));
@@ -50,9 +60,10 @@ record GroupRestore(Admin admin, SavedTopic topic, ByteString topicId, Set<Strin
         }
     }
 
-    /** A queue's own group has configs to restore, even if it has no state. */
+    /** A queue's group has configs to restore, even if it has no state. */
     static SortedSet<String> groupsOf(SavedTopic topic, Set<String> withState) {
         SortedSet<String> groups = new TreeSet<>(withState);
+        groups.addAll(BindingRestore.boundQueues(topic));
         if (isOfQueue(topic)) {
             groups.add(topic.image().name());
         }
@@ -64,16 +75,32 @@ record GroupRestore(Admin admin, SavedTopic topic, ByteString topicId, Set<Strin
     }
 
     /** Deleting a queue deletes the configs of its groups. */
-    private void restoreConfigs(String group) {
-        var resource = ConfigResource.group(group);
-        List<ConfigChange> changes = topic.checkpoint().image().groupOverrides(group).entrySet().stream()
-                .map(config -> ConfigChange.set(config.getKey(), config.getValue()))
-                .toList();
-        if (!changes.isEmpty()
-                && admin.describeConfigs(resource).stream()
-                        .noneMatch(entry -> entry.source() == ConfigEntry.Source.DYNAMIC_GROUP_CONFIG)) {
-            admin.alterConfigs(Map.of(resource, changes)).get(0).orThrow();
+    private void restoreConfigs(String group) throws IOException {
+        Map<String, String> saved = topic.checkpoint().image().groupOverrides(group);
+        if (saved.isEmpty()) {
+            return;
         }
+        Map<String, String> current = overrides(admin, group);
+        String source = GroupConfigKey.SHARE_SOURCE_TOPIC.valueIn(saved);
+        if (current.isEmpty()) {
+            bindings.start(group);
+            List<ConfigChange> changes = saved.entrySet().stream()
+                    .map(config -> ConfigChange.set(config.getKey(), config.getValue()))
+                    .toList();
+            admin.alterConfigs(Map.of(ConfigResource.group(group), changes))
+                    .get(0)
+                    .orThrow();
+        } else if (!source.isEmpty() && !source.equals(GroupConfigKey.SHARE_SOURCE_TOPIC.valueIn(current))) {
+            notes.accept("Warning: group " + group + " keeps its own configs, so it is not bound to topic " + source
+                    + ". To bind it, delete the queue and restore it again.");
+        }
+    }
+
+    /** The configs that are set on the group in the cluster. */
+    static Map<String, String> overrides(Admin admin, String group) {
+        return admin.describeConfigs(ConfigResource.group(group)).stream()
+                .filter(entry -> entry.source() == ConfigEntry.Source.DYNAMIC_GROUP_CONFIG)
+                .collect(Collectors.toMap(ConfigEntry::key, ConfigEntry::value));
     }
 
     /**

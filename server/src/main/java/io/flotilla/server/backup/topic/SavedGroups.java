@@ -4,7 +4,9 @@ import com.google.common.collect.Lists;
 import com.google.common.collect.Table;
 import com.google.common.collect.TreeBasedTable;
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.coordinator.share.core.SharePartitionSummary;
 import io.flotilla.model.id.InternalTopics;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.GroupOffsetKey;
 import io.flotilla.proto.internal.v1.GroupOffsetValue;
@@ -92,6 +94,22 @@ final class SavedGroups {
 
     Set<String> names() {
         return groups.keySet();
+    }
+
+    /** By partition, the offset below which the share group had finished every record. */
+    Map<Integer, Long> startOffsets(String name) {
+        Group group = groups.getOrDefault(name, new Group());
+        Map<Integer, Long> offsets = new TreeMap<>();
+        group.heads.forEach((partition, head) -> {
+            List<SharePage> pages = group.pages.row(partition).values().stream()
+                    .filter(page -> page.getBaseEpoch() == head.getBaseEpoch())
+                    .toList();
+            var id = new PartitionId(Ids.topic(topicId), partition);
+            offsets.put(
+                    partition,
+                    SharePartitionSummary.of(id, head.getProgress(), pages, 0).startOffset());
+        });
+        return offsets;
     }
 
     private Group group(String name) {

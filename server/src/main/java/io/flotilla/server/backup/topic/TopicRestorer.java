@@ -30,7 +30,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -107,11 +107,12 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
             restore(
                     request,
                     new CheckpointChoice(bucket, request.topic(), Optional.empty()).choose(request.checkpoint()),
-                    false);
+                    false,
+                    new HashSet<>());
         } else if (existing.getRestoring()) {
             Loaded saved = interrupted(request, existing);
             requireConfigs(request, existing);
-            restore(request, saved, true);
+            restore(request, saved, true, new HashSet<>());
         } else {
             unpin(request);
             requireRestored(request, existing);
@@ -188,7 +189,9 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
         throw new IOException("topic " + done + ". " + remedy);
     }
 
-    private void restore(Request request, Loaded saved, boolean resumed) throws IOException, InterruptedException {
+    private void restore(Request request, Loaded saved, boolean resumed, Set<String> begun)
+            throws IOException, InterruptedException {
+        begun.add(request.as());
         TopicImage image = saved.image().topics().named(request.topic()).orElseThrow();
         long ageSeconds = Math.max(0, clock.wallMs() - saved.entry().key().timeMs()) / 1_000;
         notes.accept((resumed ? "Continuing" : "Beginning") + " the restore of topic " + request.topic()
@@ -215,7 +218,7 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                     resumed
                             || request.checkpoint()
                                     .equals(Optional.of(saved.entry().id())));
-            copy(request, topic, resumed);
+            copy(request, topic, resumed, begun);
         } catch (IOException | RuntimeException e) {
             if (isAbandoned(request, e)) {
                 unpin(request);
@@ -259,24 +262,33 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
         stale.forEach(log -> notes.accept("Stale: " + log));
     }
 
-    private void copy(Request request, SavedTopic topic, boolean resumed) throws IOException, InterruptedException {
+    private void copy(Request request, SavedTopic topic, boolean resumed, Set<String> begun)
+            throws IOException, InterruptedException {
         Map<Long, StoredTransaction> decided = topic.decidedTransactions();
         List<SavedPartition> partitions = topic.partitions(decided);
         var groups = new SavedGroups(topic, decided);
         Set<String> skippedOfDeadLetters = checkSkippedGroups(request, topic, groups);
-        ByteString id = begin(request, topic, partitions, resumed);
-        if (request.keepsName() && Queues.isQueue(topic.image())) {
-            restoreDeadLetters(request, topic.checkpoint(), skippedOfDeadLetters);
+        var bindings = new BindingRestore(bucket, admin, topic, notes);
+        Set<String> detached = bindings.detachedQueues(request);
+        Map<String, String> configs = bindings.configs(detached);
+        configs.putAll(request.configs());
+        ByteString id = begin(request, topic, configs, partitions, resumed);
+        if (request.keepsName()) {
+            if (resumed) {
+                bindings.detach(request.as(), detached);
+            }
+            restoreQueueTopics(request, topic, detached, skippedOfDeadLetters, begun);
         }
         var records = new RecordCopy(admin.restores(), id, partitions, clock, notes);
         records.run();
         List<Long> starts = records.run(); // an unclean election may have truncated a partition that was done early
         if (request.keepsName()) {
-            new GroupRestore(admin, topic, id, request.skippedGroups(), notes)
+            new GroupRestore(admin, topic, id, Sets.union(request.skippedGroups(), detached), bindings, notes)
                     .run(groups.parts(
                             partitions.stream().map(SavedPartition::end).toList()));
         } else {
-            notes.accept("Under a new name, no group gets offsets or share state, so finished jobs would run again.");
+            notes.accept("Under a new name, no group gets offsets or share state, so finished jobs would run again."
+                    + (detached.isEmpty() ? "" : " The topic is not retained for the queues " + detached + "."));
         }
         admin.restores().complete(id);
         for (SavedPartition partition : partitions) {
@@ -300,8 +312,6 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                     + (resumed ? " in this run; with earlier runs, the topic has " + offsets + " offsets." : "."));
         }
         notes.accept("Restored topic " + request.as() + ", with " + partitions.size() + " partitions. It is writable.");
-        Map<String, String> configs = new HashMap<>(topic.image().configs());
-        configs.putAll(request.configs());
         new ValidationCheck(admin, notes).run(request.as(), configs);
     }
 
@@ -332,7 +342,12 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
     }
 
     /** Returns the id of the topic in the cluster. */
-    private ByteString begin(Request request, SavedTopic topic, List<SavedPartition> partitions, boolean resumed)
+    private ByteString begin(
+            Request request,
+            SavedTopic topic,
+            Map<String, String> configs,
+            List<SavedPartition> partitions,
+            boolean resumed)
             throws IOException {
         int replicas = topic.image().partitions().get(0).replicationFactor();
         var begin = BeginTopicRestoreRequest.newBuilder();
@@ -343,8 +358,7 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
                 .setName(request.as())
                 .setPartitions(partitions.size())
                 .setReplicationFactor(replicas)
-                .putAllConfigs(topic.image().configs())
-                .putAllConfigs(request.configs());
+                .putAllConfigs(configs);
         if (!resumed) {
             check(
                     request,
@@ -426,17 +440,50 @@ public record TopicRestorer(BucketBackup bucket, Admin admin, Clock clock, Consu
         warnings.forEach(notes);
     }
 
-    /** Deleting a queue deletes its dead-letter topic too, without which its jobs cannot fail. */
-    private void restoreDeadLetters(Request queue, Loaded saved, Set<String> skippedGroups)
+    /**
+     * Deleting a queue deletes its dead-letter topic too, without which its jobs cannot fail. A source's queues are
+     * restored while it is read-only, so that none reads it before its state is back.
+     */
+    private void restoreQueueTopics(
+            Request request,
+            SavedTopic topic,
+            Set<String> detached,
+            Set<String> skippedOfDeadLetters,
+            Set<String> begun)
             throws IOException, InterruptedException {
-        String name = Queues.deadLetters(queue.topic());
-        var request = new Request(name, name, queue.checkpoint(), Map.of(), skippedGroups, queue.skipsSchemas());
-        if (saved.image().topics().named(name).filter(Queues::isDeadLetterTopic).isPresent()) {
+        Loaded saved = topic.checkpoint();
+        if (Queues.isQueue(topic.image())) {
+            restoreIfMissing(request, saved, Queues.deadLetters(request.topic()), skippedOfDeadLetters, begun);
+        }
+        for (String queue : BindingRestore.boundQueues(topic)) {
+            if (detached.contains(queue)) {
+                continue;
+            }
+            restoreIfMissing(request, saved, queue, Set.of(), begun);
+            restoreIfMissing(request, saved, Queues.deadLetters(queue), Set.of(), begun);
+            if (saved.image().topics().named(queue).isEmpty()) {
+                notes.accept("The checkpoint lacks the topic of queue " + queue + ". If it is missing, repeat flotilla"
+                        + " queues --create --from " + request.topic() + ", or delete the queue.");
+            }
+        }
+    }
+
+    /** @param begun the topics that this run has begun to restore; queues can be bound to each other's dead letters */
+    private void restoreIfMissing(
+            Request parent, Loaded saved, String name, Set<String> skippedGroups, Set<String> begun)
+            throws IOException, InterruptedException {
+        var request = new Request(name, name, parent.checkpoint(), Map.of(), skippedGroups, parent.skipsSchemas());
+        if (!begun.contains(name)
+                && saved.image()
+                        .topics()
+                        .named(name)
+                        .filter(found -> Queues.isQueue(found) || Queues.isDeadLetterTopic(found))
+                        .isPresent()) {
             Optional<Topic> existing = admin.restores().describe(name);
             if (existing.isEmpty()) {
-                restore(request, saved, false);
+                restore(request, saved, false, begun);
             } else if (existing.get().getRestoring()) {
-                run(request);
+                restore(request, interrupted(request, existing.get()), true, begun);
             } else {
                 unpin(request);
             }

@@ -4,6 +4,7 @@ import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.flotilla.client.Admin;
 import io.flotilla.client.TrashAdmin;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TrashRules;
@@ -207,6 +208,7 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
                 + ", at their original offsets. It is writable. No group has offsets or share state for it.");
         new ValidationCheck(admin, notes).run(as, configs);
         describeConfigs(replaced, causes);
+        describeBoundQueues(as);
         int placed = admin.restores()
                 .describe(as)
                 .map(created -> created.getPartitions(0).getReplicasCount())
@@ -214,6 +216,21 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         if (placed < topic.getReplicationFactor()) {
             notes.accept("Its replication factor is " + placed + " instead of " + topic.getReplicationFactor()
                     + ", for lack of brokers.");
+        }
+    }
+
+    /** The controller retains a topic for the queues that are bound to its name. */
+    private void describeBoundQueues(String topic) {
+        String effect = "start at its beginning, so their finished jobs run again. To skip jobs, use flotilla"
+                + " share-groups --reset-offsets.";
+        try {
+            List<String> queues = BindingRestore.retainingGroups(admin, topic);
+            if (!queues.isEmpty()) {
+                notes.accept("Warning: the queues " + queues + " are bound to it and " + effect);
+            }
+        } catch (FlotillaException e) {
+            notes.accept("Its configs were not read (" + e.error().message() + "). Any queues that are bound to it "
+                    + effect);
         }
     }
 

@@ -110,7 +110,11 @@ public final class StubQueue implements AutoCloseable {
 
     /** Returns the error messages. */
     public List<String> acknowledge(List<ReceivedRecord> records, AcknowledgeType type, String reason) {
-        var request = AcknowledgeRequest.newBuilder().setGroup(name);
+        return acknowledge(name, records, type, reason);
+    }
+
+    public List<String> acknowledge(String group, List<ReceivedRecord> records, AcknowledgeType type, String reason) {
+        var request = AcknowledgeRequest.newBuilder().setGroup(group);
         records.forEach(record -> request.addAcknowledgementsBuilder()
                 .setReceipt(record.getReceipt())
                 .setType(type)

@@ -28,7 +28,7 @@ public record SharePartitionSummary(
         OptionalLong oldestSinceMs,
         ShareProgress progress) {
 
-    static SharePartitionSummary of(PartitionId id, ShareProgress progress, List<SharePage> pages, long nowMs) {
+    public static SharePartitionSummary of(PartitionId id, ShareProgress progress, List<SharePage> pages, long nowMs) {
         long startOffset = progress.getNextOffset();
         long oldestMs = Long.MAX_VALUE;
         int unfinished = 0;
