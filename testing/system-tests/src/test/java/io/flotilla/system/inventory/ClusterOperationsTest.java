@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ClusterOperationsTest {
     /** The config keys whose default has changed since that release. Each needs a note in upgrading.md. */
-    private static final List<String> CHANGED_DEFAULTS = List.of();
+    private static final List<String> CHANGED_DEFAULTS = List.of("share.retry.backoff.ms");
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
     static Path folder;
@@ -78,6 +78,7 @@ class ClusterOperationsTest {
 
             assertNoDifferences(check);
         }
+        BindingHistory.write(cluster.bootstrap()); // for the later operations; the release could not store it
     }
 
     @Test

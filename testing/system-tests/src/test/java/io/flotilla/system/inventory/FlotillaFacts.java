@@ -14,6 +14,7 @@ import io.flotilla.proto.v1.ReceiveStreamRequest;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.system.support.Subjects;
+import io.flotilla.testkit.internal.Await;
 import io.grpc.Channel;
 import java.util.List;
 import java.util.Map;
@@ -91,6 +92,9 @@ final class FlotillaFacts {
                                     state.dropped(),
                                     state.lost(),
                                     state.purged()));
+            if (state.deadLettering() > 0) {
+                facts.put("failed " + name + " " + partition, "" + state.deadLettering());
+            }
             if (filtered || state.skipped() > 0) {
                 facts.put("skipped " + name + " " + partition, "" + state.skipped());
             }
@@ -98,6 +102,14 @@ final class FlotillaFacts {
     }
 
     private static void queue(Admin admin, Channel channel, String name, Map<String, String> facts) throws Exception {
+        if (admin.queues().describeQueue(name).paused()) { // it delivers no job
+            Await.until("the depth of " + name + " is known", Bootstrap.TIMEOUT, () -> {
+                var depth = admin.queues().describeQueue(name).depth();
+                facts.put("queue " + name, "paused depth=" + depth.orElse(-1));
+                return depth.isPresent();
+            });
+            return;
+        }
         jobs(channel, name, List.of(), facts, ready -> {
             QueueDescription queue = admin.queues().describeQueue(name);
             facts.put(

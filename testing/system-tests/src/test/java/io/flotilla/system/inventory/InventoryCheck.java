@@ -158,6 +158,9 @@ public final class InventoryCheck implements AutoCloseable {
         if (before.facts().containsKey(FilterHistory.SKIPPED)) {
             FilterHistory.probe(cluster, before, journal);
         }
+        if (before.facts().containsKey(BindingHistory.SKIPPED)) {
+            BindingHistory.probe(cluster, before, journal);
+        }
         return journal.unexplained(before, Inventory.take(cluster));
     }
 

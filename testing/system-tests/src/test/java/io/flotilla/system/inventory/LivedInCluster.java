@@ -108,6 +108,7 @@ public final class LivedInCluster implements AutoCloseable {
                 FlotillaHistory.write(cluster, kv);
                 SchemaHistory.write(cluster);
                 FilterHistory.write(cluster);
+                BindingHistory.write(cluster);
                 Canaries.awaitTiered(admin, partitions(TIERED), DAYS - 1);
             }
         }

@@ -72,6 +72,7 @@ class PromotionInventoryTest {
 
     private void promoteAsPlanned(InProcessCluster source, InProcessCluster target) throws Exception {
         Inventory before = Inventory.take(clients);
+        assertThat(before.facts()).containsKey(BindingHistory.SKIPPED);
         try (var check = InventoryCheck.begin(clients, folder, before)) {
             createMirror(source, target);
             check.awaitProgress();

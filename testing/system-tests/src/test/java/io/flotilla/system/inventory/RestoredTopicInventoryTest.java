@@ -35,16 +35,25 @@ class RestoredTopicInventoryTest {
             livedIn.fill();
             livedIn.commitOpenTransaction();
             Inventory before = Inventory.take(cluster);
+            BindingHistory.assertIsIn(before);
             awaitCheckpoint(bucket);
 
-            List<String> topics =
-                    List.of(LivedInCluster.PLAIN, LivedInCluster.COMPACTED, LivedInCluster.TIERED, FilterHistory.TOPIC);
+            List<String> topics = List.of(
+                    LivedInCluster.PLAIN,
+                    LivedInCluster.COMPACTED,
+                    LivedInCluster.TIERED,
+                    FilterHistory.TOPIC,
+                    BindingHistory.SOURCE,
+                    BindingHistory.FAILED_TOPIC);
             nodes.admin().deleteTopics(topics).forEach(result -> result.orThrow());
+            nodes.admin().queues().deleteQueue(BindingHistory.QUEUE); // it returns with its source
             topics.forEach(topic -> restore(cluster, bucket, topic));
 
             try (var check = InventoryCheck.begin(cluster, folder, before)) {
                 nodes.admin().queues().deleteQueue(FlotillaHistory.IDLE_QUEUE);
                 restore(cluster, bucket, FlotillaHistory.IDLE_QUEUE);
+                nodes.admin().queues().deleteQueue(BindingHistory.PAUSED_QUEUE);
+                restore(cluster, bucket, BindingHistory.PAUSED_QUEUE);
 
                 assertThat(check.differences())
                         .map(difference -> difference.replaceFirst(": is .*", ""))
@@ -53,6 +62,12 @@ class RestoredTopicInventoryTest {
                                 "topic profiles",
                                 "topic clicks",
                                 "topic shipments",
+                                "topic returns",
+                                "topic refunds",
+                                "topic refunds.dlq",
+                                "topic receipts",
+                                "topic reminders",
+                                "topic reminders.dlq",
                                 "topic emails",
                                 "topic emails.dlq");
             }
