@@ -259,7 +259,7 @@ public final class ShareGroupComparison {
                 found.difference(
                         Difference.CONFIG.of(name),
                         "group " + name,
-                        "it has no dead-letter topic here, so rejected and expired jobs are dropped",
+                        "it has no dead-letter topic here, so failed jobs would wait in the queue",
                         "add " + Queues.deadLetters(name) + " to the mirror, or set "
                                 + GroupConfigKey.ERRORS_DEADLETTERQUEUE_TOPIC_NAME.key() + " after the promotion");
             }

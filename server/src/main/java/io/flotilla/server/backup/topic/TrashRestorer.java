@@ -221,8 +221,8 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
 
     /** The controller retains a topic for the queues that are bound to its name. */
     private void describeBoundQueues(String topic) {
-        String effect = "start at its beginning, so their finished jobs run again. To skip jobs, use flotilla"
-                + " share-groups --reset-offsets.";
+        String effect = "start at its beginning, so their finished jobs run again. To skip all of them, use"
+                + " flotilla queues --purge.";
         try {
             List<String> queues = BindingRestore.retainingGroups(admin, topic);
             if (!queues.isEmpty()) {
