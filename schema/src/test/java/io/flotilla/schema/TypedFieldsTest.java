@@ -47,6 +47,15 @@ class TypedFieldsTest {
             }""";
 
     @Test
+    void keyWithASchemaHasFields() {
+        ParsedSchema schema = Schemas.parse(SchemaFormat.AVRO, PAID, List.of());
+        var record = new EncodedRecord(schema, ByteBuffer.wrap(schema.encode("{\"cents\":17}", "")));
+
+        assertThat(record.test("$key.cents = 17 AND $value.cents = 17")).isEqualTo(Verdict.SELECTED);
+        assertThat(record.test("$key.cents = 18")).isEqualTo(Verdict.SKIPPED);
+    }
+
+    @Test
     void pathThroughAUnionDoesNotDependOnItsOtherBranches() {
         for (String others : List.of("", "," + REFUNDED, ",{\"type\":\"map\",\"values\":\"long\"},\"string\"")) {
             ParsedSchema schema = avroField("[\"null\"," + PAID + others + "]");

@@ -3,6 +3,7 @@ package io.flotilla.mirror.compare;
 import com.google.common.collect.ImmutableMap;
 import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.FilterRules;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.MirrorRules;
@@ -165,10 +166,16 @@ public final class ConfigMapping {
                         "group " + group,
                         "its dead-letter topic " + value + " is not mirrored, so failed records would not reach it",
                         "add that topic to the mirror");
-            } else if (entry.name().equals(GroupConfigKey.SHARE_FILTER.key()) && featureLevel < FeatureRange.FILTERS) {
+            } else if (entry.name().equals(GroupConfigKey.SHARE_FILTER.key())
+                    && featureLevel < FilterRules.featureLevel(value)) {
                 if (!value.isEmpty()) { // the controller would reject the group's other configs along with it
                     reportLevel(
-                            group, GroupConfigKey.SHARE_FILTER, featureLevel, "it would get every record", findings);
+                            group,
+                            GroupConfigKey.SHARE_FILTER,
+                            FilterRules.featureLevel(value),
+                            featureLevel,
+                            "it would get every record",
+                            findings);
                 }
             } else if (entry.name().equals(GroupConfigKey.SHARE_PAUSED.key())
                     && featureLevel < FeatureRange.BOUND_QUEUES) {
@@ -226,11 +233,16 @@ public final class ConfigMapping {
 
     private static void reportLevel(
             String group, GroupConfigKey key, int featureLevel, String consequence, Findings findings) {
+        reportLevel(group, key, key.featureLevel(), featureLevel, consequence, findings);
+    }
+
+    private static void reportLevel(
+            String group, GroupConfigKey key, int needed, int featureLevel, String consequence, Findings findings) {
         findings.difference(
                 Difference.CONFIG.of(group),
                 "group " + group,
-                "its " + key.key() + " needs feature level " + key.featureLevel() + " and this cluster is at "
-                        + featureLevel + ", so " + consequence + " here",
+                "its " + key.key() + " needs feature level " + needed + " and this cluster is at " + featureLevel
+                        + ", so " + consequence + " here",
                 "run 'flotilla features --upgrade' here before the promotion");
     }
 }

@@ -162,6 +162,19 @@ class ConfigMappingTest {
     }
 
     @Test
+    void filterOnAKeyFieldIsADifferenceBelowItsFeatureLevel() {
+        Config config = config("share.filter", "$key.id = 1", ConfigSource.DYNAMIC_GROUP_CONFIG);
+
+        assertThat(ConfigMapping.shareGroup("eu", config, Set.of(), FeatureRange.BOUND_QUEUES, findings))
+                .containsKey("share.filter");
+        assertThat(ConfigMapping.shareGroup("eu", config, Set.of(), FeatureRange.FILTERS, findings))
+                .isEmpty();
+        assertThat(findings.differences())
+                .singleElement()
+                .satisfies(finding -> assertThat(finding.getProblem()).contains("feature level 18"));
+    }
+
+    @Test
     void retainingGroupsThatCannotBeCopiedAreADifference() {
         String groups = IntStream.range(0, 17).mapToObj(n -> "g" + n).collect(Collectors.joining(","));
         Config config = config("retention.share.groups", groups, ConfigSource.DYNAMIC_TOPIC_CONFIG);

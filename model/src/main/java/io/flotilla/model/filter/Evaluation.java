@@ -91,7 +91,8 @@ final class Evaluation {
             case HEADER -> header(operand);
             case KEY -> key().whole();
             case VALUE -> value().whole();
-            case FIELD -> value().field(operand);
+            case KEY_FIELD -> key().field(operand);
+            case VALUE_FIELD -> value().field(operand);
         };
     }
 
@@ -168,7 +169,8 @@ final class Evaluation {
                 if (JsonFields.startsAsObject(bytes)) {
                     fields.setJson(fields.root(), bytes);
                 } else if (isBinary(bytes)) {
-                    fields.fail("the value is binary, and names no schema");
+                    String part = fields.root() == operands.key ? "key" : "value";
+                    fields.fail("the " + part + " is binary, and names no schema");
                 }
             }
             String failure = fields.problem();

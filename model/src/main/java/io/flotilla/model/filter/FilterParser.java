@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * or        = and {OR and}
  * and       = not {AND not}
  * not       = NOT not | "(" or ")" | operand predicate
- * operand   = name | $key | $value {"." (name | index)}
+ * operand   = name | ($key | $value) {"." (name | index)}
  * predicate = comparison literal | IS [NOT] NULL | [NOT] IN "(" literal {"," literal} ")"
  *           | [NOT] BETWEEN literal AND literal | [NOT] LIKE text [ESCAPE text]
  * </pre>
@@ -32,17 +32,19 @@ final class FilterParser {
     private static final int PARENTHESES_MAX = 64;
 
     private final String filter;
+    private final boolean allowsKeyFields;
     private final FilterLexer lexer;
     private final Operands operands = new Operands();
     private int openParentheses;
 
-    FilterParser(String filter) {
+    FilterParser(String filter, boolean allowsKeyFields) {
         int bytes = filter.getBytes(StandardCharsets.UTF_8).length;
         if (bytes > RecordFilter.BYTES_MAX) {
             throw new IllegalArgumentException(
                     "the filter has " + bytes + " bytes, and the limit is " + RecordFilter.BYTES_MAX + "; shorten it");
         }
         this.filter = filter;
+        this.allowsKeyFields = allowsKeyFields;
         this.lexer = new FilterLexer(filter);
     }
 
@@ -83,7 +85,7 @@ final class FilterParser {
     }
 
     private int operand() {
-        int operand = lexer.accept("$key") ? key() : lexer.accept("$value") ? value() : header();
+        int operand = lexer.accept("$key") ? key() : lexer.accept("$value") ? operands.value(path()) : header();
         if (lexer.startsWith('-')) {
             throw lexer.error("write a name with - in double quotes, as in \"content-type\"");
         } else if (lexer.startsWith('[')) {
@@ -93,13 +95,13 @@ final class FilterParser {
     }
 
     private int key() {
-        if (lexer.is(".")) {
+        if (!allowsKeyFields && lexer.is(".")) {
             throw lexer.error("only $value has fields; compare the whole key, or use LIKE");
         }
-        return operands.key();
+        return operands.key(path());
     }
 
-    private int value() {
+    private List<String> path() {
         List<String> path = new ArrayList<>();
         while (lexer.accept(".")) {
             if (!isName()) {
@@ -107,7 +109,7 @@ final class FilterParser {
             }
             path.add(lexer.advance());
         }
-        return operands.value(path);
+        return path;
     }
 
     private int header() {

@@ -15,7 +15,8 @@ final class Operands {
         KEY,
         VALUE,
         HEADER,
-        FIELD
+        KEY_FIELD,
+        VALUE_FIELD
     }
 
     /** By operand. */
@@ -38,20 +39,25 @@ final class Operands {
         return headers.computeIfAbsent(utf8(name), bytes -> add(Source.HEADER, "header " + name));
     }
 
-    int key() {
+    /** @param path empty for the whole key */
+    int key(List<String> path) {
         keySchemaHeader = header(SchemaKey.KEY_HEADER);
-        return key.operand;
+        return field(key, Source.KEY_FIELD, path);
     }
 
     /** @param path empty for the whole value */
     int value(List<String> path) {
         valueSchemaHeader = header(SchemaKey.VALUE_HEADER);
-        Field field = value;
+        return field(value, Source.VALUE_FIELD, path);
+    }
+
+    private int field(Field root, Source source, List<String> path) {
+        Field field = root;
         for (String name : path) {
-            field = field.addChild(name, () -> add(Source.FIELD, ""));
+            field = field.addChild(name, () -> add(source, ""));
         }
         if (!path.isEmpty()) {
-            names.set(field.operand, "$value." + String.join(".", path));
+            names.set(field.operand, name(root.operand) + "." + String.join(".", path));
         }
         return field.operand;
     }

@@ -23,13 +23,18 @@ public final class RecordFilter {
 
     /** @throws IllegalArgumentException if the filter is malformed, with the position, counted in characters from 1 */
     public static RecordFilter parse(String text) {
-        return new FilterParser(text).parse();
+        return new FilterParser(text, /* allowsKeyFields= */ true).parse();
     }
 
     /** Returns the message with which {@link #parse} would fail. */
     public static Optional<String> validate(String text) {
+        return validate(text, /* allowsKeyFields= */ true);
+    }
+
+    /** @param allowsKeyFields false for the grammar, and the messages, of feature level 17 */
+    public static Optional<String> validate(String text, boolean allowsKeyFields) {
         try {
-            parse(text);
+            new FilterParser(text, allowsKeyFields).parse();
             return Optional.empty();
         } catch (IllegalArgumentException e) {
             return Optional.ofNullable(e.getMessage());
@@ -39,6 +44,10 @@ public final class RecordFilter {
     /** Whether the filter names the key, the value or a field, and so may call {@link FilterInput#decode}. */
     public boolean mayDecode() {
         return operands.namesKeyOrValue();
+    }
+
+    public boolean namesKeyFields() {
+        return operands.key.hasChildren();
     }
 
     /** As in SQL, a record for which the condition is unknown is not selected. */

@@ -1,5 +1,6 @@
 package io.flotilla.model.image;
 
+import io.flotilla.model.filter.RecordFilter;
 import java.util.Map;
 import java.util.Optional;
 
@@ -19,6 +20,14 @@ public final class FilterRules {
     /** @param configs those that the topic would have */
     public static Optional<String> validateTopic(MetadataImage image, String topic, Map<String, String> configs) {
         return validate(topic, configs, image.groupOverrides(topic));
+    }
+
+    /** The feature level from which the controller stores this filter, if it is well-formed. */
+    public static int featureLevel(String filter) {
+        return RecordFilter.validate(filter).isEmpty()
+                        && RecordFilter.parse(filter).namesKeyFields()
+                ? FeatureRange.BOUND_QUEUES
+                : FeatureRange.FILTERS;
     }
 
     public static String refusalForQueue(String queue) {

@@ -202,6 +202,10 @@ public enum GroupConfigKey {
 
     /** Returns an error message if the key is unknown or the value is invalid. An empty Optional deletes the key. */
     public static Optional<String> validate(String key, Optional<String> value) {
+        return validateValue(FeatureRange.CURRENT.max(), key, value);
+    }
+
+    private static Optional<String> validateValue(int featureLevel, String key, Optional<String> value) {
         Optional<GroupConfigKey> known = named(key);
         if (known.isEmpty() && key.startsWith("streams.")) {
             return Optional.of("group config '" + key + "' is not supported: " + NO_STREAMS_PROTOCOL);
@@ -214,14 +218,15 @@ public enum GroupConfigKey {
                             .collect(Collectors.joining(", ")));
         }
         if (known.get() == SHARE_FILTER) {
-            return value.flatMap(Values::validateFilter).map(problem -> key + ": " + problem);
+            return value.flatMap(text -> Values.validateFilter(featureLevel, text))
+                    .map(problem -> key + ": " + problem);
         }
         return value.flatMap(text -> known.get().validValues.validate(key, text));
     }
 
     /** As {@link #validate(String, Optional)}, and checks that the feature level has the key. */
     public static Optional<String> validate(int featureLevel, String key, Optional<String> value) {
-        return validate(key, value)
+        return validateValue(featureLevel, key, value)
                 .or(() -> named(key)
                         .flatMap(known -> TopicConfigKey.needsLevel(key, known.featureLevel(), featureLevel)));
     }
@@ -262,12 +267,14 @@ public enum GroupConfigKey {
         static final ValidValues FILTERS = new ValidValues(
                 ConfigType.STRING,
                 "a filter of up to " + RecordFilter.BYTES_MAX + " bytes, or empty",
-                value -> validateFilter(value).isEmpty());
+                value -> validateFilter(FeatureRange.CURRENT.max(), value).isEmpty());
 
         private Values() {}
 
-        static Optional<String> validateFilter(String value) {
-            return value.isEmpty() ? Optional.empty() : RecordFilter.validate(value);
+        static Optional<String> validateFilter(int featureLevel, String value) {
+            return value.isEmpty()
+                    ? Optional.empty()
+                    : RecordFilter.validate(value, /* allowsKeyFields= */ featureLevel >= FeatureRange.BOUND_QUEUES);
         }
 
         /** Up to 10 years, so that adding the duration to a time cannot overflow. */

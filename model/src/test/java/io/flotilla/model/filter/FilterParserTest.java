@@ -27,7 +27,6 @@ class FilterParserTest {
             value.a = 1            # 6  # write a field as $value.NAME, and a header's name with . in double quotes
             $value.items[0] = 1    # 13 # write an array's element as in $value.items.0
             $value. = 1            # 9  # but found =; write an unusual name in double quotes
-            $key.id = 1            # 5  # only $value has fields; compare the whole key, or use LIKE
             $headers.a = 1         # 1  # but found $headers; write a header's name without $
             5 < x                  # 1  # but found 5; start with the name, in double quotes if it is unusual
             in = 1                 # 1  # but found in; start with the name, in double quotes if it is unusual

@@ -86,6 +86,16 @@ class UnreadableRecordTest {
     }
 
     @Test
+    void keyHasItsOwnFieldsEvenInATombstone() {
+        assertThat(TestRecord.of("{\"id\":17}", null).verdict("$key.id = 17")).isEqualTo(Verdict.SELECTED);
+        assertThat(TestRecord.of("{\"id\":17}", "{\"id\":3}").verdict("$key.id = 17 AND $value.id = 3"))
+                .isEqualTo(Verdict.SELECTED);
+        assertThat(TestRecord.of("c-17", "{\"id\":17}").verdict("$key.id = 17")).isEqualTo(Verdict.SKIPPED);
+        assertThat(TestRecord.of("\u0002\u0003", null).verdict("$key.id = 17").problem())
+                .isEqualTo("$key.id cannot be read: the key is binary, and names no schema");
+    }
+
+    @Test
     void problemNamesTheHeaderAndIsShort() {
         assertThat(withHeaders("priority", "high").verdict("priority > 5").problem())
                 .isEqualTo("header priority is not a decimal number");

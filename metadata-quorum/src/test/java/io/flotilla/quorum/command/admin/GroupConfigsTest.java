@@ -200,6 +200,19 @@ class GroupConfigsTest {
         assertThat(cluster.image().shareGroupConfig("eu").filter()).isEqualTo("region = 'eu'");
     }
 
+    /** A voter of release 1.1.0 stores the same response. */
+    @Test
+    void keyFieldIsMalformedBelowItsFeatureLevel() {
+        TestCluster old = TestCluster.atLevel(FeatureRange.BOUND_QUEUES - 1, 1);
+        TestCluster current = TestCluster.atLevel(FeatureRange.BOUND_QUEUES, 1);
+
+        assertThat(error(old, groupConfig("eu", FILTER, "$key.id = 1")).getMessage())
+                .endsWith("only $value has fields; compare the whole key, or use LIKE");
+        assertThat(old.image().groupConfigs()).isEmpty();
+        assertThat(error(current, groupConfig("eu", FILTER, "$key.id = 1")).getMessage())
+                .isEmpty();
+    }
+
     @Test
     void filterNeedsItsFeatureLevel() {
         TestCluster old = TestCluster.atLevel(FeatureRange.FILTERS - 1, 1);
