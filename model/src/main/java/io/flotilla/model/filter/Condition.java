@@ -25,7 +25,7 @@ sealed interface Condition {
     }
 
     /** Whether a comparison asks which side is greater, and not only whether they are equal. */
-    private static boolean isOrdering(IntPredicate order) {
+    static boolean isOrdering(IntPredicate order) {
         return order.test(-1) != order.test(1);
     }
 

@@ -25,6 +25,9 @@ final class Operands {
     /** By operand, for error messages. */
     private final List<String> names = new ArrayList<>();
 
+    /** By operand, the fields that have a condition. */
+    private final Map<Integer, List<String>> paths = new LinkedHashMap<>();
+
     private final Map<ByteBuffer, Integer> headers = new LinkedHashMap<>();
 
     final Field key = new Field(add(Source.KEY, "$key"), null);
@@ -58,6 +61,7 @@ final class Operands {
         }
         if (!path.isEmpty()) {
             names.set(field.operand, name(root.operand) + "." + String.join(".", path));
+            paths.put(field.operand, path);
         }
         return field.operand;
     }
@@ -86,6 +90,11 @@ final class Operands {
 
     String name(int operand) {
         return names.get(operand);
+    }
+
+    /** Empty unless the operand is a field. */
+    List<String> path(int operand) {
+        return paths.getOrDefault(operand, List.of());
     }
 
     /** Null if the filter does not name the header. */

@@ -1,6 +1,12 @@
 package io.flotilla.model.filter;
 
+import io.flotilla.model.filter.Operands.Source;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 
 /**
  * A condition on a record's headers, key and value, in a subset of SQL (docs/reference/filters.md). Matching takes time
@@ -48,6 +54,38 @@ public final class RecordFilter {
 
     public boolean namesKeyFields() {
         return operands.key.hasChildren();
+    }
+
+    public SchemaFit keyFit() {
+        return fit(operands.key, Source.KEY_FIELD);
+    }
+
+    public SchemaFit valueFit() {
+        return fit(operands.value, Source.VALUE_FIELD);
+    }
+
+    private SchemaFit fit(Field root, Source fields) {
+        Map<Integer, List<Condition>> byOperand = new LinkedHashMap<>();
+        forEachPredicate(condition, (operand, predicate) -> {
+            if (operand == root.operand || operands.source(operand) == fields) {
+                byOperand.computeIfAbsent(operand, any -> new ArrayList<>()).add(predicate);
+            }
+        });
+        return new SchemaFit(byOperand.entrySet().stream()
+                .map(use -> new FieldUse(operands.name(root.operand), operands.path(use.getKey()), use.getValue()))
+                .toList());
+    }
+
+    private static void forEachPredicate(Condition condition, BiConsumer<Integer, Condition> action) {
+        switch (condition) {
+            case Condition.Not not -> forEachPredicate(not.condition(), action);
+            case Condition.Junction junction -> junction.parts().forEach(part -> forEachPredicate(part, action));
+            case Condition.IsNull predicate -> action.accept(predicate.operand(), predicate);
+            case Condition.TextComparison predicate -> action.accept(predicate.operand(), predicate);
+            case Condition.NumberComparison predicate -> action.accept(predicate.operand(), predicate);
+            case Condition.BooleanComparison predicate -> action.accept(predicate.operand(), predicate);
+            case Condition.Like predicate -> action.accept(predicate.operand(), predicate);
+        }
     }
 
     /** As in SQL, a record for which the condition is unknown is not selected. */

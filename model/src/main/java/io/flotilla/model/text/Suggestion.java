@@ -1,6 +1,7 @@
 package io.flotilla.model.text;
 
 import java.util.Collection;
+import java.util.Locale;
 import java.util.Optional;
 
 /** Suggests the intended name for a mistyped one. */
@@ -19,6 +20,39 @@ public final class Suggestion {
             }
         }
         return best;
+    }
+
+    /**
+     * A known name that was almost surely meant. It differs only in case and underscores or, from four characters on,
+     * by one wrong, missing, extra or swapped letter.
+     */
+    public static Optional<String> misspelled(String typed, Collection<String> known) {
+        return known.stream()
+                .filter(name -> isMisspelling(folded(typed), folded(name)))
+                .findFirst();
+    }
+
+    private static String folded(String name) {
+        return name.toLowerCase(Locale.ROOT).replace("_", "");
+    }
+
+    private static boolean isMisspelling(String typed, String name) {
+        int shorter = Math.min(typed.length(), name.length());
+        int start = 0;
+        while (start < shorter && typed.charAt(start) == name.charAt(start)) {
+            start++;
+        }
+        int end = 0;
+        while (start + end < shorter
+                && typed.charAt(typed.length() - 1 - end) == name.charAt(name.length() - 1 - end)) {
+            end++;
+        }
+        String wrong = typed.substring(start, typed.length() - end);
+        String right = name.substring(start, name.length() - end);
+        boolean isSlip = (wrong.length() <= 1 && right.length() <= 1)
+                || (wrong.length() == 2 && right.contentEquals(new StringBuilder(wrong).reverse()));
+        return typed.equals(name)
+                || (isSlip && name.length() >= 4 && (wrong + right).chars().allMatch(Character::isLetter));
     }
 
     private static int distance(String left, String right) {

@@ -1,5 +1,6 @@
 package io.flotilla.schema.api;
 
+import io.flotilla.model.filter.DeclaredType;
 import io.flotilla.model.filter.Fields;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -56,6 +57,9 @@ public interface ParsedSchema {
      * @return the work done, in bytes and values; at most about {@link SchemaLimits#filterWorkMax}
      */
     int readFields(ByteBuffer payload, Fields fields);
+
+    /** The types that a key or value of this schema can have, as {@link #readFields} reads them. */
+    List<DeclaredType> rootTypes();
 
     /** The full name of the Protobuf message that {@link #decode} reads; empty for the other formats. */
     default String messageName(ByteBuffer payload) {

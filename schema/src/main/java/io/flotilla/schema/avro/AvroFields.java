@@ -85,6 +85,9 @@ final class AvroFields {
         for (int i = 0; i < members.size(); i++) {
             Schema.Field member = members.get(i);
             try {
+                if (field != null) {
+                    aliases(type, member, field, depth);
+                }
                 value(member.schema(), field == null ? null : field.child(member.name()), depth);
             } catch (Mismatch e) {
                 throw e.inField(member.name());
@@ -92,7 +95,19 @@ final class AvroFields {
         }
     }
 
-    private static boolean isScaledDecimal(Schema record) {
+    /** A renamed field keeps its old name for filters, unless another field has taken it. */
+    private void aliases(Schema record, Schema.Field member, Field field, int depth) throws Mismatch {
+        for (String alias : member.aliases()) {
+            Field named = field.child(alias);
+            if (named != null && record.getField(alias) == null) {
+                int start = in.position;
+                value(member.schema(), named, depth);
+                in.position = start;
+            }
+        }
+    }
+
+    static boolean isScaledDecimal(Schema record) {
         List<Schema.Field> members = record.getFields();
         return members.size() == 2
                 && ScaledDecimal.hasName(record.getFullName())

@@ -1,5 +1,6 @@
 package io.flotilla.schema.avro;
 
+import io.flotilla.model.filter.DeclaredType;
 import io.flotilla.model.filter.Fields;
 import io.flotilla.schema.api.AbstractSchema;
 import io.flotilla.schema.api.Incompatibility;
@@ -85,6 +86,11 @@ public final class AvroSchema extends AbstractSchema {
     @Override
     public byte[] decode(ByteBuffer payload, int bytesMax) {
         return AvroDecoder.decode(root, unions, payload, bytesMax);
+    }
+
+    @Override
+    public List<DeclaredType> rootTypes() {
+        return AvroType.of(root);
     }
 
     @Override

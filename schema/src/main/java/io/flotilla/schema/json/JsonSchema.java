@@ -1,6 +1,7 @@
 package io.flotilla.schema.json;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.flotilla.model.filter.DeclaredType;
 import io.flotilla.model.filter.Fields;
 import io.flotilla.schema.api.AbstractSchema;
 import io.flotilla.schema.api.Incompatibility;
@@ -66,6 +67,11 @@ public final class JsonSchema extends AbstractSchema {
         byte[] line = JsonReader.minify(json).getBytes(StandardCharsets.UTF_8);
         checkLength(line.length, bytesMax);
         return line;
+    }
+
+    @Override
+    public List<DeclaredType> rootTypes() {
+        return List.of(JsonType.of(root.schema()));
     }
 
     @Override

@@ -51,13 +51,24 @@ final class ProtobufFields {
         }
         fields.set(field, standsFor(message));
         for (Map.Entry<String, Field> child : field.children().entrySet()) {
-            FieldDescriptor member = type.findFieldByName(child.getKey());
+            FieldDescriptor member = find(type, child.getKey());
             if (member != null && member.isRepeated()) {
                 repeated(member, (List<?>) message.getField(member), child.getValue());
             } else if (member != null && (!member.hasPresence() || message.hasField(member))) {
                 single(member, message.getField(member), child.getValue());
             }
         }
+    }
+
+    /** By its name or else its JSON name, with which a renamed field keeps its old name for filters. */
+    static @Nullable FieldDescriptor find(Descriptor type, String name) {
+        FieldDescriptor named = type.findFieldByName(name);
+        return named != null
+                ? named
+                : type.getFields().stream()
+                        .filter(field -> field.getJsonName().equals(name))
+                        .findFirst()
+                        .orElse(null);
     }
 
     /** The number or time that a message of a common type holds; a container for any other. */

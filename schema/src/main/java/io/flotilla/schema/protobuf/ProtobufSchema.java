@@ -9,6 +9,7 @@ import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.Descriptors.FileDescriptor;
 import com.google.protobuf.ExtensionRegistry;
 import com.google.protobuf.Message;
+import io.flotilla.model.filter.DeclaredType;
 import io.flotilla.model.filter.Fields;
 import io.flotilla.schema.api.AbstractSchema;
 import io.flotilla.schema.api.Incompatibility;
@@ -182,6 +183,11 @@ public final class ProtobufSchema extends AbstractSchema {
         } catch (IOException | RuntimeException e) {
             throw refusal("the record does not match its Protobuf schema", e);
         }
+    }
+
+    @Override
+    public List<DeclaredType> rootTypes() {
+        return ProtobufTypes.roots(file());
     }
 
     @Override
