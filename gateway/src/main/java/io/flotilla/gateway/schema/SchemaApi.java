@@ -5,9 +5,7 @@ import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.broker.loop.memory.MemoryPool;
-import io.flotilla.broker.request.api.schema.SchemaStoreClient;
-import io.flotilla.broker.request.security.Authorizer;
-import io.flotilla.gateway.cluster.GatewayContext;
+import io.flotilla.broker.request.api.admin.FilterSchemaCheck;
 import io.flotilla.gateway.schema.SchemaChecker.Candidate;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -46,11 +44,13 @@ import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
 import io.flotilla.proto.v1.SubjectMode;
 import io.flotilla.proto.v1.SubjectSettings;
+import io.flotilla.schema.api.ParsedSchema;
 import io.flotilla.schema.api.SchemaLimits;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
+import java.util.function.Function;
 
 /**
  * The schema registry through any broker. Requests are retried while its coordinator fails over. An invalid request may
@@ -63,33 +63,39 @@ public final class SchemaApi {
     private final RegistryCalls calls;
     private final SchemaResolver resolver;
     private final SchemaChecker checker;
+    private final FilterChecker filters;
     private final MemoryPool responses;
     private final String mirror;
 
     private SchemaApi(
-            RegistryCalls calls, SchemaResolver resolver, SchemaChecker checker, MemoryPool responses, String mirror) {
-        this.calls = calls;
+            SchemaResolver resolver,
+            SchemaChecker checker,
+            FilterChecker filters,
+            MemoryPool responses,
+            String mirror) {
+        this.calls = resolver.calls;
         this.resolver = resolver;
         this.checker = checker;
+        this.filters = filters;
         this.responses = responses;
         this.mirror = mirror;
     }
 
-    /** @param workers parse and compare schemas */
+    /** @param shareTopics finds the topics that a share group has read */
     public static SchemaApi create(
-            GatewayContext context, SchemaStoreClient store, Authorizer authorizer, Executor workers) {
-        var calls = new RegistryCalls(context, store::call, authorizer, workers);
-        var resolver = new SchemaResolver(calls);
-        return new SchemaApi(calls, resolver, new SchemaChecker(calls, resolver), calls.pool(8), "");
+            SchemaResolver resolver, Function<String, CompletableFuture<Set<String>>> shareTopics) {
+        RegistryCalls calls = resolver.calls;
+        var filters = new FilterChecker(resolver, shareTopics);
+        return new SchemaApi(resolver, new SchemaChecker(calls, resolver), filters, calls.pool(8), "");
     }
 
     /** The same registry for a mirror, whose changes ignore the mode and make their subjects read-only for others. */
     public SchemaApi asMirror(String mark) {
-        return new SchemaApi(calls, resolver, checker, responses, mark);
+        return new SchemaApi(resolver, checker, filters, responses, mark);
     }
 
-    public SchemaResolver resolver() {
-        return resolver;
+    public FilterSchemaCheck filterCheck() {
+        return filters;
     }
 
     public CompletableFuture<RegisterSchemaResponse> register(RegisterSchemaRequest request, CallContext caller) {
@@ -126,9 +132,8 @@ public final class SchemaApi {
             Subject subject = found.getDescription().getSubject();
             SubjectSettings settings = found.getDescription().getEffective();
             // In another mode the coordinator refuses the change, and its reason is the one to report.
-            Compatibility level = settings.getMode() == SubjectMode.SUBJECT_MODE_READWRITE
-                    ? settings.getCompatibility()
-                    : Compatibility.COMPATIBILITY_NONE;
+            boolean writable = settings.getMode() == SubjectMode.SUBJECT_MODE_READWRITE;
+            Compatibility level = writable ? settings.getCompatibility() : Compatibility.COMPATIBILITY_NONE;
             return checker.compare(candidate.parsed(), SchemaChecker.toCompare(subject, level), level, caller)
                     .thenCompose(conflicts -> {
                         if (!conflicts.isEmpty()) {
@@ -139,6 +144,18 @@ public final class SchemaApi {
                                             + subject.getName() + "' ("
                                             + level.name().substring("COMPATIBILITY_".length()) + "): "
                                             + String.join(" | ", conflicts)));
+                        }
+                        return writable && mirror.isEmpty()
+                                ? filters.conflicts(subject, candidate.parsed(), caller)
+                                : CompletableFuture.completedFuture(conflicts);
+                    })
+                    .thenCompose(conflicts -> {
+                        if (!conflicts.isEmpty()) {
+                            throw reject(
+                                    ErrorCode.INCOMPATIBLE_SCHEMA,
+                                    ErrorText.abbreviate(
+                                            "Schema being registered is incompatible with a filter for" + " subject '"
+                                                    + subject.getName() + "': " + String.join(" | ", conflicts)));
                         }
                         return add(add.setCheckedLevel(level).addAllCheckedVersions(subject.getVersionsList()));
                     });
@@ -265,23 +282,25 @@ public final class SchemaApi {
                         call,
                         candidate -> read(
                                         request.getSubject(), candidate.stored().getHash())
-                                .thenCompose(found -> {
-                                    Subject subject = found.getDescription().getSubject();
-                                    Compatibility level = found.getDescription()
-                                            .getEffective()
-                                            .getCompatibility();
-                                    List<SchemaVersion> versions = request.getVersion() != 0
-                                            ? List.of(Subjects.version(
-                                                    subject, request.getVersion(), /* includeDeleted= */ false))
-                                            : found.hasMatch()
-                                                            && !found.getMatch().getDeleted()
-                                                    ? List.of()
-                                                    : SchemaChecker.toCompare(subject, level);
-                                    return checker.compare(candidate.parsed(), versions, level, call);
-                                })
+                                .thenCompose(found -> conflicts(found, request.getVersion(), candidate.parsed(), call))
                                 .thenApply(conflicts -> CheckCompatibilityResponse.newBuilder()
                                         .addAllIncompatibilities(conflicts)
                                         .build())));
+    }
+
+    /** @param version 0 for those that a registration compares */
+    private CompletableFuture<List<String>> conflicts(
+            FoundSubject found, int version, ParsedSchema schema, CallContext caller) {
+        Subject subject = found.getDescription().getSubject();
+        Compatibility level = found.getDescription().getEffective().getCompatibility();
+        boolean registered = found.hasMatch() && !found.getMatch().getDeleted();
+        List<SchemaVersion> versions = version != 0
+                ? List.of(Subjects.version(subject, version, /* includeDeleted= */ false))
+                : registered ? List.of() : SchemaChecker.toCompare(subject, level);
+        return checker.compare(schema, versions, level, caller)
+                .thenCompose(conflicts -> conflicts.isEmpty() && !registered && version <= 0
+                        ? filters.conflicts(subject, schema, caller)
+                        : CompletableFuture.completedFuture(conflicts));
     }
 
     /** Chooses the versions once, so that a retry deletes no others. */

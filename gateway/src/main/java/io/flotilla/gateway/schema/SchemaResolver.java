@@ -2,6 +2,9 @@ package io.flotilla.gateway.schema;
 
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.broker.loop.memory.MemoryPool;
+import io.flotilla.broker.request.api.schema.SchemaStoreClient;
+import io.flotilla.broker.request.security.Authorizer;
+import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.SchemaKey;
@@ -22,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -42,7 +46,7 @@ public final class SchemaResolver implements SchemaSource {
     /** How long callers wait for a confirmation before the registry counts as unreachable. */
     private static final long WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final RegistryCalls calls;
+    final RegistryCalls calls;
     private final long cacheBytesMax;
 
     /** Admits one load at a time. That bounds their memory, and many streams that miss one schema parse it once. */
@@ -81,6 +85,12 @@ public final class SchemaResolver implements SchemaSource {
     SchemaResolver(RegistryCalls calls) {
         this.calls = calls;
         this.cacheBytesMax = calls.context.budget().limitBytes() / 4;
+    }
+
+    /** @param workers parse and compare schemas */
+    public static SchemaResolver create(
+            GatewayContext context, SchemaStoreClient store, Authorizer authorizer, Executor workers) {
+        return new SchemaResolver(new RegistryCalls(context, store::call, authorizer, workers));
     }
 
     /** Fails with SCHEMA_NOT_FOUND, or if the caller may not read the schema. */

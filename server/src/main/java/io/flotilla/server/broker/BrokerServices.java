@@ -52,6 +52,7 @@ import io.flotilla.gateway.rpc.QueuesService;
 import io.flotilla.gateway.rpc.SchemaService;
 import io.flotilla.gateway.rpc.StreamService;
 import io.flotilla.gateway.schema.SchemaApi;
+import io.flotilla.gateway.schema.SchemaResolver;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.proto.internal.v1.CoordinationServiceGrpc;
@@ -131,13 +132,14 @@ final class BrokerServices {
         this.topics = new TopicResolver(
                 base.applied::image, lookups.controllerRevision(), base.revisions::await, base.security.authorizer());
         GatewayContext gateway = gateway(base, self, gatewayPath, engine, coordinator);
-        this.schemas =
-                SchemaApi.create(gateway, base.schemaStore, base.security.authorizer(), base.ports.schemaWorkers());
-        JsonContext json = JsonContext.of(schemas.resolver(), base.ports.schemaWorkers(), base.budget);
+        SchemaResolver resolver = SchemaResolver.create(
+                gateway, base.schemaStore, base.security.authorizer(), base.ports.schemaWorkers());
+        JsonContext json = JsonContext.of(resolver, base.ports.schemaWorkers(), base.budget);
         this.publish = new PublishApi(gateway, json);
         this.transact = new TransactApi(gateway, json, transactions);
         this.streams = new OutboundStreams(gateway, json);
-        this.shares = new ShareEngine(base, coordinator, publish, schemas.resolver());
+        this.shares = new ShareEngine(base, coordinator, publish, resolver);
+        this.schemas = SchemaApi.create(resolver, shares.admin::topicsOf);
         this.admin = adminApi(base, remote);
         this.queues = new QueueApi(gateway, json, shares.router, base.security.authorizer());
 
@@ -178,6 +180,7 @@ final class BrokerServices {
                 base.security.quotas(),
                 shares.admin::topicsOf,
                 shares::toCoordinator,
+                schemas.filterCheck(),
                 remote.map(RemoteEngine::generationPorts));
     }
 

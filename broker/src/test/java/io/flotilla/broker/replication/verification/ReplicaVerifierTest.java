@@ -87,6 +87,7 @@ class ReplicaVerifierTest {
                     new ClientQuotas(Optional::empty, loop),
                     group -> CompletableFuture.completedFuture(Set.of()),
                     request -> coordinator.remove(),
+                    (group, source, filter, caller) -> CompletableFuture.completedFuture(Optional.empty()),
                     Optional.empty()),
             "CLIENT",
             loop));

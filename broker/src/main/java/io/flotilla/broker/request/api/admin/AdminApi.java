@@ -110,6 +110,7 @@ public final class AdminApi {
     private final TieringChecks tiering;
     private final SecurityKeyChecks securityKeys;
     private final GenerationChecks generations;
+    private final FilterChecks filters;
 
     /**
      * @param shareTopics finds the topics that a share group has read
@@ -129,6 +130,7 @@ public final class AdminApi {
             ClientQuotas quotas,
             Function<String, CompletableFuture<Set<String>>> shareTopics,
             Function<ShareRequest.Builder, CompletableFuture<ShareResponse>> shareCoordinator,
+            FilterSchemaCheck filterSchemas,
             Optional<GenerationPorts> store) {
         this.deadLetters = new DeadLetterConfigs(authorizer, clock, image, shareTopics);
         this.deadLetterTopics = new DeadLetterTopics(configs, image);
@@ -137,6 +139,7 @@ public final class AdminApi {
                 controller, revisions, peers, calls, image, configs, logLevels, loop, shareCoordinator);
         this.tiering = new TieringChecks(operations, image);
         this.generations = new GenerationChecks(revisions, image, clock, store);
+        this.filters = new FilterChecks(authorizer, image, filterSchemas);
         this.securityKeys = new SecurityKeyChecks(authorizer, image);
         this.authorizer = authorizer;
         this.quotas = quotas;
@@ -283,7 +286,8 @@ public final class AdminApi {
     public CompletableFuture<AlterConfigsResponse> alterConfigs(AlterConfigsRequest request, CallContext caller) {
         return deadLetters
                 .sources(request, caller)
-                .thenCompose(sources -> alterConfigs(request, sources, caller))
+                .thenCompose(sources -> filters.errors(request, caller)
+                        .thenCompose(filterErrors -> alterConfigs(request, sources, filterErrors, caller)))
                 .thenCompose(response -> {
                     CreateTopicsRequest missing = deadLetterTopics.toCreate(request, response);
                     // The configs are set either way, and a group reports a dead-letter topic that does not exist.
@@ -303,7 +307,10 @@ public final class AdminApi {
     }
 
     private CompletableFuture<AlterConfigsResponse> alterConfigs(
-            AlterConfigsRequest request, Map<String, Optional<Set<String>>> sources, CallContext caller) {
+            AlterConfigsRequest request,
+            Map<String, Optional<Set<String>>> sources,
+            Map<ConfigResource, FlotillaError> filterErrors,
+            CallContext caller) {
         var items = new AuthorizedItems<>(
                 request.getAlterationsList(),
                 entry -> authorizer
@@ -313,7 +320,8 @@ public final class AdminApi {
                         .or(() -> retainingGroups.check(entry, caller))
                         .or(() -> tiering.check(entry))
                         .or(() -> deadLetterTopics.checkPrefix(entry))
-                        .or(() -> deadLetters.check(entry, sources, caller)));
+                        .or(() -> deadLetters.check(entry, sources, caller))
+                        .or(() -> Optional.ofNullable(filterErrors.get(entry.getResource()))));
         CompletableFuture<AlterConfigsResponse> allowed =
                 items.run(AlterConfigsResponse.getDefaultInstance(), entries -> {
                     var reduced = request.toBuilder()

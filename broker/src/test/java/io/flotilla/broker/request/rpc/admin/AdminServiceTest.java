@@ -108,6 +108,7 @@ public class AdminServiceTest {
                     new ClientQuotas(Optional::empty, loop),
                     group -> CompletableFuture.completedFuture(Set.of()),
                     request -> new CompletableFuture<>(),
+                    (group, source, filter, caller) -> CompletableFuture.completedFuture(Optional.empty()),
                     Optional.empty()),
             "CLIENT",
             loop));

@@ -1,0 +1,239 @@
+package io.flotilla.gateway.schema;
+
+import io.flotilla.broker.coordinator.schema.core.Subjects;
+import io.flotilla.broker.request.api.admin.FilterSchemaCheck;
+import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.ErrorText;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.filter.DeclaredType;
+import io.flotilla.model.filter.RecordFilter;
+import io.flotilla.model.filter.SchemaFit;
+import io.flotilla.model.image.GroupConfigKey;
+import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.AclOperation;
+import io.flotilla.model.security.Resource;
+import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.internal.v1.ReadSubject;
+import io.flotilla.proto.internal.v1.SchemaStoreRequest;
+import io.flotilla.proto.v1.SchemaVersion;
+import io.flotilla.proto.v1.Subject;
+import io.flotilla.schema.api.ParsedSchema;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Keeps the filters of share groups and the schemas of their topics in agreement, whichever of them changes. A topic's
+ * subjects are those of TopicNameStrategy. Thread-safe; never blocks.
+ */
+final class FilterChecker implements FilterSchemaCheck {
+    private static final String VALUE_SUFFIX = "-value";
+
+    /** The response to a registration names this many groups at most. */
+    private static final int CONFLICTS_MAX = 5;
+
+    private final RegistryCalls calls;
+    private final SchemaResolver resolver;
+    private final Function<String, CompletableFuture<Set<String>>> shareTopics;
+
+    /** @param shareTopics finds the topics that a share group has read */
+    FilterChecker(SchemaResolver resolver, Function<String, CompletableFuture<Set<String>>> shareTopics) {
+        this.calls = resolver.calls;
+        this.resolver = resolver;
+        this.shareTopics = shareTopics;
+    }
+
+    @Override
+    public CompletableFuture<Optional<FlotillaError>> check(
+            String group, String source, RecordFilter filter, CallContext caller) {
+        return calls.retry(
+                        caller,
+                        call -> topicsOf(group, source).thenCompose(topics -> {
+                            if (isRestoring(group) || topics.stream().anyMatch(this::isRestoring)) {
+                                return CompletableFuture.completedFuture(Optional.<FlotillaError>empty());
+                            }
+                            return compare(filter.keyFit(), Subjects.KEY_SUFFIX, topics, call)
+                                    .thenCompose(error -> error.isPresent()
+                                            ? CompletableFuture.completedFuture(error)
+                                            : compare(filter.valueFit(), VALUE_SUFFIX, topics, call));
+                        }))
+                .exceptionally(failure -> {
+                    FlotillaError error = StatusErrors.ofFailure(failure);
+                    return error.code() == ErrorCode.INVALID_SCHEMA // that version may have the field
+                            ? Optional.empty()
+                            : Optional.of(FlotillaError.notApplied(
+                                    ErrorCode.COORDINATOR_NOT_AVAILABLE,
+                                    "cannot compare share.filter with the schemas of the group's topics: "
+                                            + error.message() + "; retry later"));
+                });
+    }
+
+    /** A restore gives its groups their stored filters. */
+    private boolean isRestoring(String topic) {
+        return image().topics().named(topic).filter(TopicImage::isRestoring).isPresent();
+    }
+
+    /** A bound queue's own topic has only jobs of its source. */
+    private CompletableFuture<Set<String>> topicsOf(String group, String source) {
+        if (!source.isEmpty()) {
+            return CompletableFuture.completedFuture(Set.of(source));
+        }
+        return topicsReadBy(group).thenApply(read -> {
+            Set<String> topics = new TreeSet<>(read);
+            image().topics().byName().values().stream()
+                    .filter(topic -> Queues.retainingGroups(topic.configs()).contains(group))
+                    .forEach(topic -> topics.add(topic.name()));
+            return topics;
+        });
+    }
+
+    private CompletableFuture<Set<String>> topicsReadBy(String group) {
+        return shareTopics
+                .apply(group)
+                .exceptionallyCompose(failure -> StatusErrors.ofFailure(failure).code() == ErrorCode.GROUP_ID_NOT_FOUND
+                        ? CompletableFuture.completedFuture(Set.of())
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    /** The records of a topic without a schema can have any field. */
+    private CompletableFuture<Optional<FlotillaError>> compare(
+            SchemaFit fit, String suffix, Set<String> topics, CallContext caller) {
+        List<String> withoutSchema = new ArrayList<>();
+        return RegistryCalls.inOrder(fit.isEmpty() ? List.of() : List.copyOf(topics), (String topic) -> {
+                    if (!withoutSchema.isEmpty()) {
+                        return CompletableFuture.completedFuture(topic);
+                    }
+                    return read(topic + suffix).thenCompose(subject -> {
+                        if (Subjects.live(subject).isEmpty()) {
+                            return CompletableFuture.completedFuture(withoutSchema.add(topic));
+                        }
+                        return addVersions(fit, topic, subject, caller).thenApply(done -> true);
+                    });
+                })
+                .thenApply(done -> withoutSchema.isEmpty() && !fit.mistakes().isEmpty()
+                        ? Optional.of(refusal(fit.mistakes(), suffix, caller))
+                        : Optional.empty());
+    }
+
+    private CompletableFuture<Subject> read(String subject) {
+        return calls.send(SchemaStoreRequest.newBuilder()
+                        .setRead(ReadSubject.newBuilder().setSubject(subject)))
+                .thenApply(response -> response.getRead().getDescription().getSubject());
+    }
+
+    /** Newest first, until the filter fits. Records can still have a soft-deleted version. */
+    private CompletableFuture<?> addVersions(SchemaFit fit, String topic, Subject subject, CallContext caller) {
+        return RegistryCalls.inOrder(subject.getVersionsList().reversed(), (SchemaVersion version) -> {
+            if (fit.isSettled(topic)) {
+                return CompletableFuture.completedFuture(version);
+            }
+            calls.checkDeadline(caller);
+            return resolver.load(version.getId(), caller)
+                    .thenAcceptAsync(
+                            schema -> fit.addVersion(topic, schema.parsed().rootTypes()), calls.workers);
+        });
+    }
+
+    private FlotillaError refusal(List<SchemaFit.Mistake> mistakes, String suffix, CallContext caller) {
+        String problem = mistakes.stream()
+                .filter(mistake -> mayDescribe(caller, Resource.subject(mistake.topic() + suffix)))
+                .findFirst()
+                .map(mistake -> "topic '" + mistake.topic() + "': " + mistake.text())
+                .orElse("the group's topics; the details need DESCRIBE on them");
+        return FlotillaError.notApplied(
+                ErrorCode.INVALID_CONFIG, ErrorText.abbreviate("share.filter does not fit the schema of " + problem));
+    }
+
+    /** One attempt to find the groups whose filter fits the subject's latest version, and not this one. */
+    CompletableFuture<List<String>> conflicts(Subject subject, ParsedSchema next, CallContext caller) {
+        List<SchemaVersion> live = Subjects.live(subject);
+        boolean isKey = subject.getName().endsWith(Subjects.KEY_SUFFIX);
+        if (live.isEmpty() || !(isKey || subject.getName().endsWith(VALUE_SUFFIX))) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        String topic = subject.getName().substring(0, subject.getName().lastIndexOf('-'));
+        SortedMap<String, String> filters = filtersThatMayRead(topic);
+        if (filters.isEmpty()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        List<String> conflicts = new ArrayList<>();
+        return resolver.load(live.getLast().getId(), caller)
+                .thenApplyAsync(latest -> breakages(filters, isKey, latest.parsed(), next, caller), calls.workers)
+                .thenCompose(broken -> RegistryCalls.inOrder(
+                                List.copyOf(broken.keySet()),
+                                (String group) -> conflicts.size() >= CONFLICTS_MAX
+                                        ? CompletableFuture.completedFuture(group)
+                                        : reads(group, topic).thenAccept(reads -> {
+                                            if (reads) {
+                                                conflicts.add("the new schema breaks the filter of "
+                                                        + name(group, topic, caller) + ": " + broken.get(group));
+                                            }
+                                        }))
+                        .thenApply(done -> conflicts));
+    }
+
+    /** By group. */
+    private SortedMap<String, String> filtersThatMayRead(String topic) {
+        SortedMap<String, String> filters = new TreeMap<>();
+        image().groupConfigs().forEach((group, configs) -> {
+            String filter = GroupConfigKey.SHARE_FILTER.valueIn(configs);
+            String source = GroupConfigKey.SHARE_SOURCE_TOPIC.valueIn(configs);
+            if (filter.contains("$") && (source.isEmpty() || source.equals(topic))) {
+                filters.put(group, filter);
+            }
+        });
+        return filters;
+    }
+
+    private SortedMap<String, String> breakages(
+            Map<String, String> filters, boolean isKey, ParsedSchema latest, ParsedSchema next, CallContext caller) {
+        List<DeclaredType> before = latest.rootTypes();
+        List<DeclaredType> after = next.rootTypes();
+        SortedMap<String, String> broken = new TreeMap<>();
+        filters.forEach((group, text) -> {
+            calls.checkDeadline(caller);
+            RecordFilter filter = RecordFilter.parse(text);
+            (isKey ? filter.keyFit() : filter.valueFit())
+                    .breakage(before, after)
+                    .ifPresent(breakage -> broken.put(group, breakage));
+        });
+        return broken;
+    }
+
+    /** Asks the group's coordinator only if the metadata does not tell. */
+    private CompletableFuture<Boolean> reads(String group, String topic) {
+        MetadataImage image = image();
+        Optional<TopicImage> found = image.topics().named(topic);
+        if (Queues.source(image, group).equals(topic)) {
+            return CompletableFuture.completedFuture(true);
+        }
+        return found.isEmpty() || Queues.retainingGroups(found.get().configs()).contains(group)
+                ? CompletableFuture.completedFuture(found.isPresent())
+                : topicsReadBy(group).thenApply(topics -> topics.contains(topic));
+    }
+
+    private String name(String group, String topic, CallContext caller) {
+        return mayDescribe(caller, Resource.group(group))
+                        || calls.authorizer.allows(caller, AclOperation.DESCRIBE_CONFIGS, Resource.topic(topic))
+                ? "share group '" + group + "'"
+                : "a share group, whose name needs DESCRIBE on it or DESCRIBE_CONFIGS on the topic";
+    }
+
+    private boolean mayDescribe(CallContext caller, Resource resource) {
+        return calls.authorizer.allows(caller, AclOperation.DESCRIBE, resource);
+    }
+
+    private MetadataImage image() {
+        return calls.context.image().get();
+    }
+}
