@@ -276,7 +276,13 @@ final class BrokerServices {
                 base.image,
                 base.ports.readers().newQueue());
         return new ReplicationService(
-                        path, base.admission, engine.streams(), logDirs, base.comparator, base.traffic::totals)
+                        path,
+                        base.admission,
+                        engine.streams(),
+                        logDirs,
+                        base.comparator,
+                        base.traffic::totals,
+                        base.revisions::awaitBestEffort)
                 .definition();
     }
 

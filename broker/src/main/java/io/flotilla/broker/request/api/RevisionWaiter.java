@@ -76,7 +76,8 @@ public final class RevisionWaiter {
         }
     }
 
-    private long timeoutNanos(CallContext caller) {
+    /** How long a wait may take, so that its error reaches the caller in time. */
+    public long timeoutNanos(CallContext caller) {
         if (caller.deadlineNanos() == Long.MAX_VALUE) {
             return DEFAULT_TIMEOUT_NANOS;
         }

@@ -190,7 +190,8 @@ public final class BrokerNode implements AutoCloseable, LastContactTimes, Partit
                 streams,
                 new ReplicationService.LogDirAccess(List::of, this::hasOneDirectory, cluster::image, readers),
                 copies,
-                GetTrafficResponse::getDefaultInstance);
+                GetTrafficResponse::getDefaultInstance,
+                (revision, caller) -> CompletableFuture.completedFuture(cluster.image()));
     }
 
     private CompletionStage<Optional<FlotillaError>> hasOneDirectory(PartitionId partition, String path) {

@@ -432,13 +432,8 @@ class ShareFilterTest {
         CLUSTER.createTopic(new NewTopic(topic, partitions, 1).withConfigs(configs));
     }
 
-    /** Waits until every broker has applied it, since any may lead the topic. */
     private void changeFilter(String filter) {
-        for (int broker = 1; broker <= 3; broker++) {
-            try (var client = new QueueClient(CLUSTER.address(broker), paid.name)) {
-                client.configure("share.filter=" + filter);
-            }
-        }
+        paid.configure("share.filter=" + filter);
     }
 
     private void resetToZero() {

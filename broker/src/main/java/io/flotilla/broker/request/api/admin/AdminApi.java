@@ -28,6 +28,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.GetTrafficResponse;
+import io.flotilla.proto.internal.v1.ReplicationServiceGrpc;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.AddControllerRequest;
@@ -111,6 +112,7 @@ public final class AdminApi {
     private final SecurityKeyChecks securityKeys;
     private final GenerationChecks generations;
     private final FilterChecks filters;
+    private final GroupConfigBarrier barrier;
 
     /**
      * @param shareTopics finds the topics that a share group has read
@@ -140,6 +142,12 @@ public final class AdminApi {
         this.tiering = new TieringChecks(operations, image);
         this.generations = new GenerationChecks(revisions, image, clock, store);
         this.filters = new FilterChecks(authorizer, image, filterSchemas);
+        this.barrier = new GroupConfigBarrier(
+                configs.brokerId(),
+                peers.method(ReplicationServiceGrpc.getAwaitRevisionMethod()),
+                revisions,
+                image,
+                loop);
         this.securityKeys = new SecurityKeyChecks(authorizer, image);
         this.authorizer = authorizer;
         this.quotas = quotas;
@@ -294,7 +302,8 @@ public final class AdminApi {
                     return missing.getTopicsCount() == 0
                             ? CompletableFuture.completedFuture(response)
                             : createTopics(missing, caller).handle((created, failure) -> response);
-                });
+                })
+                .thenCompose(response -> barrier.await(request, response, caller));
     }
 
     /** The error with which this alteration would fail its whole request; empty if the caller may not make it. */

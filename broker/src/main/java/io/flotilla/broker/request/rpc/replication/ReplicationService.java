@@ -15,6 +15,7 @@ import io.flotilla.broker.request.rpc.BatchesResponse;
 import io.flotilla.broker.request.rpc.BatchesResponseMarshaller;
 import io.flotilla.broker.request.rpc.ListenerOptions;
 import io.flotilla.broker.request.rpc.ServiceBuilder;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
@@ -22,6 +23,8 @@ import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.Ids;
+import io.flotilla.proto.internal.v1.AwaitRevisionRequest;
+import io.flotilla.proto.internal.v1.AwaitRevisionResponse;
 import io.flotilla.proto.internal.v1.CompareReplicaRequest;
 import io.flotilla.proto.internal.v1.CompareReplicaResponse;
 import io.flotilla.proto.internal.v1.DigestReplicaRequest;
@@ -47,6 +50,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Supplier;
 
 /** Serves other brokers' requests for local replicas. Internal listener only. Thread-safe; never blocks. */
@@ -64,6 +68,7 @@ public final class ReplicationService {
     private final LagMeter lags;
     private final ScrubVerifier copies;
     private final Supplier<GetTrafficResponse> traffic;
+    private final BiFunction<Long, CallContext, CompletableFuture<MetadataImage>> awaitRevision;
 
     /**
      * Access to the log directories.
@@ -80,14 +85,18 @@ public final class ReplicationService {
         CompletionStage<Optional<FlotillaError>> move(PartitionId partition, String path);
     }
 
-    /** @param copies handles CompareReplica */
+    /**
+     * @param copies handles CompareReplica
+     * @param awaitRevision completes with the applied image, once it has that revision or after a short time
+     */
     public ReplicationService(
             DataPath path,
             ReplicaAdmission admission,
             ReplicaStreams streams,
             LogDirAccess logDirs,
             ScrubVerifier copies,
-            Supplier<GetTrafficResponse> traffic) {
+            Supplier<GetTrafficResponse> traffic,
+            BiFunction<Long, CallContext, CompletableFuture<MetadataImage>> awaitRevision) {
         this.path = path;
         this.admission = admission;
         this.streams = streams;
@@ -95,6 +104,7 @@ public final class ReplicationService {
         this.lags = new LagMeter(path);
         this.copies = copies;
         this.traffic = traffic;
+        this.awaitRevision = awaitRevision;
     }
 
     public ServerServiceDefinition definition() {
@@ -123,6 +133,10 @@ public final class ReplicationService {
                                 ReplicationServiceGrpc.getGetTrafficMethod(),
                                 (request, caller) -> checked(
                                         request.getClusterId(), () -> CompletableFuture.completedFuture(traffic.get())))
+                        .unary(
+                                ReplicationServiceGrpc.getAwaitRevisionMethod(),
+                                (request, caller) ->
+                                        checked(request.getClusterId(), () -> awaitRevision(request, caller)))
                         .build();
     }
 
@@ -145,6 +159,14 @@ public final class ReplicationService {
         } catch (RejectedExecutionException e) {
             throw shuttingDown().exception();
         }
+    }
+
+    private CompletionStage<AwaitRevisionResponse> awaitRevision(AwaitRevisionRequest request, CallContext caller) {
+        return awaitRevision
+                .apply(request.getRevision(), caller)
+                .thenApply(image -> AwaitRevisionResponse.newBuilder()
+                        .setAppliedRevision(image.revision())
+                        .build());
     }
 
     private CompletionStage<DigestReplicaResponse> digestReplica(DigestReplicaRequest request) {

@@ -31,6 +31,7 @@ import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.Outcome;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
@@ -90,13 +91,14 @@ public class AdminServiceTest {
     private final GrpcControllerForwarder forwarded = new GrpcControllerForwarder(
             loop, loop, new GrpcControllerClient(channels, new ActiveController(quorum.endpoints()), 1, 10_000));
     private final MetadataStage stage = new MetadataStage(loop);
+    private MetadataImage image = threeBrokers();
     private final InProcessBroker broker = new InProcessBroker(AdminService.definition(
             new AdminApi(
                     forwarded,
                     new RevisionWaiter(stage.applied(), loop, loop),
                     new GrpcPeerClient(channels, () -> threeBrokers(), loop),
                     new InFlightCalls(() -> threeBrokers()),
-                    () -> threeBrokers(),
+                    () -> image,
                     new StaticBrokerConfig(
                             1,
                             List.of(new StaticBrokerConfig.Setting("node.id", "1", true, "")),
@@ -122,6 +124,7 @@ public class AdminServiceTest {
         boolean silent;
         long revision;
         FlotillaError refusal;
+        AdministrativeResult result;
 
         @Override
         public void createTopics(
@@ -147,6 +150,12 @@ public class AdminServiceTest {
         @Override
         public void administer(AdministerRequest request, StreamObserver<AdministerResponse> response) {
             operations.add(request);
+            if (result != null) {
+                response.onNext(
+                        AdministerResponse.newBuilder().setResult(result).build());
+                response.onCompleted();
+                return;
+            }
             response.onNext(AdministerResponse.newBuilder()
                     .setResult(AdministrativeResult.newBuilder()
                             .setRevision(revision)
@@ -437,6 +446,29 @@ public class AdminServiceTest {
         admin.alterConfigs(alteration(setting("max.message.bytes", "2048")));
         loop.run();
         assertThat(script.operations).hasSize(3);
+    }
+
+    @Test
+    void changeOfAFilterThatOtherBrokersDoNotConfirmIsReportedAsStoredButNotInForce() throws Exception {
+        image = threeBrokers().withFeatureLevel(FeatureRange.BOUND_QUEUES);
+        stage.show(image);
+        var group = resource(ConfigResourceType.CONFIG_RESOURCE_TYPE_GROUP, "eu");
+        var stored = AdministrativeResult.newBuilder().setRevision(image.revision());
+        stored.getAlterConfigsBuilder()
+                .setRevision(image.revision())
+                .addResultsBuilder()
+                .setResource(group);
+        script.result = stored.build();
+        var request = AlterConfigsRequest.newBuilder();
+        request.addAlterationsBuilder().setResource(group).addChanges(setting("share.filter", "region LIKE 'e%'"));
+
+        ListenableFuture<AlterConfigsResponse> response = admin.alterConfigs(request.build());
+        loop.pass(29_000);
+        assertThat(response.isDone()).isFalse();
+        loop.pass(1_000);
+
+        assertThat(response.get(0, TimeUnit.SECONDS).getResults(0).getError().getMessage())
+                .startsWith("the change is stored, but not yet in force everywhere: brokers [2, 3]");
     }
 
     @Test
