@@ -1,6 +1,5 @@
 package io.flotilla.model.filter;
 
-import com.google.common.base.Ascii;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,7 +14,8 @@ public record Verdict(boolean isSelected, @Nullable String problem) {
     public static final Verdict SKIPPED = new Verdict(false, null);
 
     static Verdict unreadable(String problem) {
-        return new Verdict(false, Ascii.truncate(problem, PROBLEM_CHARS_MAX, "..."));
+        boolean fits = problem.length() <= PROBLEM_CHARS_MAX;
+        return new Verdict(false, fits ? problem : problem.substring(0, PROBLEM_CHARS_MAX - "...".length()) + "...");
     }
 
     public boolean isSkipped() {

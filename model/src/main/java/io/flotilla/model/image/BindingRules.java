@@ -1,6 +1,5 @@
 package io.flotilla.model.image;
 
-import com.google.common.collect.Maps;
 import io.flotilla.model.id.TopicName;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -72,8 +71,11 @@ public final class BindingRules {
     /** A modifiable copy of the groups that these configs list, followed by the other queues bound to the topic. */
     public static Set<String> retainingGroups(MetadataImage image, String topic, Map<String, String> configs) {
         Set<String> groups = new LinkedHashSet<>(Queues.retainingGroups(configs));
-        groups.addAll(Maps.filterValues(image.groupConfigs(), ofGroup -> topic.equals(ofGroup.get(SOURCE)))
-                .keySet());
+        image.groupConfigs().forEach((group, ofGroup) -> {
+            if (topic.equals(ofGroup.get(SOURCE))) {
+                groups.add(group);
+            }
+        });
         return groups;
     }
 }
