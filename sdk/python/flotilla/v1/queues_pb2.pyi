@@ -208,16 +208,18 @@ class PurgeQueueResponse(_message.Message):
     def __init__(self, purged: _Optional[int] = ..., end_offsets: _Optional[_Iterable[int]] = ..., topic_id: _Optional[str] = ..., source_end_offsets: _Optional[_Iterable[int]] = ..., source_topic_id: _Optional[str] = ...) -> None: ...
 
 class QueueWorker(_message.Message):
-    __slots__ = ["client_id", "host", "last_request_age_ms", "protocol"]
+    __slots__ = ["client_id", "host", "last_request_age_ms", "names_source", "protocol"]
     CLIENT_ID_FIELD_NUMBER: _ClassVar[int]
     HOST_FIELD_NUMBER: _ClassVar[int]
     LAST_REQUEST_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    NAMES_SOURCE_FIELD_NUMBER: _ClassVar[int]
     PROTOCOL_FIELD_NUMBER: _ClassVar[int]
     client_id: str
     host: str
     last_request_age_ms: int
+    names_source: bool
     protocol: str
-    def __init__(self, protocol: _Optional[str] = ..., client_id: _Optional[str] = ..., host: _Optional[str] = ..., last_request_age_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, protocol: _Optional[str] = ..., client_id: _Optional[str] = ..., host: _Optional[str] = ..., last_request_age_ms: _Optional[int] = ..., names_source: bool = ...) -> None: ...
 
 class RedriveDeadLetterRequest(_message.Message):
     __slots__ = ["name", "offset", "partition"]

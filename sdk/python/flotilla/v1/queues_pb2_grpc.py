@@ -139,7 +139,8 @@ class QueuesServiceServicer(object):
 
     def DeleteQueue(self, request, context):
         """Deletes a queue with its jobs, dead letters and configs. Repeating it is safe, and completes an interrupted call.
-        Fails with NON_EMPTY_GROUP while Kafka's share consumers run, and with POLICY_VIOLATION if a part has another use.
+        Fails with NON_EMPTY_GROUP while Kafka's share consumers run, or workers that name the queue's source. Fails with
+        POLICY_VIOLATION if a part has another use.
         Needs DELETE on both topics and both groups, and ALTER_CONFIGS on the groups that have configs.
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)

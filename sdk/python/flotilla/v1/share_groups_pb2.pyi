@@ -89,20 +89,22 @@ class RedriveRequest(_message.Message):
     def __init__(self, group: _Optional[str] = ..., topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., max_records: _Optional[int] = ..., dry_run: bool = ...) -> None: ...
 
 class RedriveResponse(_message.Message):
-    __slots__ = ["end_offset", "first_offset", "gone_offsets", "next_offset", "reopened", "skipped"]
+    __slots__ = ["end_offset", "first_offset", "gone_offsets", "next_offset", "reopened", "skipped", "unreadable"]
     END_OFFSET_FIELD_NUMBER: _ClassVar[int]
     FIRST_OFFSET_FIELD_NUMBER: _ClassVar[int]
     GONE_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     NEXT_OFFSET_FIELD_NUMBER: _ClassVar[int]
     REOPENED_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_FIELD_NUMBER: _ClassVar[int]
+    UNREADABLE_FIELD_NUMBER: _ClassVar[int]
     end_offset: int
     first_offset: int
     gone_offsets: _containers.RepeatedScalarFieldContainer[int]
     next_offset: int
     reopened: int
     skipped: int
-    def __init__(self, first_offset: _Optional[int] = ..., next_offset: _Optional[int] = ..., end_offset: _Optional[int] = ..., reopened: _Optional[int] = ..., skipped: _Optional[int] = ..., gone_offsets: _Optional[_Iterable[int]] = ...) -> None: ...
+    unreadable: int
+    def __init__(self, first_offset: _Optional[int] = ..., next_offset: _Optional[int] = ..., end_offset: _Optional[int] = ..., reopened: _Optional[int] = ..., skipped: _Optional[int] = ..., gone_offsets: _Optional[_Iterable[int]] = ..., unreadable: _Optional[int] = ...) -> None: ...
 
 class ResetShareGroupOffsetsRequest(_message.Message):
     __slots__ = ["group", "offsets"]

@@ -1917,6 +1917,7 @@ components:
         end_offset: {type: integer, format: int64}
         reopened: {type: integer, description: The records that will be delivered again.}
         skipped: {type: integer}
+        unreadable: {type: integer, description: Without a topic; the records that the filter still cannot read.}
         gone_offsets: {type: array, items: {type: integer, format: int64}, description: Dead letters whose source record has been deleted.}
     QueueList:
       type: object
@@ -1979,6 +1980,7 @@ components:
         client_id: {type: string}
         host: {type: string}
         last_request_age_ms: {type: integer, format: int64}
+        names_source: {type: boolean, description: It would go on reading the source if the queue were deleted.}
     DeadLetterId:
       type: object
       required: [offset]

@@ -17,9 +17,10 @@ export function retryFailed(group, report) {
   dialog(`Retry the failed records of ${group}`, [h("p", {}, effect)], {
     label: "Retry",
     async submit() {
-      const { reopened, skipped } = await request("POST", url(["share-groups", group, "redrive"]), {});
-      const rest = skipped ? ` The filter still cannot read, or now skips, ${plural(skipped, "record")}.` : "";
-      report(`Retried ${plural(reopened, "record")}.${rest}`, skipped ? "warn" : "good");
+      const { reopened, skipped, unreadable } = await request("POST", url(["share-groups", group, "redrive"]), {});
+      const finished = skipped ? ` The filter now skips ${plural(skipped, "record")}.` : "";
+      const rest = unreadable ? ` The filter still cannot read ${plural(unreadable, "record")}.` : "";
+      report(`Retried ${plural(reopened, "record")}.${finished}${rest}`, unreadable ? "warn" : "good");
     },
   });
 }

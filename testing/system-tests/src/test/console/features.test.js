@@ -372,7 +372,7 @@ test("a share group without a dead-letter topic shows its failed and unreadable 
   await shoot("share-group-failed");
   await click("Retry failed records");
   await click("Retry");
-  await see("Retried 1 record. The filter still cannot read, or now skips, 1 record.");
+  await see("Retried 1 record. The filter still cannot read 1 record.");
   await see("Waiting for a dead letter or a retry: 1");
   assert.deepEqual((await receive()).map(({ value }) => value), ['{"total": 2}']);
 });

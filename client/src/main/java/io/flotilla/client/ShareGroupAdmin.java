@@ -152,18 +152,6 @@ public final class ShareGroupAdmin {
                 .setMaxRecords(maxRecords)
                 .setDryRun(dryRun);
         offset.ifPresent(request::setOffset);
-        return redrive(request);
-    }
-
-    /**
-     * Delivers the failed records again that wait in a group without a dead-letter topic. The result has no offsets. It
-     * counts as skipped those that the group's filter now skips, or still cannot read.
-     */
-    public RedriveResult redriveFailed(String group, boolean dryRun) {
-        return redrive(RedriveRequest.newBuilder().setGroup(group).setDryRun(dryRun));
-    }
-
-    private RedriveResult redrive(RedriveRequest.Builder request) {
         RedriveResponse response = calls.call(ShareGroupsServiceGrpc.getRedriveMethod(), request.build());
         return new RedriveResult(
                 response.getFirstOffset(),
@@ -172,5 +160,12 @@ public final class ShareGroupAdmin {
                 response.getReopened(),
                 response.getSkipped(),
                 List.copyOf(response.getGoneOffsetsList()));
+    }
+
+    /** Delivers the failed records again that wait in a group without a dead-letter topic. */
+    public RetryResult redriveFailed(String group, boolean dryRun) {
+        var request = RedriveRequest.newBuilder().setGroup(group).setDryRun(dryRun);
+        RedriveResponse response = calls.call(ShareGroupsServiceGrpc.getRedriveMethod(), request.build());
+        return new RetryResult(response.getReopened(), response.getSkipped(), response.getUnreadable());
     }
 }

@@ -14,6 +14,7 @@ import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.RecordMetadata;
 import io.flotilla.client.RedriveResult;
+import io.flotilla.client.RetryResult;
 import io.flotilla.client.ShareGroupAdmin;
 import io.flotilla.client.TopicPartition;
 import io.flotilla.model.image.GroupConfigKey;
@@ -140,8 +141,12 @@ final class Redrive {
             throw new CommandFailure("group '" + group + "' has no errors.deadletterqueue.topic.name; name the"
                     + " dead-letter topic with --topic, or omit the other options to retry all its failed records");
         }
-        RedriveResult result = admin.shareGroups().redriveFailed(group, !execute);
+        RetryResult result = admin.shareGroups().redriveFailed(group, !execute);
         report.row(null, null, null, null, null, result.reopened(), result.skipped(), 0, 0);
+        if (result.unreadable() > 0) {
+            throw new CommandFailure(result.unreadable() + " records stay failed, because the group's filter still"
+                    + " cannot read them; register their schema, change the filter, or set a dead-letter topic");
+        }
     }
 
     private void run(TopicPartition partition, long first, long end) throws IOException, CommandFailure {

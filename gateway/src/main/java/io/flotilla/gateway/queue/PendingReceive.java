@@ -16,6 +16,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.security.AclOperation;
@@ -27,6 +28,7 @@ import io.flotilla.proto.internal.v1.AcquiredRecords;
 import io.flotilla.proto.internal.v1.SharePartitionId;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
+import io.flotilla.proto.v1.QueueWorker;
 import io.flotilla.proto.v1.ReceiveRequest;
 import io.flotilla.proto.v1.ReceiveResponse;
 import io.flotilla.proto.v1.ReceivedRecord;
@@ -306,7 +308,7 @@ final class PendingReceive {
             Leader leader, Collection<SharePartitionId> partitions, int recordsMax, int waitMs) {
         var acquire = AcquireRecords.newBuilder()
                 .setPrincipal(caller.principal())
-                .setWorker(ShareWorkers.worker(caller))
+                .setWorker(worker(leader.group()))
                 .addAllPartitions(partitions)
                 .setMaxRecords(recordsMax)
                 .setMaxRecordBytes(
@@ -331,6 +333,13 @@ final class PendingReceive {
                                 .setAcquire(acquire)
                                 .build(),
                         waitMs + Router.TIMEOUT_MS);
+    }
+
+    private QueueWorker worker(String group) {
+        QueueWorker worker = ShareWorkers.worker(caller);
+        return request.getTopicsList().contains(Queues.source(context.image().get(), group))
+                ? worker.toBuilder().setNamesSource(true).build()
+                : worker;
     }
 
     private void onAcquired(Target target, AcquiredRecords acquired) {

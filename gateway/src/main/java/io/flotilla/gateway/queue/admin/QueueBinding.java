@@ -11,6 +11,8 @@ import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.internal.v1.ExportShareState;
+import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.StoredShareGroup;
 import io.flotilla.proto.v1.CreateQueueRequest;
 import java.util.ArrayList;
@@ -104,19 +106,41 @@ record QueueBinding(QueueCall call, CreateQueueRequest request) {
     CompletableFuture<List<String>> start() {
         TopicImage source = source();
         return call.stored(call.name()).thenCompose(group -> {
-            List<String> warnings = call.source().isEmpty() ? warnings(source, group) : List.of();
             return (startsAtBeginning(source, group) ? call.logStarts(source) : stableEnds(source))
-                    .thenCompose(starts -> call.createSharePartitions(source, starts))
-                    .thenApply(created -> warnings);
+                    .thenCompose(starts -> call.createSharePartitions(source, starts)
+                            .thenCompose(created -> call.source().isEmpty()
+                                    ? CompletableFuture.completedFuture(warnings(source, group))
+                                    : warningsOfExisting(starts)));
         });
     }
 
-    /** A group that has read the source, or that the source is retained for, keeps its backlog of unread partitions. */
+    /**
+     * A group that has read the source, or that the source is retained for, keeps its backlog of unread partitions. The
+     * exception is a binding that an interrupted deletion has left.
+     */
     private boolean startsAtBeginning(TopicImage source, StoredShareGroup group) {
         String reset = call.image().shareGroupConfig(call.name()).offsetReset();
+        boolean deleted = !call.source().isEmpty()
+                && call.image().topics().named(call.name()).isEmpty();
         return request.getFromBeginning()
-                || Queues.retainingGroups(source.configs()).contains(call.name())
+                || (Queues.retainingGroups(source.configs()).contains(call.name()) && !deleted)
                 || (hasRead(source, group) && (group.getFromEarliest() || reset.equals("earliest")));
+    }
+
+    private CompletableFuture<List<String>> warningsOfExisting(Map<PartitionId, Long> logStarts) {
+        if (!request.getFromBeginning()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        var export = ShareRequest.newBuilder().setExportState(ExportShareState.getDefaultInstance());
+        return call.toCoordinator(call.name(), export).thenApply(response -> {
+            boolean later = response.getExported().getSlicesList().stream()
+                    .anyMatch(slice -> slice.getHead().getBaseOffset()
+                            > logStarts.getOrDefault(ShareGroups.partitionId(slice.getFrom()), Long.MAX_VALUE));
+            return later
+                    ? List.of("it did not start at the beginning of topic '" + request.getSource()
+                            + "', and keeps its position; to get the older records, create another queue")
+                    : List.of();
+        });
     }
 
     private static boolean hasRead(TopicImage source, StoredShareGroup group) {
@@ -143,6 +167,10 @@ record QueueBinding(QueueCall call, CreateQueueRequest request) {
         if (hasRead(source, group)) {
             warnings.add("share group '" + call.name() + "' keeps its progress in topic '" + source.name()
                     + "', so the records that it has finished or skipped are not delivered again");
+        }
+        if (hasRead(source, group) || !config.filter().isEmpty()) {
+            warnings.add("its workers now need READ on topic '" + call.name() + "', which gets the redriven jobs;"
+                    + " subscribe Kafka's consumers to it too, and let the others name only the queue");
         }
         if (!config.deadLetterTopic().isEmpty() && !config.deadLetterTopic().equals(call.deadLetters())) {
             warnings.add("its earlier dead letters stay in topic '" + config.deadLetterTopic() + "'; retry them with"

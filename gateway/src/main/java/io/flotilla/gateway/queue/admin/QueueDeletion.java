@@ -26,6 +26,9 @@ import java.util.concurrent.CompletableFuture;
  * configs unbinds it from its source, which stays.
  */
 record QueueDeletion(QueueCall call) {
+    /** Longer than a Receive can wait. */
+    private static final long WORKER_IDLE_MS = 30_000;
+
     CompletableFuture<DeleteQueueResponse> start() {
         for (String part : List.of(call.name(), call.deadLetters())) {
             call.require(AclOperation.DELETE, Resource.topic(part), Resource.group(part));
@@ -59,6 +62,7 @@ record QueueDeletion(QueueCall call) {
                 .toList();
         return CompletableFutures.allAsList(
                         groups.stream().map(this::checkGroup).toList())
+                .thenCompose(unused -> jobs.map(this::checkWorkers).orElseGet(QueueCall::done))
                 .thenCompose(unused -> call.alterConfigs(trial, true))
                 .thenCompose(allowed -> deleteTopic(jobs))
                 .thenCompose(first -> QueueCall.partlyApplied(CompletableFutures.allAsList(
@@ -80,6 +84,25 @@ record QueueDeletion(QueueCall call) {
                                 + QueueConfigs.DEAD_LETTER_TOPIC + " first");
             }
         });
+    }
+
+    /** Such a worker would create the group again, and get every record of the source, without the filter. */
+    private CompletableFuture<Void> checkWorkers(TopicImage jobs) {
+        if (call.source().isEmpty()) {
+            return QueueCall.done();
+        }
+        return new QueueDetails(call)
+                .workers(jobs)
+                .thenAccept(workers -> workers.stream()
+                        .filter(worker -> worker.getNamesSource() && worker.getLastRequestAgeMs() < WORKER_IDLE_MS)
+                        .findFirst()
+                        .ifPresent(worker -> {
+                            throw QueueCall.error(
+                                    ErrorCode.NON_EMPTY_GROUP,
+                                    "a worker on " + worker.getHost() + " names the source of queue '" + call.name()
+                                            + "', and would then get all of its records; stop it, and retry after "
+                                            + WORKER_IDLE_MS / 1_000 + " s");
+                        }));
     }
 
     private CompletableFuture<StoredShareGroup> checkGroup(String group) {

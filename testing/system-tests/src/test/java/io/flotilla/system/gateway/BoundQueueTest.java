@@ -82,6 +82,10 @@ class BoundQueueTest {
         client.publish(orders, "eu-1", "us-2");
         assertThat(client.run(0, bind, "--filter", EU)).contains("exists");
 
+        assertThat(client.run(0, bind + " --from-beginning", "--filter", EU)).contains("keeps its position");
+        assertThat(client.run(0, "queues --create --queue " + all + " --from " + orders + " --from-beginning"))
+                .doesNotContain("keeps its position");
+
         awaitCounts(eu, 1, 0);
         assertThat(client.run(0, "queues --describe --queue " + eu))
                 .contains("bound to topic '" + orders + "' with the filter: " + EU);
@@ -294,7 +298,22 @@ class BoundQueueTest {
         client.acknowledge(eu, ACKNOWLEDGE_TYPE_ACCEPT, jobs.subList(2, 3));
         client.run(0, "share-groups --redrive --republish --execute --group " + eu + " --topic " + dead);
         assertThat(values(client.take(asGroup, 2))).containsExactlyInAnyOrder("eu-ready", "eu-dead");
+        assertThat(client.run(1, "queues --delete --queue " + eu)).contains("would then get all of its records");
         awaitCounts(all, 5, 0);
+    }
+
+    @Test
+    void queueThatIsCreatedAfterAnInterruptedDeletionStartsFromNow() {
+        createOrders(1, Map.of());
+        client.publish(orders, "eu-finished");
+        try (var group = new QueueClient(CLUSTER.address(1), all)) {
+            group.configure("share.source.topic=" + orders); // all that is left of the queue
+        }
+
+        queues.createQueue(all, new QueueSource(orders, ""));
+        client.publish(orders, "eu-new");
+
+        assertThat(client.work(all, 1)).containsExactly("eu-new");
     }
 
     @Test

@@ -91,11 +91,8 @@ class FailingHandlersTest {
                 topic, Stream.of("eu-1", "us-2").map(value -> order(value).setValue(unknownSchema)));
         assertThat(client.poll(asGroup)).isEmpty();
         awaitState(state -> state.unreadable() == 2 && state.deadLettering() == 2);
-        assertThat(CLUSTER.admin()
-                        .shareGroups()
-                        .redriveFailed(group.name, false)
-                        .reopened())
-                .isZero();
+        assertThat(client.run(1, "share-groups --redrive --execute --group " + group.name))
+                .contains("2 records stay failed");
 
         group.configure("share.filter=region = 'eu'");
         assertThat(CLUSTER.admin()

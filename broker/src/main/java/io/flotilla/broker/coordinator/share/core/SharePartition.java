@@ -320,6 +320,7 @@ public final class SharePartition {
         Map<Long, ScannedRecord> results = Maps.uniqueIndex(kept, ScannedRecord::offset);
         List<ShareRecord> failed = List.copyOf(records.deadLettering);
         int reopened = 0;
+        int skipped = 0;
         for (ShareRecord record : failed) {
             ScannedRecord result = results.get(record.offset);
             if (!record.isUnreadable() || (result != null && result.problem() == null)) {
@@ -328,13 +329,17 @@ public final class SharePartition {
                     records.remove(record);
                     addReopened(record, now);
                 }
-            } else if (result == null && tested.contains(record.offset) && !dryRun) {
-                progress.remove(record, RemovalCounts.Kind.SKIPPED);
+            } else if (result == null && tested.contains(record.offset)) {
+                skipped++;
+                if (!dryRun) {
+                    progress.remove(record, RemovalCounts.Kind.SKIPPED);
+                }
             }
         }
         return RedriveResponse.newBuilder()
                 .setReopened(reopened)
-                .setSkipped(failed.size() - reopened)
+                .setSkipped(skipped)
+                .setUnreadable(failed.size() - reopened - skipped)
                 .build();
     }
 

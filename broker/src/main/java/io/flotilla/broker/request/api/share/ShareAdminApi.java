@@ -340,6 +340,12 @@ public record ShareAdminApi(
     /** Asks one leader at a time, once the caller is known to be allowed all of the partitions. */
     private CompletableFuture<RedriveResponse> retryFailed(
             RedriveRequest request, StoredShareGroup stored, CallContext caller) {
+        if (!image().shareGroupConfig(request.getGroup()).deadLetterTopic().isEmpty()) {
+            throw FlotillaError.notApplied(
+                            ErrorCode.INVALID_REQUEST,
+                            "share group '" + request.getGroup() + "' has a dead-letter topic; name that topic")
+                    .exception();
+        }
         List<PartitionId> failed = stored.getPartitionsList().stream()
                 .filter(partition -> partition.getScanned().getDeadLettering() > 0)
                 .map(partition -> ShareGroups.partitionId(partition.getNext()))
@@ -357,6 +363,8 @@ public record ShareAdminApi(
                             .setReopened(
                                     sum.getReopened() + response.getRetried().getReopened())
                             .setSkipped(sum.getSkipped() + response.getRetried().getSkipped())
+                            .setUnreadable(
+                                    sum.getUnreadable() + response.getRetried().getUnreadable())
                             .build()));
         }
         return total;
