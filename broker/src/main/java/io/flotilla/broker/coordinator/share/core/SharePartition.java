@@ -294,15 +294,17 @@ public final class SharePartition {
             progress.onClientChange();
             return false;
         } else if (finished) {
-            addReopened(ShareRecord.of(record, now.wallMs()), now);
+            addReopened(ShareRecord.of(record, now.wallMs()), 0, now);
         }
         return finished;
     }
 
-    /** The record's age and TTL start again. */
-    private void addReopened(ShareRecord failed, EventTime now) {
-        var reopened =
-                new ShareRecord(failed.offset, failed.batchOffset, now.wallMs(), failed.keyHash, failed.sizeBytes);
+    /** The record's age and TTL start again, but not before {@code dueMs}, until which it waits. */
+    private void addReopened(ShareRecord failed, long dueMs, EventTime now) {
+        var reopened = ShareRecord.of(
+                new ScannedRecord(
+                        failed.offset, failed.batchOffset, now.wallMs(), dueMs, failed.keyHash, failed.sizeBytes),
+                now.wallMs());
         reopened.reopened = parking.isEnabled();
         records.add(reopened);
         progress.touchBelow(failed.offset + 1);
@@ -311,7 +313,7 @@ public final class SharePartition {
 
     /**
      * Makes the pending dead letters deliverable again, with a delivery count of 0. An unreadable one stays failed
-     * unless the filter has now selected or skipped it.
+     * unless the filter has now selected or skipped it, and keeps its delay.
      *
      * @param tested the unreadable offsets to which the filter was applied again
      * @param kept those of them that it did not skip
@@ -327,7 +329,7 @@ public final class SharePartition {
                 reopened++;
                 if (!dryRun) {
                     records.remove(record);
-                    addReopened(record, now);
+                    addReopened(record, result == null ? 0 : result.dueMs(), now);
                 }
             } else if (result == null && tested.contains(record.offset)) {
                 skipped++;

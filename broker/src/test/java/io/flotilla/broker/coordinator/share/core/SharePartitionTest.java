@@ -8,6 +8,7 @@ import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.ShareProgress;
 import io.flotilla.proto.internal.v1.WriteShareState;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -235,6 +236,21 @@ class SharePartitionTest {
         queue.ack(second, 1, LockAction.ACCEPT);
 
         assertThat(queue.acquire(9).records()).containsExactly(new Acquisition.Delivery(0, 1, 100));
+    }
+
+    @Test
+    void unreadableRecordKeepsItsDelayWhenItIsRetried() {
+        var queue = new ShareFixture();
+        long dueMs = queue.nowMs + 5_000;
+        queue.partition.onScanned(
+                List.of(new ScannedRecord(0, 0, queue.nowMs, dueMs, 0, 100, "unknown schema")), 1, 1, queue.now());
+
+        var readable = new ScannedRecord(0, 0, queue.nowMs, dueMs, 0, 100);
+        queue.partition.retryFailed(Set.of(0L), List.of(readable), false, queue.now());
+        assertThat(queue.acquire(9).records()).isEmpty();
+        queue.after(5_000);
+
+        assertThat(offsets(queue.acquire(9))).containsExactly(0L);
     }
 
     @Test
