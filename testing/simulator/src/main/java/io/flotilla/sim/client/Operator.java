@@ -94,6 +94,10 @@ public final class Operator {
         overrides.computeIfAbsent(name, absent -> new TreeMap<>()).putAll(configs);
     }
 
+    public void stopOverriding(String name, String key) {
+        overrides.getOrDefault(name, new TreeMap<>()).remove(key);
+    }
+
     /** How often it has recreated the topic. */
     public int recreated(String name) {
         return recreated.getOrDefault(name, 0);
@@ -179,6 +183,13 @@ public final class Operator {
         configs.forEach(
                 (key, value) -> alteration.addChangesBuilder().setKey(key).setValue(value));
         administer(operation);
+    }
+
+    public void configureTopic(String name, String key, String value) {
+        alter(
+                ConfigResourceType.CONFIG_RESOURCE_TYPE_TOPIC,
+                name,
+                ConfigChange.newBuilder().setKey(key).setValue(value));
     }
 
     public void resetGroupConfig(String name, String key) {

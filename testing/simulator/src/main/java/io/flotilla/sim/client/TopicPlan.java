@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The settings of a topic that a run creates. */
 public record TopicPlan(String name, int partitions, int replicas, int minIsr, Durability durability) {
@@ -30,6 +31,11 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
 
     /** The topic of the share groups with filters. */
     public static final String ORDERS = "orders";
+
+    /** The queues that some runs bind to {@link #ORDERS}. */
+    public static final String FROM_NOW = "from-now";
+
+    public static final String FROM_BEGINNING = "from-beginning";
 
     public static TopicPlan orders(int partitions) {
         return new TopicPlan(ORDERS, partitions, 3, 2, Durability.SYNCED);
@@ -62,7 +68,8 @@ public record TopicPlan(String name, int partitions, int replicas, int minIsr, D
     }
 
     public static boolean isOfQueue(String name) {
-        return name.equals(QUEUE) || name.equals(QUEUE_DEAD_LETTERS);
+        return Stream.of(QUEUE, FROM_NOW, FROM_BEGINNING)
+                .anyMatch(queue -> name.equals(queue) || name.equals(queue + ".dlq"));
     }
 
     /** Whether share groups must get all of its records, so that no fault may delete any. */

@@ -1,6 +1,9 @@
 package io.flotilla.sim.queue;
 
-/** A confirmed ACCEPT or REJECT is committed and permanent. Only a leader that was fenced before it may redeliver. */
+/**
+ * A confirmed ACCEPT or REJECT is committed and permanent. Only a leader that was fenced before it may redeliver, or a
+ * redrive of the failed records that wait in their group.
+ */
 record AcceptStands(QueueLogs logs) implements QueuePredicate {
     @Override
     public void confirmed(Ack ack) {
@@ -9,7 +12,9 @@ record AcceptStands(QueueLogs logs) implements QueuePredicate {
             logs.whenCurrent(
                     record.queue,
                     () -> check(
-                            ack.type() == Ack.ACCEPT ? record.isFinished() : record.isSettled(),
+                            ack.type() == Ack.ACCEPT
+                                    ? record.isFinished()
+                                    : record.isSettled() || record.queue.isRedriven(),
                             "%s was confirmed, but is not committed",
                             ack));
         }

@@ -2,17 +2,20 @@ package io.flotilla.sim.queue;
 
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.record.payload.RecordReader;
 import io.flotilla.proto.internal.v1.ShareRun;
 import io.flotilla.proto.internal.v1.ShareState;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.EventChanges;
 import io.flotilla.sim.check.NodeView;
+import io.flotilla.sim.check.StoredBatch;
 import io.flotilla.sim.queue.OrderFilter.Result;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Objects;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -22,9 +25,12 @@ import java.util.stream.Stream;
  * A group delivers or keeps only records that one of its filters selects. It finishes a record without a delivery only
  * if one of them does not, and counts exactly those as skipped. A record that the filter cannot read fails without a
  * delivery, and no other does. The group loses none. The filters that count for a record are those from the oldest
- * metadata that any broker had when the record was published.
+ * metadata that any broker had when the record was published. A bound queue's filter selects all of its redriven jobs,
+ * except for those that it could not read. The queue need not get the records that predate its binding.
  */
 final class DeliveredOrSkipped implements QueuePredicate {
+    private static final String UNREADABLE_HEADER = "__dlq.errors.unreadable";
+
     private final ClusterView cluster;
     private final QueueLogs logs;
     private final Consumer<String> count;
@@ -40,18 +46,11 @@ final class DeliveredOrSkipped implements QueuePredicate {
 
     private record Published(Order order, long revision) {}
 
-    /** An order, and the configs with which a group can have scanned it. */
-    private record Scanned(Order order, List<Map<String, String>> configs) {
-        List<String> values(String key) {
-            return configs.stream()
-                    .map(each -> each.getOrDefault(key, ""))
-                    .distinct()
-                    .toList();
-        }
-
+    /** An order, and the filters with which a group can have scanned it. */
+    record Scanned(Order order, List<String> filters) {
         @Override
         public String toString() {
-            return order + " under the filters " + values(OrderFilter.KEY);
+            return order + " under the filters " + filters;
         }
     }
 
@@ -92,7 +91,7 @@ final class DeliveredOrSkipped implements QueuePredicate {
     public void delivered(Delivery delivery) {
         withScanned(delivery.record, scanned -> {
             check(mayYield(Result.SELECTED, scanned), "%s is not selected: %s", delivery, scanned);
-            if (!scanned.values(OrderFilter.KEY).contains("")) {
+            if (!scanned.filters.contains("")) {
                 count.accept("deliveries through a filter");
             }
         });
@@ -100,8 +99,15 @@ final class DeliveredOrSkipped implements QueuePredicate {
 
     @Override
     public void stored(SharePartitionHistory queue, SharePartitionHistory.Change change) {
+        if (!queue.group.isOfLetters()) {
+            checkUnfinished(queue);
+            checkFinished(queue, change);
+        }
+    }
+
+    private void checkUnfinished(SharePartitionHistory queue) {
         check(
-                queue.progress().getLost() == 0,
+                queue.progress().getLost() <= queue.keptFrom,
                 "%s has lost %d records",
                 queue,
                 queue.progress().getLost());
@@ -129,11 +135,15 @@ final class DeliveredOrSkipped implements QueuePredicate {
                                 scanned));
             }
         }
+    }
+
+    private void checkFinished(SharePartitionHistory queue, SharePartitionHistory.Change change) {
         List<RecordHistory> undelivered = change.finished().stream()
-                .filter(each -> !isDelivered(each) && !each.unreadable)
+                .filter(each -> !isDelivered(each) && (!each.unreadable || queue.isRedriven()))
                 .toList();
-        List<RecordHistory> skipped =
-                undelivered.stream().filter(each -> !mayBeAcknowledged(each)).toList();
+        List<RecordHistory> skipped = undelivered.stream()
+                .filter(each -> !mayBeAcknowledged(each) && !each.predatesBinding)
+                .toList();
         check(
                 skipped.size() <= change.skipped() && change.skipped() <= undelivered.size(),
                 "%s counts %d more records as skipped, but has finished these without a delivery: %s",
@@ -166,13 +176,13 @@ final class DeliveredOrSkipped implements QueuePredicate {
 
     private void checkSkipped(RecordHistory record, Scanned scanned) {
         check(mayYield(Result.SKIPPED, scanned), "%s was skipped, but is selected or unreadable: %s", record, scanned);
-        check(!record.selected, "%s was skipped after it had been selected", record);
+        check(!record.selected || record.unreadable, "%s was skipped after it had been selected", record);
         count.accept("records skipped");
-        if (scanned.values(OrderFilter.KEY).size() == 1) {
+        if (scanned.filters.size() == 1) {
             count.accept("records skipped under a single filter");
         }
         if (scanned.order.encoding() != Order.Encoding.JSON
-                && scanned.values(OrderFilter.KEY).stream().allMatch(text -> text.contains("$value"))) {
+                && scanned.filters.stream().allMatch(text -> text.contains("$value"))) {
             count.accept("records skipped by their schema");
         }
         if (!record.deliveries.isEmpty()) {
@@ -185,7 +195,7 @@ final class DeliveredOrSkipped implements QueuePredicate {
                 .partitionOf(InternalTopics.SCHEMAS, "")
                 .map(logs.committed::isIntact)
                 .orElse(true);
-        return scanned.values(OrderFilter.KEY).stream()
+        return scanned.filters.stream()
                 .map(OrderFilter::of)
                 .anyMatch(
                         filter -> Stream.of(scanned.order, keepsSchema ? scanned.order : scanned.order.withoutSchema())
@@ -193,18 +203,33 @@ final class DeliveredOrSkipped implements QueuePredicate {
     }
 
     /** Runs the check once the record is known, with the configs until now. */
-    private void withScanned(RecordHistory record, Consumer<Scanned> check) {
+    void withScanned(RecordHistory record, Consumer<Scanned> check) {
         long revision = cluster.controller().image().revision();
         logs.defer(List.of(record.queue.partition), () -> {
-            Published source = logs.history(record.queue)
-                    .committedAt(record.offset)
-                    .map(batch -> published.get(batch.valueAt(record.offset)))
-                    .orElseThrow();
-            check.accept(new Scanned(
-                    source.order,
-                    images.subMap(source.revision, true, revision, true).values().stream()
-                            .map(image -> image.groupOverrides(record.queue.group.name()))
-                            .toList()));
+            GroupPlan group = record.queue.group;
+            StoredBatch batch =
+                    logs.history(record.queue).committedAt(record.offset).orElseThrow();
+            Published source = Objects.requireNonNull(published.get(batch.valueAt(record.offset)));
+            boolean redriven = logs.partitions(group.name()).contains(record.queue.partition);
+            List<String> filters = redriven && !wasUnreadable(batch, record.offset)
+                    ? List.of("")
+                    : images.subMap(source.revision, true, revision, true).values().stream()
+                            .map(image -> image.groupOverrides(group.name()))
+                            .filter(configs -> !group.isBound() || !configs.isEmpty())
+                            .map(configs -> configs.getOrDefault(OrderFilter.KEY, ""))
+                            .distinct()
+                            .toList();
+            check.accept(new Scanned(source.order, filters));
         });
+    }
+
+    private static boolean wasUnreadable(StoredBatch batch, long offset) {
+        RecordReader stored = RecordReader.of(batch.view());
+        while (stored.next()) {
+            if (stored.offset() == offset) {
+                return stored.headers().stream().anyMatch(header -> header.key().equals(UNREADABLE_HEADER));
+            }
+        }
+        return false;
     }
 }

@@ -15,6 +15,9 @@ final class Delivery {
     boolean failed;
 
     boolean rejected;
+
+    /** No request has ended its lock before this time, except for a REJECT. */
+    long releasedMs = Long.MAX_VALUE;
     /** The earliest time at which any of its RELEASE requests lets the record be retried. */
     long retryMs = Long.MAX_VALUE;
 

@@ -7,9 +7,11 @@ import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.sim.check.ReplicaView;
 import io.flotilla.sim.check.StoredBatch;
 import io.flotilla.sim.check.StoredLog;
+import io.flotilla.sim.check.StoredRecord;
 import io.flotilla.sim.client.TopicPlan;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -20,7 +22,7 @@ import java.util.stream.Stream;
 /**
  * An acknowledged job of the queue stays on every replica until it is accepted, purged, or copied to the dead letters.
  * A dead letter stays until it is purged, or published to the queue again. The stored counters say which of these it
- * was.
+ * was. A redrive of a bound queue publishes to no other queue, nor to the source. {@link NoneDropped} follows its jobs.
  */
 final class JobsKept implements QueuePredicate {
     private final QueueLogs logs;
@@ -29,13 +31,21 @@ final class JobsKept implements QueuePredicate {
     /** How often each job is committed, less the redrives that this has explained. */
     private final Map<Job, Integer> copies = new HashMap<>();
 
-    /** By their offset in the dead-letter topic. */
-    private final Map<Long, Job> letters = new HashMap<>();
+    private final Map<Letter, Job> letters = new HashMap<>();
+
+    /** By the value of a job, the queues that have a dead letter of it. */
+    private final Map<Long, Set<String>> failedIn = new HashMap<>();
+
+    /** The values that are committed in the source of the bound queues. */
+    private final Set<Long> orders = new HashSet<>();
 
     private final Set<String> purgedGroups = new TreeSet<>();
     private final Set<PartitionId> everWritten = new TreeSet<>();
 
+    /** @param topic the queue's; for a bound queue, whose jobs are in two topics, that of its dead letters */
     private record Job(TopicId topic, long value) {}
+
+    private record Letter(String topic, long offset) {}
 
     JobsKept(QueueLogs logs, Consumer<String> count) {
         this.logs = logs;
@@ -92,10 +102,38 @@ final class JobsKept implements QueuePredicate {
         batch.records().forEach(record -> copies.merge(new Job(partition.topic(), record.value()), 1, Integer::sum));
     }
 
-    void onDeadLetter(long offset, long value, RecordHistory source) {
-        if (source.queue.group.isOfQueue()) {
+    void onOrders(StoredBatch batch) {
+        batch.records()
+                .forEach(record -> check(
+                        orders.add(record.value()) || !failedIn.containsKey(record.value()),
+                        "a dead letter was published to the source, at offset %d",
+                        record.offset()));
+    }
+
+    /** The batch is committed in the bound queue's own topic. */
+    void onRedriven(GroupPlan queue, StoredBatch batch) {
+        List<PartitionId> ofLetters = logs.partitions(queue.deadLetterTopic());
+        for (StoredRecord record : batch.records()) {
+            copies.merge(new Job(ofLetters.getFirst().topic(), record.value()), 1, Integer::sum);
+            count.accept("jobs redriven to a bound queue");
+            logs.defer(
+                    ofLetters,
+                    () -> check(
+                            failedIn.getOrDefault(record.value(), Set.of()).contains(queue.name()),
+                            "offset %d of topic %s is no copy of that queue's dead letters",
+                            record.offset(),
+                            queue.name()));
+        }
+    }
+
+    void onDeadLetter(PartitionId target, long offset, long value, RecordHistory source) {
+        GroupPlan group = source.queue.group;
+        if (group.isOfQueue()) {
             PartitionId partition = source.queue.partition;
-            letters.put(offset, new Job(partition.topic(), value));
+            letters.put(
+                    new Letter(group.deadLetterTopic(), offset),
+                    new Job((group.isBound() ? target : partition).topic(), value));
+            failedIn.computeIfAbsent(value, absent -> new TreeSet<>()).add(group.name());
             logs.defer(
                     List.of(partition),
                     () -> check(
@@ -108,7 +146,7 @@ final class JobsKept implements QueuePredicate {
 
     @Override
     public void stored(SharePartitionHistory queue, SharePartitionHistory.Change change) {
-        if (!queue.group.isOfQueue()) {
+        if (!queue.group.isOfQueue() || queue.group.isBound()) {
             return;
         }
         check(
@@ -136,12 +174,12 @@ final class JobsKept implements QueuePredicate {
         if (change.purged() > 0) {
             count.accept("purges of " + queue.group.name());
         }
-        if (queue.group.equals(GroupPlan.REDRIVES)) {
-            List<PartitionId> jobs = logs.partitions(TopicPlan.QUEUE);
+        if (queue.group.isOfLetters()) {
+            List<PartitionId> jobs = logs.partitions(queue.group.queue());
             if (!jobs.isEmpty()) {
                 logs.defer(
                         Stream.concat(jobs.stream(), Stream.of(queue.partition)).toList(),
-                        () -> checkLetters(change, jobs.get(0).topic()));
+                        () -> checkLetters(queue, change, jobs.get(0).topic()));
             }
         } else {
             logs.whenDeadLettersCurrent(queue, () -> checkJobs(change));
@@ -169,14 +207,17 @@ final class JobsKept implements QueuePredicate {
     }
 
     /** Skips the letters of an earlier topic, since their new copies may have been deleted with it. */
-    private void checkLetters(SharePartitionHistory.Change change, TopicId topic) {
+    private void checkLetters(SharePartitionHistory queue, SharePartitionHistory.Change change, TopicId ofJobs) {
+        boolean bound = !queue.group.queue().equals(TopicPlan.QUEUE);
+        TopicId topic = bound ? queue.partition.topic() : ofJobs;
+        int originals = bound ? 0 : 1;
         List<RecordHistory> gone = new ArrayList<>();
         for (RecordHistory letter : change.finished()) {
-            Job job = letters.get(letter.offset);
+            Job job = letters.get(new Letter(queue.group.name(), letter.offset));
             if (job == null || !job.topic().equals(topic)) {
                 continue;
             }
-            if (copies.getOrDefault(job, 0) < 2) {
+            if (copies.getOrDefault(job, 0) <= originals) {
                 gone.add(letter);
             } else if (change.purged() == 0) {
                 copies.merge(job, -1, Integer::sum);
@@ -197,6 +238,7 @@ final class JobsKept implements QueuePredicate {
         for (ReplicaView replica : replicas) {
             StoredLog log = replica.stored();
             queue.pending(Math.min(log.end(), logs.history(queue).trueHighWatermark()))
+                    .filter(offset -> offset >= queue.keptFrom)
                     .forEach(offset -> check(
                             log.at(offset)
                                     .flatMap(batch -> batch.recordAt(offset))

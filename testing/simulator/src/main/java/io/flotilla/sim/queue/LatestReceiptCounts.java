@@ -1,12 +1,13 @@
 package io.flotilla.sim.queue;
 
 import io.flotilla.proto.internal.v1.ShareRun;
+import io.flotilla.proto.internal.v1.ShareState;
 
 /**
  * The receipt of a committed lock accepts its record until that is delivered again or has failed. A postponement takes
- * back exactly its own delivery.
+ * back exactly its own delivery, unless a pause has done so.
  */
-record LatestReceiptCounts(QueueLogs logs) implements QueuePredicate {
+record LatestReceiptCounts(QueueLogs logs, PauseHolds pauses) implements QueuePredicate {
     @Override
     public void refused(Ack ack, long nowMs) {
         Delivery held = ack.delivery();
@@ -16,10 +17,13 @@ record LatestReceiptCounts(QueueLogs logs) implements QueuePredicate {
                 boolean latest = Math.abs(run.getLockId()) == held.lockId
                         || (held.isStored()
                                 && !held.released
+                                && !pauses.mayHaveAffected(held)
+                                && !held.record.queue.isRedriven()
                                 && !held.record.storedInEarlierFormat
                                 && run.getLockId() == 0
                                 && run.getDeliveries() == held.count);
-                check(!latest || held.record.isSettled(), "%s was refused, although no delivery followed", ack);
+                boolean failed = held.record.isSettled() || run.getState() == ShareState.SHARE_STATE_DEAD_LETTERING;
+                check(!latest || failed, "%s was refused, although no delivery followed", ack);
             });
         }
     }
@@ -31,7 +35,10 @@ record LatestReceiptCounts(QueueLogs logs) implements QueuePredicate {
             logs.whenCurrent(held.record.queue, () -> {
                 ShareRun run = stored(held);
                 check(
-                        run.getLockId() != held.lockId || held.failed || run.getDeliveries() == held.count - 1,
+                        run.getLockId() != held.lockId
+                                || held.failed
+                                || run.getDeliveries() == held.count - 1
+                                || (run.getDeliveries() < held.count && pauses.mayHaveAffected(held)),
                         "%s left a delivery count of %d",
                         ack,
                         run.getDeliveries());

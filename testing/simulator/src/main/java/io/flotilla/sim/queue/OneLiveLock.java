@@ -12,7 +12,8 @@ record OneLiveLock(ClockHistory clocks) implements QueuePredicate {
         for (Delivery held : next.record.deliveries) {
             check(held.lockId != next.lockId, "%s was received twice", next);
             boolean known = held.stateEpoch() == next.stateEpoch() || (held.isStored() && !held.request.session());
-            if (held.lockId < next.lockId && known && !held.released) {
+            boolean ended = held.released || (held.rejected && held.record.queue.isRedriven());
+            if (held.lockId < next.lockId && known && !ended) {
                 long earlyMs = Math.max(held.expiryMs(), held.renewal.untilMsFor(next)) - next.receivedMs;
                 check(
                         earlyMs <= clocks.errorMsSince(held.request.sentMs()),

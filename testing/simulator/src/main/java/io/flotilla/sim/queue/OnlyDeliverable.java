@@ -12,15 +12,15 @@ import java.util.Optional;
 
 /**
  * A delivered record is committed, visible under the group's isolation level, within its delivery limit, and past its
- * delay and back-off.
+ * delay and back-off. A redrive ends the back-off, and a pause shortens it by taking back an attempt.
  */
-record OnlyDeliverable(QueueLogs logs, ClockHistory clocks) implements QueuePredicate {
+record OnlyDeliverable(QueueLogs logs, ClockHistory clocks, PauseHolds pauses) implements QueuePredicate {
     @Override
     public void delivered(Delivery delivery) {
         RecordHistory record = delivery.record;
         check(delivery.count <= record.queue.group.deliveriesMax(), "%s exceeds the delivery limit", delivery);
         for (Delivery earlier : record.deliveries) {
-            if (earlier.lockId < delivery.lockId) {
+            if (earlier.lockId < delivery.lockId && !record.queue.isRedriven() && !pauses.mayHaveAffected(earlier)) {
                 checkDue(delivery, earlier.request.sentMs(), earlier.backoff.untilMsFor(delivery), "back-off");
             }
         }

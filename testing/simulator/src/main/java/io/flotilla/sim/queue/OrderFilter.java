@@ -12,13 +12,17 @@ import java.util.function.Predicate;
 record OrderFilter(String text, Predicate<Order> selects, Predicate<Order> needsFields) {
     static final String KEY = "share.filter";
 
+    /** Can read every order. */
+    static final OrderFilter BY_HEADER =
+            new OrderFilter("region = 'eu-west'", order -> order.region().equals("eu-west"));
+
     /**
      * The first is that of a group without a filter. The others select at most about a quarter, since the cleaner
      * rewrites a segment only if all groups have finished half of it.
      */
     private static final List<OrderFilter> ALL = List.of(
             new OrderFilter("", order -> true),
-            new OrderFilter("region = 'eu-west'", order -> order.region().equals("eu-west")),
+            BY_HEADER,
             new OrderFilter("region NOT LIKE 'eu-%'", order -> order.region().startsWith("us-")),
             new OrderFilter("regoin = 'eu-west'", order -> false),
             new OrderFilter("$key IN ('c-01', 'c-02')", order -> order.customer() == 1 || order.customer() == 2),

@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
@@ -47,8 +48,12 @@ public final class QueueChecker implements Predicate {
     /** Empty in a run without filters. */
     final Optional<DeliveredOrSkipped> orders;
 
+    /** The groups whose workers fail on every record. */
+    final Set<String> outages = new TreeSet<>();
+
     private final List<QueuePredicate> predicates = new ArrayList<>();
     private final Map<String, Map<PartitionId, SharePartitionHistory>> queues = new TreeMap<>();
+    private final PauseHolds pauses;
     private final Map<String, Long> counts = new TreeMap<>();
 
     /** What the groups read. */
@@ -66,15 +71,16 @@ public final class QueueChecker implements Predicate {
         this.orders = source == Source.ORDERS
                 ? Optional.of(new DeliveredOrSkipped(cluster, logs, this::count))
                 : Optional.empty();
-        orders.ifPresent(
-                predicates::add); // first, since it tells RecordsAccounted which records are skipped or unreadable
+        this.pauses = new PauseHolds(groups, clocks, this::count);
+        // First, since DeliveredOrSkipped tells the others which records are skipped or unreadable.
+        orders.ifPresent(each -> predicates.addAll(List.of(each, new NoneDropped(logs, each, this::count), pauses)));
         predicates.addAll(List.of(
                 jobs,
                 new AcceptStands(logs),
-                new LatestReceiptCounts(logs),
+                new LatestReceiptCounts(logs, pauses),
                 new RecordsAccounted(logs),
                 new OneLiveLock(clocks),
-                new OnlyDeliverable(logs, clocks),
+                new OnlyDeliverable(logs, clocks, pauses),
                 new KeyOrder(logs)));
         if (source == Source.ORDERS) {
             groups.addAll(GroupPlan.filtered(random));
@@ -95,30 +101,67 @@ public final class QueueChecker implements Predicate {
     }
 
     SharePartitionHistory queue(String name, PartitionId partition) {
-        return queues.computeIfAbsent(name, absent -> new TreeMap<>())
-                .computeIfAbsent(
-                        partition,
-                        absent -> new SharePartitionHistory(
-                                Stream.concat(groups.stream(), Stream.of(GroupPlan.REDRIVES))
-                                        .filter(group -> group.name().equals(name))
-                                        .findFirst()
-                                        .orElseThrow(),
-                                partition));
+        return queues.computeIfAbsent(name, absent -> new TreeMap<>()).computeIfAbsent(partition, absent -> {
+            GroupPlan group = allGroups()
+                    .filter(each -> each.name().equals(name))
+                    .findFirst()
+                    .orElseThrow();
+            var queue = new SharePartitionHistory(group, partition);
+            if (group.isBound() && logs.partitions(TopicPlan.ORDERS).contains(partition)) {
+                queue.keptFrom = Long.MAX_VALUE;
+            }
+            return queue;
+        });
+    }
+
+    /** With those of the queues' dead letters. */
+    Stream<GroupPlan> allGroups() {
+        return Stream.concat(
+                groups.stream(), groups.stream().filter(GroupPlan::isOfQueue).map(GroupPlan::redrives));
+    }
+
+    List<SharePartitionHistory> queues(String group, String topic) {
+        return logs.partitions(topic).stream().map(id -> queue(group, id)).toList();
+    }
+
+    /** Call before sending a redrive for the failed records that wait in the group. */
+    void onRedriving(GroupPlan group) {
+        queues.getOrDefault(group.name(), Map.of()).values().forEach(SharePartitionHistory::onRedriving);
     }
 
     /** The share partitions of the queue and of its dead letters, if the run has them. */
     List<SharePartitionHistory> ofQueue() {
         return Stream.of(TopicPlan.QUEUE, TopicPlan.QUEUE_DEAD_LETTERS)
-                .flatMap(name -> logs.partitions(name).stream().map(partition -> queue(name, partition)))
+                .flatMap(name -> queues(name, name).stream())
                 .toList();
     }
 
     /** The share partitions whose unfinished records must stay on every replica. */
     private Stream<SharePartitionHistory> retained() {
         return Stream.concat(
-                ofQueue().stream(),
-                logs.partitions(TopicPlan.ORDERS).stream()
-                        .flatMap(partition -> groups.stream().map(group -> queue(group.name(), partition))));
+                allGroups().filter(GroupPlan::isOfQueue).flatMap(group -> queues(group.name(), group.name()).stream()),
+                groups.stream().flatMap(group -> queues(group.name(), TopicPlan.ORDERS).stream()));
+    }
+
+    /** A queue may start after such a record, and a replica may remove it once the older groups have finished it. */
+    private boolean predatesBinding(RecordHistory record) {
+        SharePartitionHistory queue = record.queue;
+        if (record.offset >= queue.keptFrom) {
+            return false;
+        } else if (queue.group.name().equals(TopicPlan.FROM_NOW) && record.offset < queue.initialOffset()) {
+            return true;
+        }
+        String listed = logs.committed
+                .image()
+                .topics()
+                .named(TopicPlan.ORDERS)
+                .orElseThrow()
+                .configs()
+                .getOrDefault(FilterOperator.RETAINED_FOR, "");
+        return groups.stream()
+                .filter(group -> !group.isBound() && listed.contains(group.name()))
+                .map(group -> queue(group.name(), queue.partition))
+                .allMatch(older -> older.record(record.offset).isFinished() || !logs.isStateCurrent(older));
     }
 
     private void notify(SharePartitionHistory queue, Consumer<QueuePredicate> event) {
@@ -152,6 +195,7 @@ public final class QueueChecker implements Predicate {
         delivery.failed |= type == Ack.RELEASE;
         if (type == Ack.RELEASE || type == Ack.POSTPONE) {
             delivery.released = true;
+            delivery.releasedMs = Math.min(delivery.releasedMs, nowMs);
             long waitMs = delayMs < 0 ? record.queue.group.backoffMsAfter(delivery.count) : delayMs;
             delivery.retryMs = Math.min(delivery.retryMs, nowMs + waitMs);
         }
@@ -176,7 +220,9 @@ public final class QueueChecker implements Predicate {
         } else if (ack.type() == Ack.RENEW) {
             delivery.renewal = new Delivery.Promise(queue.stateEpoch(), ack.sentMs() + ack.delayMs());
         } else if ((ack.type() == Ack.RELEASE || ack.type() == Ack.POSTPONE) && !delivery.request.session()) {
-            delivery.backoff = new Delivery.Promise(queue.stateEpoch(), delivery.retryMs);
+            // Below feature level 18, the next leader does not know that the default back-off applies.
+            boolean known = queue.group.backoffMs() >= 0 || delivery.stateEpoch() == queue.stateEpoch();
+            delivery.backoff = new Delivery.Promise(queue.stateEpoch(), known ? delivery.retryMs : 0);
         }
     }
 
@@ -199,7 +245,7 @@ public final class QueueChecker implements Predicate {
 
     @Override
     public void afterEvent(ClusterView view, EventChanges changed) {
-        orders.ifPresent(each -> each.afterEvent(view, changed));
+        predicates.forEach(each -> each.afterEvent(view, changed));
         if (changed.controller()) { // JobsKept checks what these logs remove, instead of the invariants of replication
             retained().forEach(queue -> view.histories().deleting(queue.partition, Long.MAX_VALUE));
         }
@@ -213,10 +259,16 @@ public final class QueueChecker implements Predicate {
                         .name();
                 if (topic.equals(InternalTopics.CONSUMER_OFFSETS)) {
                     onState(batch, OsProcess.WALL_MS + view.nowNanos() / World.MS);
-                } else if (topic.equals(groups.get(0).deadLetterTopic())) {
-                    onDeadLetters(batch);
+                } else if (groups.stream().anyMatch(group -> topic.equals(group.deadLetterTopic()))) {
+                    onDeadLetters(replica.partition(), batch);
                 } else if (topic.equals(TopicPlan.QUEUE)) {
                     jobs.onCommitted(replica.partition(), batch);
+                } else if (topic.equals(TopicPlan.ORDERS)) {
+                    jobs.onOrders(batch);
+                } else {
+                    groups.stream()
+                            .filter(group -> topic.equals(group.name()))
+                            .forEach(bound -> jobs.onRedriven(bound, batch));
                 }
             }
         }
@@ -253,6 +305,7 @@ public final class QueueChecker implements Predicate {
         for (SharePartitionHistory queue : changed) {
             count("state writes");
             SharePartitionHistory.Change change = queue.commit(nowMs);
+            change.finished().forEach(record -> record.predatesBinding = predatesBinding(record));
             notify(queue, predicate -> predicate.stored(queue, change));
         }
     }
@@ -261,7 +314,7 @@ public final class QueueChecker implements Predicate {
         return queue(key.getGroup(), new PartitionId(Ids.topic(key.getTopicId()), key.getPartition()));
     }
 
-    private void onDeadLetters(StoredBatch batch) {
+    private void onDeadLetters(PartitionId partition, StoredBatch batch) {
         RecordReader records = RecordReader.of(batch.view());
         while (records.next()) {
             Map<String, String> headers = new TreeMap<>();
@@ -283,9 +336,11 @@ public final class QueueChecker implements Predicate {
                                     header.apply("group"),
                                     new PartitionId(topic.id(), Integer.parseInt(header.apply("partition"))))
                             .record(Long.parseLong(header.apply("offset"))))
+                    .filter(source -> logs.partitions(source.queue.group.deadLetterTopic())
+                            .contains(partition))
                     .ifPresent(source -> {
                         source.deadLettered = true;
-                        jobs.onDeadLetter(records.offset(), batch.valueAt(records.offset()), source);
+                        jobs.onDeadLetter(partition, records.offset(), batch.valueAt(records.offset()), source);
                     });
         }
     }

@@ -12,7 +12,6 @@ import io.flotilla.sim.check.ClusterView;
 import io.flotilla.sim.check.NodeView;
 import io.flotilla.sim.client.ClientContext;
 import io.flotilla.sim.client.Operator;
-import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,7 +26,8 @@ import java.util.stream.Stream;
 /**
  * The share groups of a run, which read all topics. Each has two gRPC workers and a Kafka member, which are killed or
  * paused until the faults are healed. The first group also has a stuck worker. In a run with a queue, its group is the
- * only one. In a run with filters, only the first group has these workers; see {@link GroupPlan#filtered}.
+ * only one. In a run with filters, only the first group has these workers, and a bound queue has one; see
+ * {@link GroupPlan#filtered}.
  */
 public final class Queues {
     /** Name of the count of confirmed ACCEPTs that were checked against the committed state. */
@@ -50,9 +50,11 @@ public final class Queues {
     private final JobProducer producer;
     private final Optional<QueueOperator> queueOperator;
     private final Optional<FilterOperator> filterOperator;
+    private final RedriveOperator redriveOperator;
     private final List<WorkerProcess> processes = new ArrayList<>();
     private Optional<StuckWorker> stuck = Optional.empty();
     private boolean healed;
+    private boolean killed;
 
     public Queues(ClientContext context, QueueChecker checker, ClusterView cluster, Operator operator) {
         this.context = context;
@@ -65,19 +67,14 @@ public final class Queues {
                 ? Optional.of(new QueueOperator(context, checker, operator, OPERATOR_HOST))
                 : Optional.empty();
         this.filterOperator = checker.orders.map(any -> new FilterOperator(context, checker, operator, OPERATOR_HOST));
+        this.redriveOperator = new RedriveOperator(context, checker, OPERATOR_HOST);
         context.world().at(SETUP_NANOS, this::configure);
     }
 
     /** Starts the workers once every running broker has the groups' configs. */
     private void configure() {
         List<GroupPlan> missing = checker.groups.stream()
-                .filter(group -> !Stream.concat(
-                                Stream.of(cluster.controller().image()),
-                                cluster.nodes().stream()
-                                        .filter(NodeView::running)
-                                        .map(NodeView::applied))
-                        .allMatch(image -> image.groupConfigs().containsKey(group.name())
-                                && image.topics().named(group.deadLetterTopic()).isPresent()))
+                .filter(group -> !group.isBound() && !isKnownToAll(group, group.deadLetterTopic()))
                 .toList();
         if (!missing.isEmpty()) {
             receiveBelowLevel();
@@ -97,6 +94,27 @@ public final class Queues {
             run(SessionWorker::new, group, ++host);
         }
         filterOperator.ifPresent(any -> visit(checker.groups.get(1), lastHost()));
+        checker.groups.stream().filter(GroupPlan::isBound).forEach(this::runOnceBound);
+    }
+
+    private boolean isKnownToAll(GroupPlan group, String topic) {
+        return Stream.concat(
+                        Stream.of(cluster.controller().image()),
+                        cluster.nodes().stream().filter(NodeView::running).map(NodeView::applied))
+                .allMatch(image -> image.groupConfigs().containsKey(group.name())
+                        && image.topics().named(topic).isPresent());
+    }
+
+    private void runOnceBound(GroupPlan queue) {
+        if (killed) {
+            return;
+        }
+        if (filterOperator.orElseThrow().exists(queue) && isKnownToAll(queue, queue.name())) {
+            context.world().trace().say("queues", "%s", queue);
+            run(PollingWorker::new, queue, lastHost() - checker.groups.indexOf(queue));
+        } else {
+            context.world().at(SETUP_NANOS, () -> runOnceBound(queue));
+        }
     }
 
     /** Gives LevelEnforced a call to check. Its topic does not exist, so it takes no record if it arrives late. */
@@ -155,6 +173,11 @@ public final class Queues {
                 queueOperator.isPresent() || filterOperator.isPresent() ? OPERATOR_HOST : PRODUCER_HOST, lastHost());
     }
 
+    /** How many topics the bound queues have, once they exist. */
+    public int boundQueueTopics() {
+        return 2 * (int) checker.groups.stream().filter(GroupPlan::isBound).count();
+    }
+
     /** From now on the workers live and accept every record, except for the stuck one. */
     public void heal() {
         healed = true;
@@ -171,11 +194,15 @@ public final class Queues {
                 .or(() -> filterOperator.flatMap(FilterOperator::uncounted).filter(missing -> isStateKnown()));
     }
 
-    /** From now on every group has a worker, the queue gets no new jobs, and its dead letters are redriven. */
+    /** From now on every group has a worker, the queue gets no new jobs, and what has failed is redriven. */
     public void drain() {
         for (int i = 1; filterOperator.isPresent() && i < checker.groups.size(); i++) {
-            run(PollingWorker::new, checker.groups.get(i), lastHost() - i);
+            if (!checker.groups.get(i).isBound()) {
+                run(PollingWorker::new, checker.groups.get(i), lastHost() - i);
+            }
         }
+        filterOperator.ifPresent(FilterOperator::drain);
+        redriveOperator.drain();
         queueOperator.ifPresent(each -> {
             producer.kill();
             each.enter(QueueOperator.Phase.DRAINING);
@@ -186,12 +213,14 @@ public final class Queues {
     public Stream<PartitionName> partitions() {
         return Stream.concat(
                 context.names().stream(),
-                queueOperator.stream().map(each -> new PartitionName(TopicPlan.QUEUE_DEAD_LETTERS, 0)));
+                checker.allGroups()
+                        .filter(group -> group.isBound() || group.isOfLetters())
+                        .map(group -> new PartitionName(group.name(), 0)));
     }
 
     /** Whether the groups' committed state is known. It is not if it was compacted before the history recorded it. */
     public boolean isStateKnown() {
-        return Stream.concat(checker.groups.stream(), queueOperator.stream().map(each -> GroupPlan.REDRIVES))
+        return checker.allGroups()
                 .allMatch(group -> checker.logs
                         .statePartition(group)
                         .map(checker.logs.committed::isIntact)
@@ -200,8 +229,10 @@ public final class Queues {
 
     /** Describes a record below the partition's end that a group has not finished, and that no stuck record blocks. */
     public Optional<String> undrained(PartitionId partition, long end) {
-        boolean letters = checker.logs.partitions(TopicPlan.QUEUE_DEAD_LETTERS).contains(partition);
-        for (GroupPlan group : letters ? List.of(GroupPlan.REDRIVES) : checker.groups) {
+        List<GroupPlan> owners = checker.allGroups()
+                .filter(group -> checker.logs.partitions(group.name()).contains(partition))
+                .toList();
+        for (GroupPlan group : owners.isEmpty() ? checker.groups : owners) {
             SharePartitionHistory queue = checker.queue(group.name(), partition);
             if (queue.nextOffset() < end) {
                 return Optional.of(queue + " is scanned up to offset " + queue.nextOffset() + " of " + end);
@@ -239,7 +270,9 @@ public final class Queues {
      * the leader must end it without any request.
      */
     public Supplier<Optional<String>> kill() {
+        killed = true;
         processes.forEach(worker -> worker.client.kill());
+        redriveOperator.kill();
         filterOperator.ifPresent(FilterOperator::kill);
         queueOperator.ifPresent(each -> {
             producer.kill();

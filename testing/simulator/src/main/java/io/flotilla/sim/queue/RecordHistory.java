@@ -35,6 +35,12 @@ final class RecordHistory {
     /** Whether it is counted as skipped. */
     boolean skipped;
 
+    /** Whether a bound queue may have finished it without reading it, because it is older than the binding. */
+    boolean predatesBinding;
+
+    /** Whether it was stored as failed after its last attempt. */
+    boolean exhausted;
+
     /** Whether its dead letter is committed. */
     boolean deadLettered;
 
@@ -48,9 +54,14 @@ final class RecordHistory {
         this.offset = offset;
     }
 
-    /** Whether the committed state has it as finished or dead-lettering. */
+    /** Whether the committed state has it as finished, or as failed beyond the reach of a redrive. */
     boolean isSettled() {
         return settledEpoch != Long.MAX_VALUE;
+    }
+
+    /** Whether the leader that has written the last state knows that the group has other consumers than Kafka's. */
+    boolean hasReceiptOfLeader() {
+        return deliveries.stream().anyMatch(each -> !each.request.session() && each.stateEpoch() == queue.stateEpoch());
     }
 
     boolean isFinished() {

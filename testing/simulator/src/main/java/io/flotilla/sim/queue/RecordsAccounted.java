@@ -8,7 +8,7 @@ import java.util.List;
 /**
  * A record is finished only if a worker accepted it, its dead letter is committed, it is counted as dropped or skipped,
  * or the group cannot read it. It fails only if it was rejected, is unreadable, has used up its deliveries, or can
- * expire.
+ * expire. Only a group of Kafka's consumers drops a record that has used up its deliveries.
  */
 record RecordsAccounted(QueueLogs logs) implements QueuePredicate {
     @Override
@@ -33,6 +33,8 @@ record RecordsAccounted(QueueLogs logs) implements QueuePredicate {
         if (unaccepted.isEmpty()) {
             return;
         }
+        List<RecordHistory> ofGrpcWorkers =
+                unaccepted.stream().filter(RecordHistory::hasReceiptOfLeader).toList();
         logs.whenDeadLettersCurrent(queue, () -> {
             List<RecordHistory> gone = unaccepted.stream()
                     .filter(record -> !record.deadLettered && isReadable(record))
@@ -42,6 +44,10 @@ record RecordsAccounted(QueueLogs logs) implements QueuePredicate {
                     "finished without an ACCEPT or a dead letter: %s; %d are counted as dropped",
                     gone,
                     change.dropped());
+            gone.forEach(record -> check(
+                    record.rejected || group.ttlMs() >= 0 || !ofGrpcWorkers.contains(record),
+                    "%s was dropped after its last attempt, although a gRPC worker had it",
+                    record));
         });
     }
 

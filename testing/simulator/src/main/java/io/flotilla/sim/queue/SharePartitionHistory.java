@@ -22,12 +22,20 @@ final class SharePartitionHistory {
     final GroupPlan group;
     final PartitionId partition;
 
+    /**
+     * The records from this offset on are kept for the group. In the source of a bound queue it is the high watermark
+     * after CreateQueue has succeeded, and Long.MAX_VALUE before.
+     */
+    long keptFrom;
+
     private final Map<Long, RecordHistory> records = new HashMap<>();
     private final Map<Long, SharePage> pages = new TreeMap<>();
     private ShareHead head = ShareHead.getDefaultInstance();
     private ShareProgress progress = ShareProgress.getDefaultInstance();
     private NavigableMap<Long, ShareRun> unfinished = new TreeMap<>();
     private long purgeEndMax;
+    private long initialOffset = -1;
+    private boolean redriven;
 
     /**
      * The effect of one committed batch.
@@ -76,6 +84,21 @@ final class SharePartitionHistory {
         return purgeEndMax;
     }
 
+    /** The next offset of the first committed state; -1 before that. */
+    long initialOffset() {
+        return initialOffset;
+    }
+
+    /** Whether a redrive was sent for the failed records that wait in the group. It can arrive at any later time. */
+    boolean isRedriven() {
+        return redriven;
+    }
+
+    void onRedriving() {
+        redriven = true;
+        unfinished.keySet().forEach(offset -> record(offset).settledEpoch = Long.MAX_VALUE);
+    }
+
     /** The offsets below {@code end} that are unfinished or not scanned. */
     LongStream pending(long end) {
         return LongStream.concat(
@@ -102,6 +125,7 @@ final class SharePartitionHistory {
         NavigableMap<Long, ShareRun> before = unfinished;
         ShareProgress previous = progress;
         progress = head.getProgress();
+        initialOffset = initialOffset < 0 ? nextOffset() : initialOffset;
         unfinished = new TreeMap<>();
         for (SharePage page : pages.values()) {
             BitSet.valueOf(page.getParked().getIndexes().toByteArray()).stream()
@@ -145,7 +169,7 @@ final class SharePartitionHistory {
         if (run.getLockId() != 0) {
             record.storedLocks.add(Math.abs(run.getLockId()));
         }
-        if (run.getState() == ShareState.SHARE_STATE_DEAD_LETTERING) {
+        if (run.getState() == ShareState.SHARE_STATE_DEAD_LETTERING && !redriven) {
             settle(record, nowMs);
         }
     }

@@ -60,6 +60,7 @@ final class StreamWorker extends StubWorker {
             List<Delivery> deliveries = onReceived(response.getRecordsList(), request);
             for (Delivery delivery : deliveries) { // the broker releases it unannounced if the connection breaks
                 delivery.released = true;
+                delivery.releasedMs = 0;
                 delivery.retryMs = 0;
             }
             if (!deliveries.isEmpty()) {

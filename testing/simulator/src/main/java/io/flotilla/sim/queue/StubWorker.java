@@ -34,10 +34,12 @@ abstract class StubWorker extends WorkerProcess {
     /** Passes on the records of one Receive call; none if it fails. */
     final void receive(int recordsMax, int lockMs, Consumer<List<Delivery>> onRecords) {
         List<String> topics = topics();
-        var request = ReceiveRequest.newBuilder()
-                .setGroup(group.name())
-                .addAllTopics(random.nextInt(4) == 0 ? topics.subList(0, 1) : topics)
-                .setMaxRecords(recordsMax)
+        var from = group.isBound()
+                ? ReceiveRequest.newBuilder().addQueues(group.name())
+                : ReceiveRequest.newBuilder()
+                        .setGroup(group.name())
+                        .addAllTopics(random.nextInt(4) == 0 ? topics.subList(0, 1) : topics);
+        var request = from.setMaxRecords(recordsMax)
                 .setWaitMs(random.nextInt(4) * 1_000)
                 .setLockMs(lockMs)
                 .build();

@@ -93,12 +93,12 @@ abstract class WorkerProcess {
         return delivery;
     }
 
-    /** Until the faults are healed, some records fail once, and a few fail on every attempt. */
+    /** Until the faults are healed, some records fail once, a few on every attempt, and all in an outage. */
     final AcknowledgeType outcomeOf(Delivery delivery) {
         int kind = random.nextInt(100);
         if (isHealed()) {
             return Ack.ACCEPT;
-        } else if (kind < 6 || delivery.record.offset % 61 == 7) {
+        } else if (kind < 6 || checker.outages.contains(group.name()) || delivery.record.offset % 61 == 7) {
             return Ack.RELEASE;
         }
         return kind < 9 ? Ack.REJECT : Ack.ACCEPT;

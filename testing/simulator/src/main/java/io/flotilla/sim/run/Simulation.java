@@ -395,7 +395,8 @@ public final class Simulation {
         clients.remote().ifPresent(RemoteLoad::heal);
         boolean upgrading = upgrade.flatMap(Upgrade::unfinished).isPresent(); // level 17 needs every broker's file
         boolean needsAll = operator.isRecreating() || workload.remote() || upgrading;
-        List<Integer> core = new HealedNodes(cluster, topics, needsAll).drawn(world.random("core"));
+        int wanted = topics + clients.queues().map(Queues::boundQueueTopics).orElse(0);
+        List<Integer> core = new HealedNodes(cluster, wanted, needsAll).drawn(world.random("core"));
         repair(core);
         return core;
     }

@@ -34,7 +34,8 @@
  * has their invariants.
  *
  * <p>Seeds from 8,000,000 ({@code --filters}) have three share groups, whose filters a {@code FilterOperator} changes.
- * They have the workers, faults and invariants of {@code --queues}, and add {@code DeliveredOrSkipped}.
+ * Most also have two bound queues. They have the workers, faults and invariants of {@code --queues}, and add
+ * {@code DeliveredOrSkipped}, {@code NoneDropped} and {@code PauseHolds}.
  *
  * <p>One seed in four of every kind ({@code --upgrades}) starts at a released feature level, and raises it during the
  * faults. {@code sim.upgrade} has their invariants. In every eighth seed, the brokers set {@code compression.type}.

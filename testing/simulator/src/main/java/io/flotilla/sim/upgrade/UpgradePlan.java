@@ -25,12 +25,11 @@ public final class UpgradePlan {
         return block.nextInt(BLOCK_SEEDS) == Math.floorMod(seed - 1, BLOCK_SEEDS);
     }
 
-    /** The blocks take the levels in turn, and skip one after each round, so that every fifth block has all too. */
+    /** The blocks take the levels in turn. Every fifth block has all too, unless 5 divides the number of levels. */
     public static int initialLevel(long seed) {
         long block = Math.floorDiv(seed - 1, BLOCK_SEEDS);
-        int levels = RELEASED_LEVELS.size();
         return isUpgraded(seed)
-                ? RELEASED_LEVELS.get(Math.floorMod(block + block / levels, levels))
+                ? RELEASED_LEVELS.get(Math.floorMod(block, RELEASED_LEVELS.size()))
                 : FeatureRange.CURRENT.max();
     }
 

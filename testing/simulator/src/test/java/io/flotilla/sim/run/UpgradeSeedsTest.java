@@ -29,7 +29,7 @@ class UpgradeSeedsTest {
     @Test
     @Tag("system")
     void anUpgradeEnablesTheKeyValueStore() {
-        Outcome outcome = Simulation.outcome(Family.KV.seed(806), null);
+        Outcome outcome = Simulation.outcome(Family.KV.seed(22), null);
 
         assertThat(outcome.failure()).isEmpty();
         assertThat(outcome.counts()).containsKeys("upgrade: from level 7", "upgrade: calls refused below level 12");

@@ -43,6 +43,9 @@ final class RequiredCounts {
                         "queues: records skipped under a single filter",
                         "queues: records skipped by their schema",
                         "queues: unreadable records",
+                        "queues: redrives in place",
+                        "queues: jobs redriven to a bound queue",
+                        "queues: locks checked after they ended in a pause",
                         "queues: pages with parked records",
                         "queues: logs checked after cleaning",
                         "queues: depths compared without a worker");
