@@ -158,7 +158,8 @@ class TypedFieldsTest {
     void valueIsReadWhateverTheSizeOfItsJson() {
         ParsedSchema schema = Schemas.parse(SchemaFormat.AVRO, """
                 {"type":"record","name":"R","fields":[
-                  {"name":"x","type":{"type":"fixed","name":"F","size":5000000}},{"name":"n","type":"int"}]}""", List.of());
+                  {"name":"x","type":{"type":"fixed","name":"F","size":5000000}},
+                  {"name":"n","type":"int"}]}""", List.of());
 
         assertSelects(new EncodedRecord(schema, ByteBuffer.allocate(5_000_001)), "$value.n = 0");
     }

@@ -31,8 +31,8 @@ public record DeadLetterPublisher(PublishApi publish, Supplier<MetadataImage> im
     /** The most topics that one record may fail in, which bounds its path header. */
     private static final int PATH_MAX = 32;
 
-    /** With the nine of a dead letter, the most headers that a redrive can receive. */
-    private static final int HEADERS_MAX = 10_000 - 9;
+    /** With the ten of a dead letter, the most headers that a redrive can receive. */
+    private static final int HEADERS_MAX = 10_000 - 10;
 
     @Override
     public CompletableFuture<?> write(String group, String topic, List<Entry> entries) {
@@ -148,13 +148,16 @@ public record DeadLetterPublisher(PublishApi publish, Supplier<MetadataImage> im
         PublishRecord.Builder record = PublishRecord.newBuilder();
         source.getHeadersList().stream()
                 .filter(header -> !header.getKey().startsWith(DeadLetterHeaders.PREFIX))
-                .filter(header -> !header.getKey().equals(RecordDelay.HEADER)) // its delay has passed
+                .filter(header -> !header.getKey().equals(RecordDelay.HEADER)) // it would delay the letter
                 .forEach(record::addHeaders);
         if (source.hasKey()) {
             record.setKey(source.getKey());
         }
         if (source.hasValue()) {
             record.setValue(source.getValue());
+        }
+        if (entry.letter().dueMs() > 0) {
+            record.addHeaders(header(DeadLetterHeaders.DUE_MS, entry.letter().dueMs()));
         }
         return record.addHeaders(header(DeadLetterHeaders.TOPIC, source.getTopic()))
                 .addHeaders(header(DeadLetterHeaders.PARTITION, source.getPartition()))

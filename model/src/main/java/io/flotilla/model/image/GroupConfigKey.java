@@ -83,7 +83,8 @@ public enum GroupConfigKey {
             "errors.deadletterqueue.topic.name",
             "",
             Values.USER_TOPICS,
-            "a topic with `errors.deadletterqueue.group.enable=true`; if unset, failed records wait in the group, or are dropped"),
+            "a topic with `errors.deadletterqueue.group.enable=true`; if unset, failed records wait in the group,"
+                    + " or are dropped"),
     ERRORS_DEADLETTERQUEUE_COPY_RECORD_ENABLE(
             "errors.deadletterqueue.copy.record.enable",
             "true",

@@ -2,6 +2,7 @@ package io.flotilla.gateway.queue.admin;
 
 import com.google.common.collect.Lists;
 import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.gateway.publish.PublishApi;
@@ -360,12 +361,21 @@ final class QueueRedrive {
 
     private PublishRecord.Builder job(ConsumedRecord letter) {
         PublishRecord.Builder job = PublishRecord.newBuilder();
+        if (call.image().shareGroupConfig(jobs.name()).delayMs() > 0) {
+            job.setDelayMs(0); // the queue has delayed it once
+        }
         for (Header header : letter.getHeadersList()) {
             if (!header.getKey().startsWith(DeadLetterHeaders.PREFIX)) {
                 job.addHeaders(header);
             } else if (header.getKey().equals(DeadLetterHeaders.MESSAGE)
                     && DeadLetterHeaders.isUnreadable(header.getValue().toStringUtf8())) {
                 job.addHeadersBuilder().setKey(DeadLetterHeaders.UNREADABLE);
+            } else if (header.getKey().equals(DeadLetterHeaders.DUE_MS)) {
+                Long dueMs = Longs.tryParse(header.getValue().toStringUtf8());
+                long nowMs = call.context().clock().wallMs();
+                if (dueMs != null && dueMs > nowMs) {
+                    job.setDelayMs(dueMs - nowMs);
+                }
             } else if (letter.hasKey() && header.getKey().equals(DeadLetterHeaders.PARTITION)) {
                 // Key order holds within a partition, and the producer's partitioner may differ from the broker's.
                 Integer source = Ints.tryParse(header.getValue().toStringUtf8());
@@ -373,9 +383,6 @@ final class QueueRedrive {
                     job.setPartition(source);
                 }
             }
-        }
-        if (call.image().shareGroupConfig(jobs.name()).delayMs() > 0) {
-            job.setDelayMs(0); // the queue has delayed it once
         }
         if (letter.hasKey()) {
             job.setKey(letter.getKey());

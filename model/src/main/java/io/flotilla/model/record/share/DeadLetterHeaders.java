@@ -22,6 +22,9 @@ public final class DeadLetterHeaders {
     /** Flotilla's own. The topics that the record has failed in, then the dead-letter topic, separated by commas. */
     public static final String PATH = PREFIX + "path";
 
+    /** Flotilla's own. When an unreadable record is due, in milliseconds since the Unix epoch. */
+    public static final String DUE_MS = PREFIX + "due.ms";
+
     /** Flotilla's own, without a value. Marks a redriven job that its queue's filter could not read. */
     public static final String UNREADABLE = PREFIX + "unreadable";
 

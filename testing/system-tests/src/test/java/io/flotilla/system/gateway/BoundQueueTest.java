@@ -145,6 +145,21 @@ class BoundQueueTest {
     }
 
     @Test
+    void unreadableJobKeepsItsDelayThroughARedrive() {
+        createOrders(1, Map.of());
+        queues.createQueue(eu, new QueueSource(orders, "$value.total > 5"));
+        var unknownSchema = ByteString.copyFrom(new byte[] {0, 0, 0, 4, 4, 2});
+        client.publish(orders, Stream.of(order("eu-1").setValue(unknownSchema).setDelayMs(3_600_000)));
+        awaitCounts(eu, 0, 1);
+
+        client.run(0, "queues --alter --queue " + eu, "--filter", EU);
+        queues.redriveQueue(eu);
+
+        Await.until("the job waits", TIMEOUT, () -> queues.describeQueue(eu).waiting() == 1);
+        assertThat(client.poll(from(eu))).isEmpty();
+    }
+
+    @Test
     void concurrentBindingsAndDeletionsChangeNoOtherQueue() {
         createOrders(1, Map.of());
         List<String> old =

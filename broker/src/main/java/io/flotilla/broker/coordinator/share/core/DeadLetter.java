@@ -3,8 +3,12 @@ package io.flotilla.broker.coordinator.share.core;
 import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
 
-/** A failed record that has yet to be written to the dead-letter topic. */
-public record DeadLetter(long offset, int deliveryCount, int sizeBytes, String message) {
+/**
+ * A failed record that has yet to be written to the dead-letter topic.
+ *
+ * @param dueMs 0 unless it is unreadable, and so may have failed before its delay has passed
+ */
+public record DeadLetter(long offset, int deliveryCount, int sizeBytes, String message, long dueMs) {
     static String describe(DeadLetterCause cause) {
         return switch (cause) {
             case DEAD_LETTER_CAUSE_DELIVERY_LIMIT -> "delivery count limit reached";
@@ -19,6 +23,7 @@ public record DeadLetter(long offset, int deliveryCount, int sizeBytes, String m
                 record.offset,
                 record.deliveries,
                 record.sizeBytes,
-                record.reason.isEmpty() ? cause : cause + ": " + record.reason);
+                record.reason.isEmpty() ? cause : cause + ": " + record.reason,
+                record.isUnreadable() ? record.sinceMs : 0);
     }
 }

@@ -294,7 +294,7 @@ public final class SharePartition {
             progress.onClientChange();
             return false;
         } else if (finished) {
-            addReopened(ShareRecord.of(record, now.wallMs()), 0, now);
+            addReopened(ShareRecord.of(record, now.wallMs()), record.dueMs(), now);
         }
         return finished;
     }

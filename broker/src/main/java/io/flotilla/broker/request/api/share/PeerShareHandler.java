@@ -102,6 +102,7 @@ public record PeerShareHandler(
     private CompletableFuture<AcknowledgeResponse> acknowledge(String group, AcknowledgeRecords request) {
         return partitions.update(
                 group, ShareGroups.partitionId(request.getPartition()), request.getDeferrable(), (state, now) -> {
+                    state.progress().keepFailed(); // below feature level 18, a new leader does not know it yet
                     AcknowledgeResponse.Builder response = AcknowledgeResponse.newBuilder();
                     for (LockAcknowledgement ack : request.getAcknowledgementsList()) {
                         response.addResults(state.locks()

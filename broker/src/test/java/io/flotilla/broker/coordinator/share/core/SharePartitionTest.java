@@ -99,7 +99,7 @@ class SharePartitionTest {
         queue.failOver();
 
         assertThat(queue.partition.failures().deadLetters(9))
-                .containsExactly(new DeadLetter(0, 5, 100, "delivery count limit reached: bad JSON"));
+                .containsExactly(new DeadLetter(0, 5, 100, "delivery count limit reached: bad JSON", 0));
         assertThat(queue.acquire(1).records()).isEmpty();
     }
 
