@@ -22,6 +22,7 @@ import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.share.DeadLetterHeaders;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -287,7 +288,8 @@ final class Redrive {
             }
         }
         if (!queue.isEmpty() && DeadLetterHeaders.isUnreadable(origin.getOrDefault(DeadLetterHeaders.MESSAGE, ""))) {
-            headers.add(new RecordHeader(DeadLetterHeaders.UNREADABLE, null));
+            ByteBuffer value = ByteBuffer.wrap(Objects.requireNonNull(letter.value()));
+            headers.add(new RecordHeader(DeadLetterHeaders.UNREADABLE, DeadLetterHeaders.unreadableMark(queue, value)));
         }
         return new ProducerRecord(
                 queue.isEmpty() ? Objects.requireNonNull(origin.get(DeadLetterHeaders.TOPIC)) : queue,

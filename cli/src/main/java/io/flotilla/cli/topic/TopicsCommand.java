@@ -9,6 +9,7 @@ import io.flotilla.cli.common.Table;
 import io.flotilla.cli.common.TopicFilter;
 import io.flotilla.cli.reassign.ReplicationFactorChange;
 import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigEntry;
 import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewPartitions;
 import io.flotilla.client.NewTopic;
@@ -19,6 +20,7 @@ import io.flotilla.client.TopicResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.Queues;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.PrintWriter;
@@ -30,6 +32,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
@@ -273,6 +276,7 @@ public final class TopicsCommand implements Callable<Integer> {
     }
 
     private int delete(Admin admin, String name) {
+        List<String> queues = retainingGroups(admin, name);
         TopicResult result = admin.deleteTopics(List.of(name)).get(0);
         if (result.error().isPresent()
                 && ifExists
@@ -281,9 +285,24 @@ public final class TopicsCommand implements Callable<Integer> {
         } else {
             result.orThrow();
             out().println("deleted topic " + name);
+            if (!queues.isEmpty()) {
+                err().println("warning: its records included any unfinished jobs of "
+                        + ErrorMessages.escape(String.join(", ", queues))
+                        + "; flotilla trash --list shows whether they can be restored");
+            }
         }
         out().flush();
         return 0;
+    }
+
+    /** Empty if the topic's configs cannot be read, which does not prevent its deletion. */
+    private static List<String> retainingGroups(Admin admin, String name) {
+        try {
+            return Queues.retainingGroups(admin.describeConfigs(ConfigResource.topic(name)).stream()
+                    .collect(Collectors.toMap(ConfigEntry::key, ConfigEntry::value)));
+        } catch (FlotillaException e) {
+            return List.of();
+        }
     }
 
     private int describe(Admin admin) throws JsonProcessingException, CommandFailure {

@@ -234,7 +234,7 @@ public final class Redrives {
         } else if (config.filter().isEmpty()) {
             return reader.readEach(partitions.readers(), offsets, (part, some) -> part.scanAt(some, config));
         }
-        var filter = new ScanFilter(config.filter(), false, partitions.schemas(), loaded, Integer.MAX_VALUE);
+        var filter = new ScanFilter(config.filter(), "", partitions.schemas(), loaded, Integer.MAX_VALUE);
         return reader.readEach(partitions.readers(), offsets, (part, some) -> part.scanAt(some, config, filter))
                 .thenCompose(kept -> filter.loadMissing(reader.readableEnd())
                         .thenCompose(next -> scanFiltered(
@@ -307,7 +307,7 @@ public final class Redrives {
             }
         }
         ReopenedRecords.Builder result = ReopenedRecords.newBuilder();
-        Set<Long> failed = new TreeSet<>();
+        Map<Long, DeadLetterSource> failed = new TreeMap<>();
         TopicId topic = ShareGroups.partitionId(request.getPartition()).topic();
         for (DeadLetterSource source : request.getSourcesList()) {
             boolean foreign = source.hasSourceId() && SourceBatch.isForeign(source.getSourceId(), topic);
@@ -315,15 +315,16 @@ public final class Redrives {
                     || (foreign && !state.loadedHead().hasOrigin())) {
                 result.addGoneLetters(source.getLetterOffset());
             } else if (!isSuperseded(source, state.loadedHead(), foreign)) {
-                failed.add(source.getOffset());
+                failed.put(source.getOffset(), source);
             }
         }
         int count = 0;
         for (ScannedRecord record : found.records()) {
-            if (failed.contains(record.offset())) {
+            DeadLetterSource source = failed.get(record.offset());
+            if (source != null) {
                 boolean reopened = request.getDryRun()
                         ? record.problem() == null && state.progress().isFinished(record.offset())
-                        : state.reopen(record, now);
+                        : state.reopen(record, source.getUnreadable() ? record.dueMs() : 0, now);
                 count += reopened ? 1 : 0;
             }
         }

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +43,7 @@ public final class ScanFilter {
     private static final long RUNNING = Long.MAX_VALUE;
 
     private final RecordFilter filter;
-    private final boolean ownTopic;
+    private final String queue;
     private final ValueSchemas schemas;
     private final Loaded loaded;
     private final SkippedRecords skipped = new SkippedRecords();
@@ -68,11 +67,11 @@ public final class ScanFilter {
     /**
      * Each scan parses the filter again, so that an idle share partition holds none of its tables.
      *
-     * @param ownTopic whether the records are in a bound queue's own topic. The filter then selects them all, but for
+     * @param queue the bound queue whose own topic has the records, or empty. There the filter selects all, but for
      *     those that were redriven as unreadable, which it tests again
      */
-    ScanFilter(String filter, boolean ownTopic, ValueSchemas schemas, Loaded loaded, int unreadableMax) {
-        this.ownTopic = ownTopic;
+    ScanFilter(String filter, String queue, ValueSchemas schemas, Loaded loaded, int unreadableMax) {
+        this.queue = queue;
         this.unreadableLeft = Math.max(0, unreadableMax);
         this.filter = RecordFilter.parse(filter);
         this.schemas = schemas;
@@ -89,7 +88,7 @@ public final class ScanFilter {
             return null;
         }
         var input = new Input(record);
-        Verdict verdict = ownTopic && !wasUnreadable(record) ? Verdict.SELECTED : filter.test(input);
+        Verdict verdict = !queue.isEmpty() && !wasUnreadable(record) ? Verdict.SELECTED : filter.test(input);
         if (hasMissing()) {
             if (!hasStopped()) { // the next scan needs the schemas of its key and its value together
                 missing.addAll(input.schemasUsed);
@@ -106,10 +105,16 @@ public final class ScanFilter {
         return verdict;
     }
 
-    private static boolean wasUnreadable(RecordReader record) {
-        var found = new AtomicBoolean();
-        record.forEachHeader((key, value) -> found.compareAndSet(false, UNREADABLE.equals(key)));
-        return found.get();
+    private boolean wasUnreadable(RecordReader record) {
+        List<ByteBuffer> marks = new ArrayList<>();
+        record.forEachHeader((key, value) -> {
+            if (value != null && marks.isEmpty() && UNREADABLE.equals(key)) {
+                marks.add(ByteBuffer.allocate(value.remaining())
+                        .put(value.duplicate())
+                        .flip());
+            }
+        });
+        return !marks.isEmpty() && marks.contains(DeadLetterHeaders.unreadableMark(queue, record.value()));
     }
 
     /** Whether it has stopped at an unreadable record. */

@@ -241,7 +241,9 @@ final class ShareScanner {
                     ? new ScanFilter(
                             current.filter(),
                             context.group.equals(context.topic)
-                                    && !current.source().isEmpty(),
+                                            && !current.source().isEmpty()
+                                    ? context.group
+                                    : "",
                             context.ports.schemas(),
                             loadedSchemas,
                             state.unreadableLimit())

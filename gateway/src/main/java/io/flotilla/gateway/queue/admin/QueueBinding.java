@@ -76,8 +76,23 @@ record QueueBinding(QueueCall call, CreateQueueRequest request) {
                         request.getConfigsOrDefault(QueueConfigs.FILTER, "").trim())) {
             throw QueueCall.error(
                     ErrorCode.TOPIC_ALREADY_EXISTS,
-                    "'" + call.name() + "' exists with another filter; give that one, which --describe shows, and"
-                            + " change it with flotilla queues --alter --filter");
+                    "group '" + call.name() + "' exists with another filter, which flotilla configs --describe shows;"
+                            + " give that one, and change it afterwards with flotilla queues --alter --filter");
+        }
+    }
+
+    /** A group still gets the records that it has scanned, so it cannot gain a filter while some are unfinished. */
+    void checkGroup(StoredShareGroup group) {
+        long unfinished = group.getPartitionsList().stream()
+                .mapToLong(partition -> partition.getScanned().getDepth())
+                .sum();
+        if (unfinished > 0
+                && call.image().shareGroupConfig(call.name()).filter().isEmpty()
+                && !request.getConfigsOrDefault(QueueConfigs.FILTER, "").isEmpty()) {
+            throw QueueCall.error(
+                    ErrorCode.TOPIC_ALREADY_EXISTS,
+                    "share group '" + call.name() + "' has " + unfinished + " unfinished records that the filter would"
+                            + " not apply to; give the queue another name, or omit the filter");
         }
     }
 

@@ -165,6 +165,8 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
                                     .isEmpty()
                             && call.readsOtherTopics(group, stored, request.getSource())) {
                         throw taken("share group '" + group + "' reads other topics");
+                    } else if (group.equals(call.name())) {
+                        binding().ifPresent(binding -> binding.checkGroup(stored));
                     }
                 });
     }

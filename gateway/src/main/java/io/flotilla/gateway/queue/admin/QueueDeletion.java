@@ -51,10 +51,8 @@ record QueueDeletion(QueueCall call) {
         } else if (letters.isPresent()) {
             checkDeadLettersAreOwn(image);
         }
+        checkNoBoundQueues(image);
         List<String> groups = letters.isPresent() ? List.of(call.name(), call.deadLetters()) : List.of(call.name());
-        List<ConfigAlteration> cleared = groups.stream()
-                .map(group -> call.replaceGroupConfigs(group, Map.of()))
-                .toList();
         // The controller keeps a queue bound for as long as its topic exists.
         List<ConfigAlteration> trial = groups.stream()
                 .map(group -> call.replaceGroupConfigs(
@@ -67,20 +65,44 @@ record QueueDeletion(QueueCall call) {
                 .thenCompose(allowed -> deleteTopic(jobs))
                 .thenCompose(first -> QueueCall.partlyApplied(CompletableFutures.allAsList(
                                 groups.stream().map(this::deleteGroup).toList())
-                        .thenCompose(deleted -> call.alterConfigs(cleared, false))
+                        .thenCompose(deleted -> clearConfigs(groups))
                         .thenCompose(altered -> deleteTopic(letters))))
                 .thenApply(deleted -> true);
+    }
+
+    /** Includes the configs that were set during the deletion. */
+    private CompletableFuture<Void> clearConfigs(List<String> groups) {
+        return call.latestImage()
+                .thenCompose(image -> call.alterConfigs(
+                        groups.stream()
+                                .map(group -> call.replaceGroupConfigs(group, Map.of()))
+                                .toList(),
+                        false));
+    }
+
+    private void checkNoBoundQueues(MetadataImage image) {
+        for (String group : image.groupConfigs().keySet()) {
+            String source = Queues.source(image, group);
+            if (List.of(call.name(), call.deadLetters()).contains(source)
+                    && image.topics().named(source).isPresent()) {
+                throw QueueCall.error(
+                        ErrorCode.POLICY_VIOLATION,
+                        describe(group) + " is bound to topic '" + source
+                                + "', and would lose its jobs; delete that queue first");
+            }
+        }
+    }
+
+    private String describe(String group) {
+        return call.allows(AclOperation.DESCRIBE, Resource.group(group)) ? "group '" + group + "'" : "another group";
     }
 
     private void checkDeadLettersAreOwn(MetadataImage image) {
         image.groupConfigs().forEach((group, configs) -> {
             if (!group.equals(call.name()) && call.deadLetters().equals(configs.get(QueueConfigs.DEAD_LETTER_TOPIC))) {
-                String other = call.allows(AclOperation.DESCRIBE, Resource.group(group))
-                        ? "group '" + group + "'"
-                        : "another group";
                 throw QueueCall.error(
                         ErrorCode.POLICY_VIOLATION,
-                        other + " also sends dead letters to '" + call.deadLetters() + "'; change its "
+                        describe(group) + " also sends dead letters to '" + call.deadLetters() + "'; change its "
                                 + QueueConfigs.DEAD_LETTER_TOPIC + " first");
             }
         });

@@ -3,6 +3,7 @@ package io.flotilla.gateway.queue.admin;
 import com.google.common.collect.Lists;
 import com.google.common.primitives.Ints;
 import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.gateway.publish.PublishApi;
@@ -28,6 +29,7 @@ import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.RedriveQueueRequest;
 import io.flotilla.proto.v1.RedriveQueueResponse;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -369,7 +371,9 @@ final class QueueRedrive {
                 job.addHeaders(header);
             } else if (header.getKey().equals(DeadLetterHeaders.MESSAGE)
                     && DeadLetterHeaders.isUnreadable(header.getValue().toStringUtf8())) {
-                job.addHeadersBuilder().setKey(DeadLetterHeaders.UNREADABLE);
+                ByteBuffer mark = DeadLetterHeaders.unreadableMark(
+                        jobs.name(), letter.getValue().asReadOnlyByteBuffer());
+                job.addHeadersBuilder().setKey(DeadLetterHeaders.UNREADABLE).setValue(ByteString.copyFrom(mark));
             } else if (header.getKey().equals(DeadLetterHeaders.DUE_MS)) {
                 Long dueMs = Longs.tryParse(header.getValue().toStringUtf8());
                 long nowMs = call.context().clock().wallMs();

@@ -138,10 +138,15 @@ class BoundQueueTest {
 
         client.run(0, "queues --alter --queue " + eu, "--filter", EU);
         assertThat(queues.redriveQueue(eu)).isEqualTo(2);
-        assertThat(client.take(from(eu), 1))
-                .extracting(job -> job.getRecord().getHeaders(0).getValue().toStringUtf8())
-                .containsExactly("eu");
+        var headers = client.take(from(eu), 1).getFirst().getRecord().getHeadersList();
+        assertThat(headers.getFirst().getValue().toStringUtf8()).isEqualTo("eu");
         awaitCounts(eu, 1, 0);
+
+        queues.createQueue(all, new QueueSource(orders, "region = 'none'"));
+        client.publish(all, Stream.of(order("forwarded").setValue(unknownSchema).addAllHeaders(headers)));
+        assertThat(client.work(all, 1))
+                .as("a job that a worker forwards with its headers")
+                .hasSize(1);
     }
 
     @Test
@@ -279,7 +284,7 @@ class BoundQueueTest {
         client.publish(orders, Stream.of(order("added").setPartition(1)));
         assertThat(client.work(all, 2)).containsExactlyInAnyOrder("open", "added");
 
-        CLUSTER.admin().deleteTopics(List.of(orders));
+        assertThat(client.run(0, "topics --delete --topic " + orders)).contains("unfinished jobs of " + all);
         assertThat(queues.describeQueue(all).warnings()).anyMatch(text -> text.contains("source topic was deleted"));
         createOrders(1, Map.of());
         client.publish(orders, "again");
@@ -315,6 +320,34 @@ class BoundQueueTest {
         assertThat(values(client.take(asGroup, 2))).containsExactlyInAnyOrder("eu-ready", "eu-dead");
         assertThat(client.run(1, "queues --delete --queue " + eu)).contains("would then get all of its records");
         awaitCounts(all, 5, 0);
+    }
+
+    @Test
+    void groupWithUnfinishedRecordsDoesNotGainAFilter() {
+        createOrders(1, Map.of());
+        client.publish(orders, "us-1");
+        client.take(ReceiveRequest.newBuilder().setGroup(eu).addTopics(orders), 1);
+        Await.until(
+                "the lock is stored",
+                TIMEOUT,
+                () -> CLUSTER.admin()
+                                .shareGroups()
+                                .describeShareGroup(eu)
+                                .partitions()
+                                .get(new TopicPartition(orders, 0))
+                                .locked()
+                        == 1);
+
+        assertThat(client.run(1, "queues --create --queue " + eu + " --from " + orders, "--filter", EU))
+                .contains("1 unfinished records that the filter would not apply to");
+    }
+
+    @Test
+    void queueIsNotDeletedWhileAnotherIsBoundToIt() {
+        queues.createQueue(orders);
+        queues.createQueue(all, new QueueSource(orders, ""));
+
+        assertThat(client.run(1, "queues --delete --queue " + orders)).contains("group '" + all + "' is bound to");
     }
 
     @Test

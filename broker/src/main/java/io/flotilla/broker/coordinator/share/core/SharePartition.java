@@ -288,13 +288,18 @@ public final class SharePartition {
      * unreadable and so fails again.
      */
     public boolean reopen(ScannedRecord record, EventTime now) {
+        return reopen(record, 0, now);
+    }
+
+    /** @param dueMs until when it waits, because it was unreadable and may have failed before its delay had passed */
+    public boolean reopen(ScannedRecord record, long dueMs, EventTime now) {
         boolean finished = progress.isFinished(record.offset());
         if (finished && record.problem() != null) {
             failures.addUnreadable(ShareRecord.of(record, now.wallMs()), record.problem());
             progress.onClientChange();
             return false;
         } else if (finished) {
-            addReopened(ShareRecord.of(record, now.wallMs()), record.dueMs(), now);
+            addReopened(ShareRecord.of(record, now.wallMs()), dueMs, now);
         }
         return finished;
     }
