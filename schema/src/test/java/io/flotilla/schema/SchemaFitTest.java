@@ -22,6 +22,9 @@ class SchemaFitTest {
               {"name":"region","type":["null","string"]},
               {"name":"state","type":{"type":"enum","name":"State","symbols":["NEW","PAID"]}},
               {"name":"at","type":{"type":"long","logicalType":"timestamp-millis"}},
+              {"name":"day","type":{"type":"int","logicalType":"date"}},
+              {"name":"seen","type":{"type":"long","connect.name":"io.debezium.time.Timestamp"}},
+              {"name":"zoned","type":{"type":"string","connect.name":"io.debezium.time.ZonedTimestamp"}},
               {"name":"opens","type":{"type":"int","connect.name":"io.debezium.time.Time"}},
               {"name":"price","type":{"type":"bytes","logicalType":"decimal","precision":9,"scale":2}},
               {"name":"labels","type":{"type":"map","values":"string"}},
@@ -32,6 +35,7 @@ class SchemaFitTest {
 
     private static final String PROTOBUF = """
             syntax = "proto3";
+            import "google/protobuf/duration.proto";
             import "google/protobuf/struct.proto";
             import "google/protobuf/timestamp.proto";
             message Order {
@@ -44,6 +48,7 @@ class SchemaFitTest {
               repeated Line lines = 6;
               google.protobuf.Struct extra = 7;
               bool gift = 8;
+              google.protobuf.Duration took = 9;
             }
             message Line { string sku = 1; int32 total = 2; }
             message Refund { int64 total = 3; }""";
@@ -71,6 +76,8 @@ class SchemaFitTest {
             AVRO     | $value.labels.any = 'x' AND $value.parts.0.parts.1.total = 1 AND $value.parts IS NULL
             AVRO     | $value.body.cents > 5 OR $value.body."shop.Paid".cents > 5 OR $value LIKE '%x%'
             PROTOBUF | $value.total > 5 AND $value.at > '2027-01-01' AND $value.gift = TRUE AND $value.state = 'NEW'
+            AVRO     | $value.zoned > '2027-01-31' AND $value.zoned <> 'infinity' AND $value.at < '2027-01-31T12'
+            PROTOBUF | $value.took > '60s' AND $value.took <> '-0.5s' AND $value.state LIKE 'P%'
             PROTOBUF | $value.labels.any = 'x' AND $value.lines.0.sku = 'x' AND $value.extra.any.thing = 5
             JSON     | $value.total > 5 AND $value.region = 'eu' AND $value.lines.0.sku = 'x' AND $value.labels.a = 'x'
             JSON     | $value.undeclared.a = 5 AND $value.ip = 5 AND $value.line2 = 5 AND $value.extra.a = 5
@@ -83,12 +90,22 @@ class SchemaFitTest {
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
             AVRO     | $value.totl = 5                | $value has no field 'totl'; did you mean $value.total?
             AVRO     | NOT $value.body.cnets IS NULL  | did you mean $value.body.cents?
-            AVRO     | $value.customer = 'x'          | it has at, body, labels
+            AVRO     | $value.customer = 'x'          | it has at, body, day, labels
             AVRO     | $value.parts.total = 5         | $value.items.0
             AVRO     | $value.region = 5              | $value.region is a text, and cannot be compared with a number
             AVRO     | $value.total IN (1, 'two')     | is a number, and cannot be compared with 'two'
             AVRO     | $value.total > '2027-01-01'    | no unit of time
             AVRO     | $value.at > '01/31/2027'       | write a time such as
+            AVRO     | $value.at >= '2027-1-5'        | write a time such as
+            AVRO     | $value.at >= '2027-1'          | write a time such as
+            AVRO     | $value.at > '2027-02-30'       | write a time such as
+            AVRO     | $value.at < '2027-13-01'       | write a time such as
+            AVRO     | $value.day < '2027-1-5'        | write a time such as
+            AVRO     | $value.day = '20270131'        | write a time such as
+            AVRO     | $value.zoned > '12/31/2028'    | write a time such as
+            AVRO     | $value.opens > '9'             | is a time of day
+            AVRO     | $value.state LIKE 'p%'         | write one of NEW, PAID
+            PROTOBUF | $value.took > '1m'             | write its seconds, such as '90s'
             AVRO     | $value.opens > '2027-01-31'    | is a time of day
             AVRO     | $value.state = 'PAYD'          | did you mean 'PAID'?
             AVRO     | $value.labels.a BETWEEN 1 AND 2| is a text
@@ -155,6 +172,36 @@ class SchemaFitTest {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            AVRO     | $value.region = 'eu'        | "null","string"  | "null","bytes"
+            AVRO     | $value.region <> 'eu'       | "null","string"  | "null","string","bytes"
+            AVRO     | $value.region LIKE 'eu%'    | "null","string"  | "null","long"
+            AVRO     | $value.total > '9'          | "long"}          | "string"}
+            AVRO     | $value.seen < 1801396800000 | time.Timestamp   | time.MicroTimestamp
+            AVRO     | $value.at < 1801396800000   | timestamp-millis | timestamp-micros
+            AVRO     | $value.at < '1801396800000' | timestamp-millis | timestamp-micros
+            AVRO     | $value.day = '2027-01-31'   | "int","logicalType":"date" | "long","logicalType":"timestamp-nanos"
+            AVRO     | $value.state LIKE '___%'    | PAID             | OK
+            AVRO     | $value.state > 'O'          | PAID             | DONE
+            PROTOBUF | $value.region = 'eu'        | string region    | bytes region
+            PROTOBUF | $value.total > 5            | int64 total = 1  | string total = 1
+            PROTOBUF | $value.took > '60s'         | google.protobuf.Duration | string
+            """)
+    void retypedFieldBreaksAFilter(SchemaFormat format, String filter, String from, String to) {
+        assertThat(breakage(filter, order(format), changed(format, from, to))).contains("the type or the symbols");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            AVRO     | $value.at > '2027-01-31' | timestamp-millis | timestamp-micros
+            AVRO     | $value.at > '2027-01-31' | "long","logicalType":"timestamp-millis" | "string"
+            AVRO     | $value.at > 17           | timestamp-millis | local-timestamp-millis
+            AVRO     | $value.total > 5         | "long"}          | "double"}
+            AVRO     | $value.total > 5         | "long"}          | {"type":"long","logicalType":"timestamp-millis"}}
+            AVRO     | $value.region IS NULL    | "null","string"  | "null","bytes"
+            AVRO     | $value.region = 'eu'     | "null","string"  | "null","string","long"
+            AVRO     | $value.state LIKE 'P%'   | "NEW"            | "OPEN","PACKED"
+            AVRO     | $value.state <> 'PAID'   | "NEW"            | "OPEN"
+            PROTOBUF | $value.state LIKE 'P%'   | State state      | string state
             PROTOBUF | $value.total = 5      | region = 2    | area = 2
             PROTOBUF | $value.total = 5      | total = 2     | count = 2
             PROTOBUF | $value.total = 5      | message Order | message Purchase

@@ -24,6 +24,7 @@ class TypedFieldsTest {
     private static final String ORDER_PROTO = """
             syntax = "proto3";
             import "confluent/type/decimal.proto";
+            import "google/protobuf/duration.proto";
             import "google/protobuf/struct.proto";
             import "google/protobuf/timestamp.proto";
             import "google/protobuf/wrappers.proto";
@@ -44,6 +45,7 @@ class TypedFieldsTest {
               google.type.Date day = 12;
               bytes token = 13;
               bool gift = 14;
+              google.protobuf.Duration took = 15;
             }""";
 
     @Test
@@ -100,6 +102,42 @@ class TypedFieldsTest {
                 encode(avroField(type), "{\"x\":" + json + "}"), "$value.x" + condition.replaceFirst("^(?!\\.)", " "));
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            {"type":"long","logicalType":"timestamp-micros"} | 1798761600000001 | >= '2027-1-5'
+            {"type":"long","logicalType":"timestamp-micros"} | 1798761600000001 | > '2027-02-30'
+            {"type":"long","logicalType":"timestamp-micros"} | 1798761600000001 | < '2027-1'
+            {"type":"int","logicalType":"date"}              | 20819            | < '2027-13-01'
+            {"type":"int","logicalType":"date"}              | 20819            | < '20270131'
+            {"type":"int","logicalType":"time-millis"}       | 36000000         | > '9:00'
+            {"type":"string","connect.name":"io.debezium.time.ZonedTimestamp"} | "2027-01-01T00:00Z" | > '12/31/2028'
+            """)
+    void avroTimeIsNotOrderedAsText(String type, String json, String condition) {
+        assertThat(encode(avroField(type), "{\"x\":" + json + "}")
+                        .test("$value.x " + condition)
+                        .problem())
+                .startsWith("$value.x is a time, and cannot be compared with '");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            {"at":"2027-01-01T00:00:00Z"}           | $value.at > '2027-1-5'
+            {"day":{"year":2027,"month":1,"day":5}} | $value.day < '2027-1-5'
+            {"took":"7s"}                           | $value.took > '1m'
+            {"took":"7s"}                           | $value.took > 60
+            """)
+    void protobufTimeOrDurationIsNotOrderedAsText(String json, String filter) {
+        assertThat(encode(Schemas.parse(SchemaFormat.PROTOBUF, ORDER_PROTO, List.of()), json)
+                        .test(filter)
+                        .problem())
+                .startsWith(filter.substring(0, filter.indexOf(' ')) + " is ");
+    }
+
+    @Test
+    void keyThatIsARecordEqualsNoNumber() {
+        assertThat(encode(avroField("\"long\""), "{\"x\":5}").test("$key = 5")).isEqualTo(Verdict.SKIPPED);
+    }
+
     @Test
     void debeziumDecimalWithoutAFixedScaleComparesByValue() {
         ParsedSchema schema = avroField("""
@@ -143,6 +181,10 @@ class TypedFieldsTest {
             {"prices":{"4294967295":"Infinity"}} | $value.prices.4294967295 > 1e999
             {"paid":{"sku":"a"}}                 | $value.paid.sku = 'a' AND $value.note IS NULL
             {"at":"2027-01-01T00:00:00.250Z"}    | $value.at >= '2027-01-01T00:00:00Z'
+            {"at":"2027-01-01T00:00:00.250Z"}    | $value.at > '2027-01' AND $value.at LIKE '2027-%Z'
+            {"took":"120s"}                      | $value.took > '60s' AND $value.took LIKE '120s'
+            {"took":"7s"}                        | $value.took BETWEEN '-8s' AND '60s'
+            {"took":"-1.500s"}                   | $value.took = '-1.5s'
             {"cents":"995"}                      | $value.cents > 500
             {"extra":{"a":[1,{"b":"c"}]},"id":1} | $value.extra.a.1.b = 'c' AND $value.id = 1
             {"total":{"value":"Bfc=","scale":2}} | $value.total = 15.27

@@ -4,7 +4,6 @@ import io.flotilla.model.filter.FieldValue.Type;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.IntPredicate;
-import org.jspecify.annotations.Nullable;
 
 /** A part of a filter, with SQL's three-valued logic. An {@code operand} is an index that {@link Operands} assigned. */
 sealed interface Condition {
@@ -61,57 +60,86 @@ sealed interface Condition {
     }
 
     /**
-     * Compares times by time, and a schema's numbers by value. It compares all else by unsigned bytes, which orders
-     * UTF-8 by code point.
-     *
-     * @param time the literal, if it is one
-     * @param number likewise
+     * Compares times by time, and a schema's numbers and durations by value. It compares all else by unsigned bytes,
+     * which orders UTF-8 by code point.
      */
-    record TextComparison(
-            int operand,
-            IntPredicate order,
-            ByteBuffer literal,
-            @Nullable Moment time,
-            @Nullable Decimal number) implements Condition {
-        TextComparison(int operand, IntPredicate order, ByteBuffer literal) {
-            this(operand, order, literal, Moment.parse(literal), Decimal.parse(literal));
-        }
+    record TextComparison(int operand, IntPredicate order, TextLiteral literal) implements Condition {
+        private static final String NO_TIME = "is not a time such as 2027-01-31T12:00:00Z";
 
         @Override
         public Truth test(Evaluation record) {
-            return record.compare(operand, value -> {
-                if (time != null && (time.hasDate() || value.type == Type.TIME)) {
-                    Moment own = Moment.parse(value.text);
-                    if (own != null && own.hasDate() == time.hasDate()) {
-                        return Truth.of(order.test(own.compare(time)));
-                    } else if (value.isNumber()) {
-                        return record.unreadable(operand, "is a number without a unit; compare it with a number");
-                    } else if (isOrdering(order) && mayBeOtherTime(value)) {
-                        return record.unreadable(operand, "is not a time such as 2027-01-31T12:00:00Z");
-                    }
-                } else if (number != null && (value.type == Type.NUMBER || value.type == Type.TIME)) {
-                    Decimal own = value.number();
-                    // '2027' is a year if it is compared with a time.
-                    if (own != null && (value.type == Type.NUMBER || literal.remaining() > 4)) {
-                        return Truth.of(order.test(own.compare(number)));
-                    }
-                }
-                return value.isContainer() ? Truth.UNKNOWN : Truth.of(order.test(compareBytes(value.text)));
+            return record.compare(operand, value -> switch (value.type) {
+                case TIME -> testTime(record, value);
+                case DURATION -> testDuration(record, value);
+                default -> testOther(record, value);
             });
+        }
+
+        private Truth testTime(Evaluation record, FieldValue value) {
+            Decimal count = literal.count == null ? null : value.number();
+            if (count != null && literal.count != null) {
+                return Truth.of(order.test(count.compare(literal.count)));
+            }
+            Moment own = Moment.parse(value.text);
+            if (own != null && literal.time != null && own.hasDate() == literal.time.hasDate()) {
+                return Truth.of(order.test(own.compare(literal.time)));
+            } else if (own != null && own.hasDate() && literal.periodStart != null) {
+                // A period sorts before all its times.
+                return Truth.of(order.test(own.compare(literal.periodStart) < 0 ? -1 : 1));
+            } else if (own == null && isOrdering(order)) {
+                return record.unreadable(operand, NO_TIME);
+            }
+            return testEquality(record, value, "a time");
+        }
+
+        private Truth testDuration(Evaluation record, FieldValue value) {
+            Decimal own = Decimal.parseSeconds(value.text);
+            return own != null && literal.seconds != null
+                    ? Truth.of(order.test(own.compare(literal.seconds)))
+                    : testEquality(record, value, "a duration");
+        }
+
+        /** For a value whose text is not in its order. */
+        private Truth testEquality(Evaluation record, FieldValue value, String type) {
+            return isOrdering(order)
+                    ? record.unreadable(operand, "is " + type + ", and cannot be compared with '" + literal.text + "'")
+                    : Truth.of(holdsFor(value.text));
+        }
+
+        private Truth testOther(Evaluation record, FieldValue value) {
+            if (literal.time != null && literal.time.hasDate()) {
+                Moment own = Moment.parse(value.text);
+                if (own != null && own.hasDate()) {
+                    return Truth.of(order.test(own.compare(literal.time)));
+                } else if (value.isNumber()) {
+                    return record.unreadable(operand, "is a number without a unit; compare it with a number");
+                } else if ((isOrdering(order) && mayBeOtherTime(value)) || record.isBinary(operand, value)) {
+                    return record.unreadable(operand, NO_TIME);
+                }
+            } else if (literal.number != null && value.type == Type.NUMBER) {
+                Decimal own = value.number();
+                if (own != null) {
+                    return Truth.of(order.test(own.compare(literal.number)));
+                }
+            }
+            return value.isContainer() ? Truth.UNKNOWN : Truth.of(holdsFor(value.text));
         }
 
         /** A text that starts with a date sorts among dates, but not among the times of its day. */
         private boolean mayBeOtherTime(FieldValue value) {
             return value.type == Type.JSON_CONTAINER
                     || (value.text.hasRemaining()
-                            && !(literal.remaining() == Moment.DATE_LENGTH && Moment.startsWithYear(value.text)));
+                            && !(literal.bytes.remaining() == Moment.DATE_LENGTH && Moment.startsWithYear(value.text)));
         }
 
-        private int compareBytes(ByteBuffer text) {
-            int at = text.mismatch(literal);
-            return at < 0 || at == text.remaining() || at == literal.remaining()
-                    ? text.remaining() - literal.remaining()
-                    : Byte.compareUnsigned(text.get(text.position() + at), literal.get(at));
+        /** Compares the bytes. */
+        boolean holdsFor(ByteBuffer text) {
+            ByteBuffer other = literal.bytes;
+            int at = text.mismatch(other);
+            return order.test(
+                    at < 0 || at == text.remaining() || at == other.remaining()
+                            ? text.remaining() - other.remaining()
+                            : Byte.compareUnsigned(text.get(text.position() + at), other.get(at)));
         }
     }
 
@@ -123,17 +151,23 @@ sealed interface Condition {
                 if (number != null) {
                     return Truth.of(order.test(number.compare(literal)));
                 }
-                return mayBeOtherNumber(value) ? record.unreadable(operand, "is not a decimal number") : Truth.UNKNOWN;
+                return mayBeOtherNumber(value) || record.isBinary(operand, value)
+                        ? record.unreadable(operand, "is not a decimal number")
+                        : Truth.UNKNOWN;
             });
         }
 
-        /** A filter that asks for an amount cannot tell what a binary integer, or "1,250.00", amounts to. */
+        /** A filter that asks for an amount cannot tell what "1,250.00", or a time without a count, amounts to. */
         private boolean mayBeOtherNumber(FieldValue value) {
             if (value.isNumber()) {
                 return !value.text.equals(Decimal.NAN);
             }
             return isOrdering(order)
-                    && (value.type == Type.JSON_CONTAINER || (value.type == Type.UNTYPED && value.text.hasRemaining()));
+                    && switch (value.type) {
+                        case JSON_CONTAINER, TIME, DURATION -> true;
+                        case UNTYPED -> value.text.hasRemaining();
+                        default -> false;
+                    };
         }
     }
 
@@ -141,11 +175,14 @@ sealed interface Condition {
     record BooleanComparison(int operand, IntPredicate order, boolean literal) implements Condition {
         @Override
         public Truth test(Evaluation record) {
-            return record.compare(
-                    operand,
-                    value -> is(value.text, "true") || is(value.text, "false")
-                            ? Truth.of(order.test(Boolean.compare(is(value.text, "true"), literal)))
-                            : Truth.UNKNOWN);
+            return record.compare(operand, value -> {
+                if (is(value.text, "true") || is(value.text, "false")) {
+                    return Truth.of(order.test(Boolean.compare(is(value.text, "true"), literal)));
+                }
+                return record.isBinary(operand, value)
+                        ? record.unreadable(operand, "is not the text true or false")
+                        : Truth.UNKNOWN;
+            });
         }
 
         private static boolean is(ByteBuffer text, String word) {

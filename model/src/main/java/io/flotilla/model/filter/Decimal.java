@@ -47,6 +47,13 @@ final class Decimal {
                 : parseFinite(text);
     }
 
+    /** Accepts a duration as Protobuf's JSON has it, such as {@code 1.5s}. Null for other text. */
+    static @Nullable Decimal parseSeconds(ByteBuffer text) {
+        return text.hasRemaining() && text.get(text.limit() - 1) == 's'
+                ? parse(text.slice(text.position(), text.remaining() - 1))
+                : null;
+    }
+
     private static @Nullable Decimal parseFinite(ByteBuffer text) {
         var bytes = new byte[text.remaining()];
         text.get(text.position(), bytes);

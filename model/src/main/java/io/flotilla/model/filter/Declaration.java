@@ -2,8 +2,11 @@ package io.flotilla.model.filter;
 
 import io.flotilla.model.filter.DeclaredType.Kind;
 import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -17,6 +20,10 @@ final class Declaration {
 
     final Set<Kind> kinds = EnumSet.noneOf(Kind.class);
     final SortedSet<String> symbols = new TreeSet<>();
+    final Set<String> units = new HashSet<>();
+
+    /** What each record or message declares that has the path's last part, by its name. */
+    final Map<String, Declaration> byOwner = new HashMap<>();
 
     /** The index of the last part of the path that a type lacks; -1 if there is none. */
     int missingPart = -1;
@@ -48,6 +55,9 @@ final class Declaration {
             found = true;
             kinds.addAll(type.kinds());
             symbols.addAll(type.symbols());
+            if (!type.unit().isEmpty()) {
+                units.add(type.unit());
+            }
         }
     }
 
@@ -59,6 +69,10 @@ final class Declaration {
             next.addAll(members);
             if (!type.name().isEmpty()) {
                 (members.isEmpty() ? blocked : taken).add(new Step(part, type.name()));
+                if (part == path.size() - 1) {
+                    byOwner.computeIfAbsent(type.name(), any -> new Declaration(List.of()))
+                            .add(members);
+                }
             }
             if (members.isEmpty() && part >= missingPart) {
                 if (part > missingPart) {

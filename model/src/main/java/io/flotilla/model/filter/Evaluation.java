@@ -18,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class Evaluation {
     private static final int COPY_BYTES_MAX = 4 << 20;
 
+    /** Unicode's replacement character. */
+    private static final int MALFORMED = 0xFFFD;
+
     private final Operands operands;
     private final FilterInput record;
 
@@ -78,6 +81,22 @@ final class Evaluation {
             return Truth.of(whole.bytes == null);
         }
         return read(operand) == null ? Truth.TRUE : compare(operand, any -> Truth.FALSE);
+    }
+
+    /** Whether the operand's value is binary data without a schema, which can encode any number, time or boolean. */
+    boolean isBinary(int operand, FieldValue read) {
+        Part whole = whole(operand);
+        if (read.type != Type.UNTYPED || (whole != null && whole.isEncoded())) {
+            return false;
+        }
+        // A negative integer may have no control character, but is not UTF-8.
+        return isBinary(read.text)
+                || (read.text.remaining() <= Long.BYTES
+                        && StandardCharsets.UTF_8
+                                        .decode(read.text.duplicate())
+                                        .toString()
+                                        .indexOf(MALFORMED)
+                                >= 0);
     }
 
     /** Null unless the operand is the whole value. */

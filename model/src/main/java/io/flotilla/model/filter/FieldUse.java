@@ -5,10 +5,10 @@ import io.flotilla.model.filter.Condition.NumberComparison;
 import io.flotilla.model.filter.Condition.TextComparison;
 import io.flotilla.model.filter.DeclaredType.Kind;
 import io.flotilla.model.text.Suggestion;
-import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
@@ -44,7 +44,17 @@ record FieldUse(String root, List<String> path, List<Condition> conditions) {
         return Optional.of(parent + " has no field '" + typed + "'; " + advice);
     }
 
-    /** Empty unless a condition fits one version, and not the next. */
+    /** Like {@link #mistake}, but a later version may add a field, unless its name is a misspelling. */
+    Optional<String> lastingMistake(Declaration declared) {
+        boolean mayBeAdded = !declared.found
+                && declared.missingPart >= 0
+                && (declared.missingPart == 0 || !declared.otherNames.isEmpty())
+                && Suggestion.misspelled(path.get(declared.missingPart), declared.otherNames)
+                        .isEmpty();
+        return mayBeAdded ? Optional.empty() : mistake(declared);
+    }
+
+    /** Empty unless a condition fits one version, and does not mean the same in the next. */
     Optional<String> breakage(Declaration before, Declaration after) {
         if (!before.found) {
             return Optional.empty();
@@ -53,14 +63,78 @@ record FieldUse(String root, List<String> path, List<Condition> conditions) {
                     + " alias or a Protobuf json_name, until the filter no longer has it");
         }
         return conditions.stream()
-                .filter(condition -> fits(condition, before) && !fits(condition, after))
+                .filter(condition -> breaks(condition, before, after)
+                        || before.byOwner.entrySet().stream()
+                                .anyMatch(owner -> breaks(
+                                        condition,
+                                        owner.getValue(),
+                                        after.byOwner.getOrDefault(owner.getKey(), owner.getValue()))))
                 .findFirst()
                 .map(condition -> "it changes the type or the symbols of " + name(path.size())
                         + "; add another field, or change the filter first");
     }
 
+    private boolean breaks(Condition condition, Declaration before, Declaration after) {
+        if (condition instanceof Condition.IsNull || searchesBytes(condition)) {
+            return false;
+        }
+        boolean counts = condition instanceof NumberComparison
+                || (condition instanceof TextComparison comparison && comparison.literal().count != null);
+        if (counts && !before.units.isEmpty() && !before.units.equals(after.units)) {
+            return true;
+        } else if (!fits(condition, before)) {
+            return false;
+        } else if (!fits(condition, after)) {
+            return true;
+        }
+        boolean readsText = condition instanceof TextComparison || condition instanceof Condition.Like;
+        return readsText && (changesNotation(condition, before, after) || losesSymbol(condition, before, after));
+    }
+
+    /** Bytes compare as their Base64, numbers are not in the order of their digits, and a date has only a midnight. */
+    private boolean changesNotation(Condition condition, Declaration before, Declaration after) {
+        return before.kinds.contains(Kind.BYTES) != after.kinds.contains(Kind.BYTES)
+                || before.units.contains(DeclaredType.DATE) != after.units.contains(DeclaredType.DATE)
+                || !(after.kinds.contains(Kind.ANY)
+                        || notations(condition, after).containsAll(notations(condition, before)));
+    }
+
+    /** One kind for all those whose values the condition reads alike. */
+    private Set<Kind> notations(Condition condition, Declaration declared) {
+        boolean comparesTimes = condition instanceof TextComparison comparison && comparison.literal().time != null;
+        return declared.kinds.stream()
+                .filter(kind -> kind != Kind.ANY && fits(condition, kind, declared))
+                .map(kind -> switch (kind) {
+                    case SYMBOL -> Kind.TEXT;
+                    case COUNTED_TIME, TIME -> comparesTimes ? Kind.TEXT : Kind.TIME;
+                    default -> kind;
+                })
+                .collect(Collectors.toSet());
+    }
+
+    private static boolean losesSymbol(Condition condition, Declaration before, Declaration after) {
+        return !after.kinds.contains(Kind.TEXT)
+                && before.symbols.stream()
+                        .anyMatch(symbol -> !after.symbols.contains(symbol) && covers(condition, symbol));
+    }
+
+    /** Whether the condition is a pattern or a range that includes the symbol. */
+    private static boolean covers(Condition condition, String symbol) {
+        return switch (condition) {
+            case Condition.Like like -> like.pattern().matches(Operands.utf8(symbol));
+            case TextComparison comparison ->
+                Condition.isOrdering(comparison.order()) && comparison.holdsFor(Operands.utf8(symbol));
+            default -> false;
+        };
+    }
+
+    private boolean searchesBytes(Condition condition) {
+        return condition instanceof Condition.Like like && like.searches() && path.isEmpty() && root.equals("$value");
+    }
+
     private boolean fits(Condition condition, Declaration declared) {
         return declared.kinds.isEmpty()
+                || searchesBytes(condition)
                 || declared.kinds.stream().anyMatch(kind -> kind == Kind.ANY || fits(condition, kind, declared));
     }
 
@@ -69,24 +143,29 @@ record FieldUse(String root, List<String> path, List<Condition> conditions) {
             case TextComparison comparison -> fitsText(comparison, kind, declared);
             case NumberComparison _ -> kind == Kind.NUMBER || kind == Kind.COUNTED_TIME || kind == Kind.TIME_OF_DAY;
             case BooleanComparison _ -> kind == Kind.BOOLEAN || kind == Kind.TEXT || kind == Kind.SYMBOL;
+            case Condition.Like _
+            when kind == Kind.SYMBOL -> declared.symbols.stream().anyMatch(symbol -> covers(condition, symbol));
             case Condition.Like _ -> kind != Kind.CONTAINER || path.isEmpty();
             default -> true;
         };
     }
 
     private boolean fitsText(TextComparison comparison, Kind kind, Declaration declared) {
-        String text = literal(comparison);
-        Moment time = comparison.time();
+        TextLiteral literal = comparison.literal();
+        String text = literal.text;
         boolean isOrdering = Condition.isOrdering(comparison.order());
-        boolean isDate = (time != null && time.hasDate()) || (isOrdering && text.matches("\\d{4}(-.*)?"));
+        boolean isDate =
+                (literal.time != null && literal.time.hasDate()) || (isOrdering && literal.periodStart != null);
         return switch (kind) {
-            case TEXT, ANY -> true;
+            case TEXT, BYTES, ANY -> true;
             case SYMBOL -> isOrdering || declared.symbols.contains(text);
             case BOOLEAN -> text.equals("true") || text.equals("false");
-            case NUMBER -> comparison.number() != null || text.matches("NaN|-?Infinity");
-            case COUNTED_TIME -> isDate || comparison.number() != null;
-            case TIME -> isDate;
-            case TIME_OF_DAY -> (time != null && !time.hasDate()) || comparison.number() != null;
+            case NUMBER -> literal.number != null || text.matches("NaN|-?Infinity");
+            case COUNTED_TIME -> isDate;
+            // Debezium passes on PostgreSQL's infinite timestamps.
+            case TIME -> isDate || (!isOrdering && text.matches("-?infinity"));
+            case TIME_OF_DAY -> literal.time != null && !literal.time.hasDate();
+            case DURATION -> literal.seconds != null;
             // A whole key or value compares as its bytes, which can be JSON.
             case CONTAINER -> path.isEmpty() && (text.startsWith("{") || text.startsWith("["));
         };
@@ -94,7 +173,7 @@ record FieldUse(String root, List<String> path, List<Condition> conditions) {
 
     private String mismatch(Condition condition, Declaration declared) {
         String literal = switch (condition) {
-            case TextComparison comparison -> "'" + literal(comparison) + "'";
+            case TextComparison comparison -> "'" + comparison.literal().text + "'";
             case NumberComparison _ -> "a number";
             case BooleanComparison _ -> "TRUE or FALSE";
             default -> "a pattern";
@@ -105,13 +184,15 @@ record FieldUse(String root, List<String> path, List<Condition> conditions) {
                 Suggestion.nearest(literal.replace("'", ""), declared.symbols)
                         .map(symbol -> "did you mean '" + symbol + "'?")
                         .orElseGet(() -> "write one of " + list(declared.symbols) + " in single quotes");
+            case BYTES -> "write its Base64 in single quotes";
             case BOOLEAN -> "write TRUE or FALSE";
             case NUMBER ->
-                condition instanceof TextComparison comparison && comparison.time() != null
+                condition instanceof TextComparison comparison && comparison.literal().time != null
                         ? "the schema gives it no unit of time, so write a number"
                         : "write a number";
             case COUNTED_TIME, TIME -> "write a time such as '2027-01-31T12:00:00Z'";
             case TIME_OF_DAY -> "write a time such as '12:00:00'";
+            case DURATION -> "write its seconds, such as '90s'";
             case CONTAINER -> "name one of its fields or elements";
         };
         String kinds =
@@ -121,10 +202,6 @@ record FieldUse(String root, List<String> path, List<Condition> conditions) {
 
     private String name(int parts) {
         return parts == 0 ? root : root + "." + String.join(".", path.subList(0, parts));
-    }
-
-    private static String literal(TextComparison comparison) {
-        return StandardCharsets.UTF_8.decode(comparison.literal().duplicate()).toString();
     }
 
     private static String list(Collection<String> names) {

@@ -21,8 +21,12 @@ public final class FieldValue {
         /** As it is written in JSON, where {@code 1.50} and {@code 1.5} are different texts. */
         JSON_NUMBER,
         NUMBER,
-        /** A date, a time of day or an instant: its text is as in ISO 8601, and its number is the stored one. */
+        /**
+         * A date, a time of day or an instant: its text is as in ISO 8601, and its number is the stored one, if any.
+         */
         TIME,
+        /** Its text is as in {@code 1.5s}. */
+        DURATION,
         CONTAINER,
         /** An object or an array. It may stand for a number, as {@code {"scale": 2, "value": "Bfc="}} does. */
         JSON_CONTAINER,
@@ -71,6 +75,15 @@ public final class FieldValue {
     /** @param stored the days or fractions of a second that the record holds */
     public static FieldValue time(String iso8601, long stored) {
         return new FieldValue(Type.TIME, Operands.utf8(iso8601), Decimal.parse(Operands.utf8(Long.toString(stored))));
+    }
+
+    /** A date or an instant that is not stored as one count. */
+    public static FieldValue time(ByteBuffer iso8601) {
+        return new FieldValue(Type.TIME, iso8601, null);
+    }
+
+    public static FieldValue duration(ByteBuffer seconds) {
+        return new FieldValue(Type.DURATION, seconds, null);
     }
 
     static FieldValue jsonNumber(ByteBuffer token) {

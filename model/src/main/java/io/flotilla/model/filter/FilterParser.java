@@ -177,7 +177,7 @@ final class FilterParser {
     /** The literal's type decides how the operand is read. */
     private Condition comparison(int operand, IntPredicate order) {
         if (lexer.kind() == Kind.TEXT) {
-            return new Condition.TextComparison(operand, order, Operands.utf8(lexer.advance()));
+            return new Condition.TextComparison(operand, order, new TextLiteral(lexer.advance()));
         } else if (lexer.is("TRUE") || lexer.is("FALSE")) {
             return new Condition.BooleanComparison(operand, order, Boolean.parseBoolean(lexer.advance()));
         } else if (lexer.is("NULL")) {

@@ -58,6 +58,13 @@ public final class SchemaFit {
                 .findFirst();
     }
 
+    /** Says why a condition cannot be meant for a schema whose first version this is; empty if it can. */
+    public Optional<String> lastingMistake(List<DeclaredType> first) {
+        return uses.stream()
+                .flatMap(use -> use.lastingMistake(declare(use, first)).stream())
+                .findFirst();
+    }
+
     private List<Declaration> newDeclarations() {
         return uses.stream().map(use -> new Declaration(use.path())).toList();
     }

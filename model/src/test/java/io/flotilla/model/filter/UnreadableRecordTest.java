@@ -4,6 +4,7 @@ import static io.flotilla.model.filter.TestRecord.withHeaders;
 import static io.flotilla.model.filter.TestRecord.withValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.model.record.RecordHeader;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -82,6 +83,26 @@ class UnreadableRecordTest {
             """)
     void amountOrTimeInAnotherNotationIsUnreadable(String json, String comparison, String expected) {
         assertThat(name(withValue("{\"x\":" + json + "}").verdict("$value.x " + comparison)))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
+            00000005         | n = 5            | unreadable
+            00000005         | n <> 0           | unreadable
+            00000005         | n IN (5)         | unreadable
+            00000005         | n > 1            | unreadable
+            fffffffe         | n = -2           | unreadable
+            01               | n = TRUE         | unreadable
+            000001a2ce8bd400 | n = '2027-01-01' | unreadable
+            00000005         | n IS NOT NULL    | selected
+            00000005         | n <> 'five'      | selected
+            66c3bc6e66       | n = 5            | skipped
+            """)
+    void binaryHeaderMayHoldAnyNumberTimeOrBoolean(String hex, String filter, String expected) {
+        var header = new RecordHeader("n", ByteBuffer.wrap(HexFormat.of().parseHex(hex)));
+
+        assertThat(name(new TestRecord(null, null, List.of(header)).verdict(filter)))
                 .isEqualTo(expected);
     }
 

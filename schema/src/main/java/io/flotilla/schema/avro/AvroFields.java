@@ -157,7 +157,10 @@ final class AvroFields {
             case ENUM -> FieldValue.string(in.symbol(type));
             case FLOAT -> FieldValue.number(NumberOutput.toString(in.readFloat(), true));
             case DOUBLE -> FieldValue.number(NumberOutput.toString(in.readDouble(), true));
-            case STRING -> FieldValue.string(since(in.skip(in.varint())));
+            case STRING -> {
+                ByteBuffer text = since(in.skip(in.varint()));
+                yield ConnectTimes.isZoned(type) ? FieldValue.time(text) : FieldValue.string(text);
+            }
             case BYTES -> bytes(type, in.skip(in.varint()));
             case FIXED -> bytes(type, in.skip(type.getFixedSize()));
             default -> null;

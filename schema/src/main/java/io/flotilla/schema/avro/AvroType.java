@@ -26,9 +26,13 @@ record AvroType(Schema definition) implements DeclaredType {
             case BOOLEAN -> Set.of(Kind.BOOLEAN);
             case INT, LONG -> Set.of(integerKind());
             case FLOAT, DOUBLE -> Set.of(Kind.NUMBER);
-            case STRING -> Set.of(Kind.TEXT);
+            case STRING -> Set.of(ConnectTimes.isZoned(definition) ? Kind.TIME : Kind.TEXT);
             case ENUM -> Set.of(Kind.SYMBOL);
-            case BYTES, FIXED -> Set.of(logical instanceof LogicalTypes.Decimal ? Kind.NUMBER : Kind.TEXT);
+            case BYTES, FIXED ->
+                Set.of(
+                        logical == null
+                                ? Kind.BYTES
+                                : logical instanceof LogicalTypes.Decimal ? Kind.NUMBER : Kind.TEXT);
             case RECORD -> Set.of(AvroFields.isScaledDecimal(definition) ? Kind.NUMBER : Kind.CONTAINER);
             case ARRAY, MAP -> Set.of(Kind.CONTAINER);
         };
@@ -37,6 +41,13 @@ record AvroType(Schema definition) implements DeclaredType {
     private Kind integerKind() {
         LogicalType time = ConnectTimes.of(definition);
         return time == null ? Kind.NUMBER : time.getName().startsWith("time-") ? Kind.TIME_OF_DAY : Kind.COUNTED_TIME;
+    }
+
+    @Override
+    public String unit() {
+        boolean isInteger = definition.getType() == Schema.Type.INT || definition.getType() == Schema.Type.LONG;
+        LogicalType time = isInteger ? ConnectTimes.of(definition) : null;
+        return time == null ? "" : time.getName().replace("local-", "");
     }
 
     @Override

@@ -8,8 +8,8 @@ import org.apache.avro.Schema;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The dates and times of Debezium and Kafka Connect, which are integers with a {@code connect.name} and often without a
- * logical type. Filters compare them as times. They stay integers in JSON, and for the compatibility of schemas.
+ * The dates and times of Debezium and Kafka Connect, which have a {@code connect.name} and often no logical type.
+ * Filters compare them as times. They stay integers or strings in JSON, and for the compatibility of schemas.
  */
 final class ConnectTimes {
     static final String NAME = "connect.name";
@@ -26,15 +26,22 @@ final class ConnectTimes {
             "org.apache.kafka.connect.data.Time", LogicalTypes.timeMillis(),
             "org.apache.kafka.connect.data.Timestamp", LogicalTypes.timestampMillis());
 
+    /** A string as in ISO 8601. */
+    private static final String ZONED = "io.debezium.time.ZonedTimestamp";
+
     private ConnectTimes() {}
 
     static void annotate(Schema type, JsonNode definition) {
         String name = definition.path(NAME).asText();
         boolean fits =
                 type.getType() == Schema.Type.INT || (type.getType() == Schema.Type.LONG && !name.endsWith("Date"));
-        if (fits && TYPES.containsKey(name)) {
+        if ((fits && TYPES.containsKey(name)) || (type.getType() == Schema.Type.STRING && name.equals(ZONED))) {
             type.addProp(NAME, name);
         }
+    }
+
+    static boolean isZoned(Schema string) {
+        return ZONED.equals(string.getProp(NAME));
     }
 
     /** What an int or a long counts, by its logical type or else its name; null for a plain number. */

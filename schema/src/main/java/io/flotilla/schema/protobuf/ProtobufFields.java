@@ -12,6 +12,7 @@ import io.flotilla.schema.api.ScaledDecimal;
 import io.flotilla.schema.api.SchemaLimits;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -46,7 +47,11 @@ final class ProtobufFields {
             // The JSON mapping defines what a Timestamp, a wrapper, a Struct or an Any stands for.
             byte[] json = JsonDecoder.write(message, types, Math.min(SchemaLimits.JSON_BYTES_MAX, workMax - work));
             work += json.length;
-            fields.setJson(field, ByteBuffer.wrap(json));
+            switch (type.getFullName()) {
+                case "google.protobuf.Timestamp" -> fields.set(field, FieldValue.time(unquoted(json)));
+                case "google.protobuf.Duration" -> fields.set(field, FieldValue.duration(unquoted(json)));
+                default -> fields.setJson(field, ByteBuffer.wrap(json));
+            }
             return;
         }
         fields.set(field, standsFor(message));
@@ -58,6 +63,10 @@ final class ProtobufFields {
                 single(member, message.getField(member), child.getValue());
             }
         }
+    }
+
+    private static ByteBuffer unquoted(byte[] json) {
+        return ByteBuffer.wrap(json, 1, json.length - 2);
     }
 
     /** By its name or else its JSON name, with which a renamed field keeps its old name for filters. */
@@ -83,7 +92,11 @@ final class ProtobufFields {
                 && member(message, "year") instanceof Integer year
                 && member(message, "month") instanceof Integer month
                 && member(message, "day") instanceof Integer day) {
-            return FieldValue.string(String.format(Locale.ROOT, "%04d-%02d-%02d", year, month, day));
+            String date = String.format(Locale.ROOT, "%04d-%02d-%02d", year, month, day);
+            // A zero stands for a part that is left out, as in the month in which a card expires.
+            return month == 0 || day == 0
+                    ? FieldValue.string(date)
+                    : FieldValue.time(StandardCharsets.UTF_8.encode(date));
         }
         return name.equals("google.type.Decimal") && member(message, "value") instanceof String decimal
                 ? FieldValue.number(decimal)

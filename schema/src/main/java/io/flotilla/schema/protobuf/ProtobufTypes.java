@@ -42,7 +42,8 @@ final class ProtobufTypes {
             case ENUM -> new EnumType(field.getEnumType());
             case INT, LONG, FLOAT, DOUBLE -> new Scalar(Kind.NUMBER);
             case BOOLEAN -> new Scalar(Kind.BOOLEAN);
-            case STRING, BYTE_STRING -> new Scalar(Kind.TEXT);
+            case STRING -> new Scalar(Kind.TEXT);
+            case BYTE_STRING -> new Scalar(Kind.BYTES);
         };
     }
 
@@ -54,7 +55,9 @@ final class ProtobufTypes {
                 switch (type.getName()) {
                     case "Timestamp" -> Kind.TIME;
                     case "BoolValue" -> Kind.BOOLEAN;
-                    case "StringValue", "BytesValue", "Duration", "FieldMask" -> Kind.TEXT;
+                    case "Duration" -> Kind.DURATION;
+                    case "BytesValue" -> Kind.BYTES;
+                    case "StringValue", "FieldMask" -> Kind.TEXT;
                     case "Int32Value", "Int64Value", "UInt32Value", "UInt64Value", "FloatValue", "DoubleValue" ->
                         Kind.NUMBER;
                     default -> Kind.ANY;
@@ -69,6 +72,11 @@ final class ProtobufTypes {
                 return Set.of(Kind.NUMBER);
             }
             return Set.of(type.equals("google.type.Date") ? Kind.TIME : Kind.CONTAINER);
+        }
+
+        @Override
+        public String unit() {
+            return kinds().contains(Kind.TIME) ? DATE : "";
         }
 
         @Override
