@@ -23,7 +23,6 @@ import io.flotilla.proto.v1.Subject;
 import io.flotilla.schema.api.ParsedSchema;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -154,32 +153,93 @@ final class FilterChecker implements FilterSchemaCheck {
                 ErrorCode.INVALID_CONFIG, ErrorText.abbreviate("share.filter does not fit the schema of " + problem));
     }
 
-    /** One attempt to find the groups whose filter fits the subject's latest version, and not this one. */
+    /**
+     * One attempt to find the groups whose filter fits the subject's latest version, and not this one. For a first
+     * version, it finds those whose filter cannot be meant for it, and fits none of their other topics.
+     */
     CompletableFuture<List<String>> conflicts(Subject subject, ParsedSchema next, CallContext caller) {
-        List<SchemaVersion> live = Subjects.live(subject);
         boolean isKey = subject.getName().endsWith(Subjects.KEY_SUFFIX);
-        if (live.isEmpty() || !(isKey || subject.getName().endsWith(VALUE_SUFFIX))) {
+        if (!isKey && !subject.getName().endsWith(VALUE_SUFFIX)) {
             return CompletableFuture.completedFuture(List.of());
         }
+        String suffix = isKey ? Subjects.KEY_SUFFIX : VALUE_SUFFIX;
         String topic = subject.getName().substring(0, subject.getName().lastIndexOf('-'));
         SortedMap<String, String> filters = filtersThatMayRead(topic);
         if (filters.isEmpty()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        List<String> conflicts = new ArrayList<>();
+        Function<String, SchemaFit> fitOf = group -> {
+            RecordFilter filter = RecordFilter.parse(filters.getOrDefault(group, ""));
+            return isKey ? filter.keyFit() : filter.valueFit();
+        };
+        List<SchemaVersion> live = Subjects.live(subject);
+        if (live.isEmpty()) {
+            return CompletableFuture.supplyAsync(next::rootTypes, calls.workers)
+                    .thenComposeAsync(
+                            first -> describe(
+                                    problems(
+                                            filters.keySet(),
+                                            group -> fitOf.apply(group).lastingMistake(first),
+                                            caller),
+                                    group -> fitsNoTopic(group, fitOf.apply(group), topic, suffix, first, caller),
+                                    topic,
+                                    caller),
+                            calls.workers);
+        }
         return resolver.load(live.getLast().getId(), caller)
-                .thenApplyAsync(latest -> breakages(filters, isKey, latest.parsed(), next, caller), calls.workers)
-                .thenCompose(broken -> RegistryCalls.inOrder(
-                                List.copyOf(broken.keySet()),
-                                (String group) -> conflicts.size() >= CONFLICTS_MAX
-                                        ? CompletableFuture.completedFuture(group)
-                                        : reads(group, topic).thenAccept(reads -> {
-                                            if (reads) {
-                                                conflicts.add("the new schema breaks the filter of "
-                                                        + name(group, topic, caller) + ": " + broken.get(group));
-                                            }
-                                        }))
-                        .thenApply(done -> conflicts));
+                .thenApplyAsync(
+                        latest -> {
+                            List<DeclaredType> before = latest.parsed().rootTypes();
+                            List<DeclaredType> after = next.rootTypes();
+                            return problems(
+                                    filters.keySet(),
+                                    group -> fitOf.apply(group).breakage(before, after),
+                                    caller);
+                        },
+                        calls.workers)
+                .thenCompose(broken -> describe(broken, group -> reads(group, topic), topic, caller));
+    }
+
+    private CompletableFuture<List<String>> describe(
+            SortedMap<String, String> problems,
+            Function<String, CompletableFuture<Boolean>> isAffected,
+            String topic,
+            CallContext caller) {
+        List<String> conflicts = new ArrayList<>();
+        return RegistryCalls.inOrder(
+                        List.copyOf(problems.keySet()),
+                        (String group) -> conflicts.size() >= CONFLICTS_MAX
+                                ? CompletableFuture.completedFuture(group)
+                                : isAffected.apply(group).thenAccept(affected -> {
+                                    if (affected) {
+                                        conflicts.add("the new schema breaks the filter of "
+                                                + name(group, topic, caller) + ": " + problems.get(group));
+                                    }
+                                }))
+                .thenApply(done -> conflicts);
+    }
+
+    /** Whether the group reads the topic, and could not be given its filter once the topic has this first version. */
+    private CompletableFuture<Boolean> fitsNoTopic(
+            String group, SchemaFit fit, String topic, String suffix, List<DeclaredType> first, CallContext caller) {
+        return reads(group, topic)
+                .thenCompose(reads -> !reads
+                        ? CompletableFuture.completedFuture(false)
+                        : topicsOf(group, Queues.source(image(), group))
+                                .thenComposeAsync(
+                                        topics -> {
+                                            Set<String> others = new TreeSet<>(topics);
+                                            others.remove(topic);
+                                            fit.addVersion(topic, first);
+                                            return compare(fit, suffix, others, caller);
+                                        },
+                                        calls.workers)
+                                .thenApply(Optional::isPresent)
+                                .exceptionallyCompose(failure -> StatusErrors.ofFailure(failure)
+                                                        .code()
+                                                == ErrorCode.INVALID_SCHEMA
+                                        ? CompletableFuture.completedFuture(false) // that version may have the field
+                                        : CompletableFuture.failedFuture(failure)));
     }
 
     /** By group. */
@@ -195,19 +255,15 @@ final class FilterChecker implements FilterSchemaCheck {
         return filters;
     }
 
-    private SortedMap<String, String> breakages(
-            Map<String, String> filters, boolean isKey, ParsedSchema latest, ParsedSchema next, CallContext caller) {
-        List<DeclaredType> before = latest.rootTypes();
-        List<DeclaredType> after = next.rootTypes();
-        SortedMap<String, String> broken = new TreeMap<>();
-        filters.forEach((group, text) -> {
+    /** By group. */
+    private SortedMap<String, String> problems(
+            Set<String> groups, Function<String, Optional<String>> problemOf, CallContext caller) {
+        SortedMap<String, String> problems = new TreeMap<>();
+        for (String group : groups) {
             calls.checkDeadline(caller);
-            RecordFilter filter = RecordFilter.parse(text);
-            (isKey ? filter.keyFit() : filter.valueFit())
-                    .breakage(before, after)
-                    .ifPresent(breakage -> broken.put(group, breakage));
-        });
-        return broken;
+            problemOf.apply(group).ifPresent(problem -> problems.put(group, problem));
+        }
+        return problems;
     }
 
     /** Asks the group's coordinator only if the metadata does not tell. */

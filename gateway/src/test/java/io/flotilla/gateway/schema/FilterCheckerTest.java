@@ -130,6 +130,47 @@ class FilterCheckerTest {
         assertThat(conflictsOfARename()).singleElement().asString().contains("share group 'eu'");
     }
 
+    @Test
+    void firstVersionIsRefusedForAMisspelledOrMistypedField() {
+        assertThat(conflictsOfAFirstVersion("refunds", "$value.centz > 1"))
+                .singleElement()
+                .asString()
+                .contains("share group 'eu'", "did you mean $value.cents?");
+        assertThat(conflictsOfAFirstVersion("refunds", "$value.cents = 'eu'"))
+                .singleElement()
+                .asString()
+                .contains("$value.cents is a number");
+        assertThat(conflictsOfAFirstVersion("refunds", "$value.cents.net = 1")).hasSize(1);
+    }
+
+    @Test
+    void firstVersionMayLackAFieldThatALaterOneCanAdd() {
+        assertThat(conflictsOfAFirstVersion("refunds", "$value.cents > 1 OR $value.region = 'eu'"))
+                .isEmpty();
+    }
+
+    @Test
+    void firstVersionIsRefusedOnlyIfTheFilterFitsNoOtherTopicOfTheGroup() {
+        apply(new MetadataRecord.TopicCreated("refunds", new TopicId(new UUID(1, 1))));
+        assertThat(conflictsOfAFirstVersion("", "$value.centz > 1")).isEmpty();
+
+        topicsRead = CompletableFuture.completedFuture(Set.of("orders", "refunds"));
+        assertThat(conflictsOfAFirstVersion("", "$value.centz > 1")).hasSize(1);
+
+        topicsRead = CompletableFuture.completedFuture(Set.of("texts", "refunds"));
+        assertThat(conflictsOfAFirstVersion("", "$value.centz > 1")).isEmpty();
+    }
+
+    private List<String> conflictsOfAFirstVersion(String source, String filter) {
+        apply(new MetadataRecord.GroupConfigsSet("eu", Map.of("share.source.topic", source, "share.filter", filter)));
+        var result = checker.conflicts(
+                Subject.newBuilder().setName("refunds-value").build(),
+                Schemas.parse(SchemaFormat.AVRO, schema("cents"), List.of()),
+                ADMIN);
+        loop.pass(1);
+        return result.resultNow();
+    }
+
     private Optional<FlotillaError> check(String filter, CallContext caller) {
         var result = checker.check("eu", "", RecordFilter.parse(filter), caller);
         loop.pass(15_000);
