@@ -343,6 +343,8 @@ final class KafkaConnection extends ChannelDuplexHandler {
             } else if (produce || inFlight.isEmpty()) {
                 next = null;
                 lastWasProduce = produce;
+                // It can finish on another thread before the next request is read, which has then waited all the same.
+                commitsAreStale |= !channel.isActive() && apiKey == ApiKeys.OFFSET_COMMIT.id;
                 start(frame);
             } else {
                 return;
