@@ -169,7 +169,8 @@ class BoundQueueRestoreTest {
         admin.queues().createQueue(queue, new QueueSource(topic, "$value LIKE 'eu-%'"));
         source.publish("eu-0");
         List<ReceivedRecord> first = new ArrayList<>();
-        Await.until("a job is received", TopicRestoreFixture.TIMEOUT, () -> first.addAll(source.receive(queue, 200)));
+        Await.until(
+                "a job is received", TopicRestoreFixture.TIMEOUT, () -> first.addAll(source.receiveJobs(queue, 200)));
         source.acknowledge(queue, first, AcknowledgeType.ACKNOWLEDGE_TYPE_ACCEPT, "");
         source.publish("us-1", "eu-2");
         site.awaitCheckpoint();
@@ -179,7 +180,7 @@ class BoundQueueRestoreTest {
     private static List<String> receive(StubQueue source, String queue, int count) {
         List<ReceivedRecord> jobs = new ArrayList<>();
         Await.until(count + " jobs are received", TopicRestoreFixture.TIMEOUT, () -> {
-            jobs.addAll(source.receive(queue, 200));
+            jobs.addAll(source.receiveJobs(queue, 200));
             return jobs.size() >= count;
         });
         return StubQueue.describe(jobs);

@@ -98,10 +98,16 @@ public final class StubQueue implements AutoCloseable {
     }
 
     public List<ReceivedRecord> receive(String group, int waitMs) {
-        return stub.receive(ReceiveRequest.newBuilder()
-                        .setGroup(group)
-                        .addTopics(name)
-                        .setMaxRecords(500)
+        return receive(ReceiveRequest.newBuilder().setGroup(group).addTopics(name), waitMs);
+    }
+
+    /** As a worker of a queue that is bound to the topic. */
+    public List<ReceivedRecord> receiveJobs(String queue, int waitMs) {
+        return receive(ReceiveRequest.newBuilder().addQueues(queue), waitMs);
+    }
+
+    private List<ReceivedRecord> receive(ReceiveRequest.Builder request, int waitMs) {
+        return stub.receive(request.setMaxRecords(500)
                         .setWaitMs(waitMs)
                         .setLockMs(600_000)
                         .build())

@@ -1,6 +1,5 @@
 package io.flotilla.broker.coordinator.share.core;
 
-import com.google.common.collect.Maps;
 import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.model.image.ShareGroupConfig;
@@ -17,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -324,7 +324,8 @@ public final class SharePartition {
      * @param kept those of them that it did not skip
      */
     public RedriveResponse retryFailed(Set<Long> tested, List<ScannedRecord> kept, boolean dryRun, EventTime now) {
-        Map<Long, ScannedRecord> results = Maps.uniqueIndex(kept, ScannedRecord::offset);
+        Map<Long, ScannedRecord> results = new TreeMap<>();
+        kept.forEach(record -> results.put(record.offset(), record));
         List<ShareRecord> failed = List.copyOf(records.deadLettering);
         int reopened = 0;
         int skipped = 0;
