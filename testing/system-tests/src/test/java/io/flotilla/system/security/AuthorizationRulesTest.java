@@ -219,6 +219,7 @@ class AuthorizationRulesTest {
             listed.DESCRIBE shows=listed: GET /v1/queues
             jobs.DESCRIBE workers.DESCRIBE: GET /v1/queues/{queue}
             jobs.ALTER: POST /v1/queues/{queue}/alter
+            jobs.DESCRIBE workers.ALTER_CONFIGS: POST /v1/queues/{queue}/pause, POST /v1/queues/{queue}/resume
             jobs.READ workers.READ: POST /v1/queues/{queue}/purge, POST /v1/queues/{queue}/cancel
             jobs.WRITE dlq.READ redrivers.READ: POST /v1/queues/{queue}/redrive
             jobs.WRITE dlq.READ redrivers.READ: POST /v1/queues/{queue}/redrive-dead-letter
