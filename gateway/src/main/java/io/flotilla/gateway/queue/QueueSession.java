@@ -14,7 +14,6 @@ import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
@@ -428,9 +427,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         List<Receipt> receipts = new ArrayList<>(window.removeLocked());
         if (cancelled || failure != null) {
             // The consumer may still be processing them, so their keys stay blocked until the locks expire.
-            Map<PartitionId, Boolean> ordered = new TreeMap<>();
+            Map<Integer, Boolean> ordered = new TreeMap<>();
             receipts.removeIf(receipt -> ordered.computeIfAbsent(
-                    receipt.partition(), id -> config(receipt).orderedByKey()));
+                    receipt.groupHash(), group -> config(receipt).orderedByKey()));
         }
         if (!receipts.isEmpty()) {
             CompletableFuture<AcknowledgeResponse> released = update(
