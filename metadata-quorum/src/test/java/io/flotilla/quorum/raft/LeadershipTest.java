@@ -53,12 +53,14 @@ class LeadershipTest {
                 NetworkFaults network = new NetworkFaults()) {
             Member old = quorum.leader();
             Member next = quorum.followers().get(0);
+            old.apply("a");
+            awaitReplication(old);
             var candidate = network.dropVoteRequestsOfNextCandidate();
 
             var change =
                     old.raft().transferLeadership(next.id(), Quorum.TIMEOUT).join();
 
-            assertThat(candidate).isDone();
+            assertThat(candidate).as("the election after %s", change).isDone();
             assertThat(change.succeeded()).isFalse();
             assertThat(change.detail()).contains("another node may now be the leader");
         }
