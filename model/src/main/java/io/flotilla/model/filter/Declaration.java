@@ -2,8 +2,7 @@ package io.flotilla.model.filter;
 
 import io.flotilla.model.filter.DeclaredType.Kind;
 import java.util.EnumSet;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -20,10 +19,10 @@ final class Declaration {
 
     final Set<Kind> kinds = EnumSet.noneOf(Kind.class);
     final SortedSet<String> symbols = new TreeSet<>();
-    final Set<String> units = new HashSet<>();
+    final Set<String> units = new LinkedHashSet<>();
 
     /** What each record or message declares that has the path's last part, by its name. */
-    final Map<String, Declaration> byOwner = new HashMap<>();
+    final Map<String, Declaration> byOwner = new LinkedHashMap<>();
 
     /** The index of the last part of the path that a type lacks; -1 if there is none. */
     int missingPart = -1;

@@ -6,6 +6,7 @@ import io.flotilla.model.filter.Condition.TextComparison;
 import io.flotilla.model.filter.DeclaredType.Kind;
 import io.flotilla.model.text.Suggestion;
 import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -109,7 +110,7 @@ record FieldUse(String root, List<String> path, List<Condition> conditions) {
                     case COUNTED_TIME, TIME -> comparesTimes ? Kind.TEXT : Kind.TIME;
                     default -> kind;
                 })
-                .collect(Collectors.toSet());
+                .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
     private static boolean losesSymbol(Condition condition, Declaration before, Declaration after) {
