@@ -2,6 +2,7 @@ package io.flotilla.gateway.queue.admin;
 
 import com.google.common.collect.Maps;
 import io.flotilla.broker.peer.CompletableFutures;
+import io.flotilla.broker.request.api.share.ShareWorkers;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
@@ -15,10 +16,12 @@ import io.flotilla.proto.v1.DeleteQueueResponse;
 import io.flotilla.proto.v1.DeleteShareGroupRequest;
 import io.flotilla.proto.v1.DeleteShareGroupResponse;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
+import io.flotilla.proto.v1.QueueWorker;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /**
  * Deletes what is left of a queue. Its topic goes first, so that no finished job is delivered again. The dead-letter
@@ -26,9 +29,6 @@ import java.util.concurrent.CompletableFuture;
  * configs unbinds it from its source, which stays.
  */
 record QueueDeletion(QueueCall call) {
-    /** Longer than a Receive can wait. */
-    private static final long WORKER_IDLE_MS = 30_000;
-
     CompletableFuture<DeleteQueueResponse> start() {
         for (String part : List.of(call.name(), call.deadLetters())) {
             call.require(AclOperation.DELETE, Resource.topic(part), Resource.group(part));
@@ -109,21 +109,23 @@ record QueueDeletion(QueueCall call) {
     }
 
     /** Such a worker would create the group again, and get every record of the source, without the filter. */
-    private CompletableFuture<Void> checkWorkers(TopicImage jobs) {
+    CompletableFuture<Void> checkWorkers(TopicImage jobs) {
         if (call.source().isEmpty()) {
             return QueueCall.done();
         }
         return new QueueDetails(call)
-                .workers(jobs)
+                .allWorkers(jobs)
                 .thenAccept(workers -> workers.stream()
-                        .filter(worker -> worker.getNamesSource() && worker.getLastRequestAgeMs() < WORKER_IDLE_MS)
+                        .filter(QueueWorker::getNamesSource)
                         .findFirst()
                         .ifPresent(worker -> {
+                            long listedMs = TimeUnit.NANOSECONDS.toMillis(ShareWorkers.EXPIRY_NANOS)
+                                    - worker.getLastRequestAgeMs();
                             throw QueueCall.error(
                                     ErrorCode.NON_EMPTY_GROUP,
                                     "a worker on " + worker.getHost() + " names the source of queue '" + call.name()
                                             + "', and would then get all of its records; stop it, and retry after "
-                                            + WORKER_IDLE_MS / 1_000 + " s");
+                                            + Math.ceilDiv(listedMs, 1_000) + " s");
                         }));
     }
 

@@ -2,10 +2,12 @@ package io.flotilla.gateway.queue.admin;
 
 import io.flotilla.broker.peer.CompletableFutures;
 import io.flotilla.broker.request.api.share.ShareWorkers;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ListShareWorkers;
 import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
@@ -15,6 +17,7 @@ import io.flotilla.proto.v1.QueueWorker;
 import io.flotilla.proto.v1.SharePartitionDescription;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.stream.Stream;
 
 /** The parts of a queue's description that take further requests. Checks no ACL. */
@@ -24,6 +27,21 @@ record QueueDetails(QueueCall call) {
 
     /** Omits the workers that only a silent leader knows. */
     CompletableFuture<List<QueueWorker>> workers(TopicImage topic) {
+        return workers(topic, (leader, failure) -> ShareResponse.getDefaultInstance());
+    }
+
+    /** Fails if a leader is silent. */
+    CompletableFuture<List<QueueWorker>> allWorkers(TopicImage topic) {
+        return workers(topic, (leader, failure) -> {
+            throw QueueCall.error(
+                    ErrorCode.LEADER_NOT_AVAILABLE,
+                    "broker " + leader + " did not list the workers of queue '" + topic.name() + "' ("
+                            + StatusErrors.ofFailure(failure).message() + "); retry");
+        });
+    }
+
+    private CompletableFuture<List<QueueWorker>> workers(
+            TopicImage topic, BiFunction<Integer, Throwable, ShareResponse> onFailure) {
         if (call.image().featureLevel() < FeatureRange.QUEUE_OPERATIONS) {
             return CompletableFuture.completedFuture(List.of());
         }
@@ -40,7 +58,7 @@ record QueueDetails(QueueCall call) {
                                 .router()
                                 .method()
                                 .call(leader, request, TIMEOUT_MS)
-                                .exceptionally(failure -> ShareResponse.getDefaultInstance()))
+                                .exceptionally(failure -> onFailure.apply(leader, failure)))
                         .toList())
                 .thenApply(responses -> ShareWorkers.merge(responses.stream()
                         .flatMap(response -> response.getWorkers().getWorkersList().stream())

@@ -6,17 +6,12 @@ import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.coordinator.routing.Router;
 import io.flotilla.broker.coordinator.share.core.Receipt;
 import io.flotilla.broker.loop.memory.MemoryPool;
-import io.flotilla.broker.request.api.share.ShareAdminApi;
-import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.cluster.ManualLoop;
-import io.flotilla.gateway.cluster.TopicResolver;
 import io.flotilla.gateway.json.FakeRegistry;
 import io.flotilla.gateway.queue.QueueApi;
-import io.flotilla.model.call.CallContext;
 import io.flotilla.model.delta.MetadataChange;
-import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
@@ -77,25 +72,6 @@ class QueueRedriveTest {
 
     @SuppressWarnings("NullAway") // locking needs only the leaders
     private QueueRedrive redrive() {
-        var context = new GatewayContext(
-                new Endpoint("localhost", 1),
-                () -> image,
-                () -> false,
-                () -> false,
-                List::of,
-                name -> false,
-                new TopicResolver(
-                        () -> image,
-                        CompletableFuture::new,
-                        (revision, caller) -> new CompletableFuture<>(),
-                        Authorizer.DISABLED),
-                CompletableFuture::new,
-                null,
-                List.of(loop),
-                List.of(loop),
-                new MemoryBudget(64 << 20, 10_000, loop),
-                loop,
-                () -> new UUID(0, 0));
         var router = new Router<ShareRequest, ShareResponse>(null, null, calls, (broker, request, timeoutMs) -> {
             if (broker == 1) {
                 return fromOldLeader;
@@ -103,9 +79,10 @@ class QueueRedriveTest {
             toNewLeader.add(request);
             return new CompletableFuture<>();
         });
-        var shares = new ShareAdminApi(1, router, null, Authorizer.DISABLED);
+        QueueCall call = QueueCalls.of(() -> image, loop, router);
+        GatewayContext context = call.context();
         return new QueueRedrive(
-                new QueueCall(context, null, shares, "jobs", CallContext.internal("test")),
+                call,
                 new QueueApi(context, new FakeRegistry().context(context.budget()), router, Authorizer.DISABLED),
                 null,
                 new MemoryPool(1 << 20, used -> {}),

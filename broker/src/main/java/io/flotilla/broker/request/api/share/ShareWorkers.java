@@ -13,15 +13,16 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The clients that have lately asked this leader for records of a share group. It serves only descriptions, so it is
- * not stored, and the least recent client makes room for a new one. Thread-safe.
+ * The clients that have lately asked this leader for records of a share group. It serves only descriptions and the
+ * check before a queue's deletion, so it is not stored, and the least recent client makes room for a new one.
+ * Thread-safe.
  */
 public final class ShareWorkers {
     /** About 1.5 MiB with usual names. */
     static final int ENTRIES_MAX = 4_096;
 
     static final int LISTED_MAX = 1_000;
-    static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(5);
+    public static final long EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     private static final int NAME_CHARS_MAX = 128;
 
