@@ -181,9 +181,14 @@ public final class LagMeter {
 
         private void complete(long end, long ageMs) {
             CommittedLog log = partition.publisher().current();
+            if (log == null) {
+                fail(FlotillaError.notApplied(
+                        ErrorCode.LEADER_NOT_AVAILABLE, "the leader's log is unavailable; retry"));
+                return;
+            }
             result.accept(LagResult.newBuilder()
                     .setLogEndOffset(end)
-                    .setStableEndOffset(log == null ? end : Math.min(end, log.readableEnd(true)))
+                    .setStableEndOffset(Math.min(end, log.readableEnd(true)))
                     .setLogStartOffset(logStart)
                     .setFull(partition.log().shareRetention().rejectsProducers())
                     .setAgeMs(Math.max(0, ageMs)) // clocks of leaders differ

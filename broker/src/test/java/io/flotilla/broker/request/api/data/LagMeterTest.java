@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.peer.GrpcPeerClient;
+import io.flotilla.broker.replication.partition.context.CommittedLogPublisher;
 import io.flotilla.broker.replication.partition.request.DeleteRecordsParams;
 import io.flotilla.broker.request.api.CallbackFuture;
 import io.flotilla.broker.request.api.group.PartitionLagClient;
@@ -13,6 +14,7 @@ import io.flotilla.broker.request.rpc.BrokerNode;
 import io.flotilla.broker.request.rpc.StubBatches;
 import io.flotilla.broker.request.rpc.TwoBrokers;
 import io.flotilla.broker.storage.PartitionLog;
+import io.flotilla.broker.storage.TransactionalBatches;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.record.BatchView;
@@ -45,7 +47,10 @@ class LagMeterTest {
     private TwoBrokers cluster;
     private PartitionLagClient lags;
 
-    /** Offsets 0 and 1 are three hours old, 2 is two hours old, 3 to 9 are compacted away, and 10 is an hour old. */
+    /**
+     * Offsets 0 and 1 are three hours old, 2 is two hours old, 3 to 9 are compacted away, and 10 is an hour old and in
+     * an open transaction.
+     */
     @BeforeEach
     void fourBatches() throws Exception {
         cluster = new TwoBrokers(directory, Durability.REPLICATED);
@@ -59,7 +64,7 @@ class LagMeterTest {
             log.appendAsLeader(region("c"), EPOCH, nowMs - 2 * HOUR_MS);
             BatchView last = BatchView.at(stored(log, 2), 0);
             log.appendAsFollower(BatchRewrite.filler(last, 9), EPOCH);
-            log.appendAsLeader(region("d"), EPOCH, nowMs - HOUR_MS);
+            log.appendAsLeader(TransactionalBatches.data(7, 0, 0, "k=d"), EPOCH, nowMs - HOUR_MS);
             logEnd.complete(log.logEnd());
         });
         assertThat(logEnd.join()).isEqualTo(11);
@@ -130,6 +135,22 @@ class LagMeterTest {
         cluster.node(1).partition.deleteRecords(new DeleteRecordsParams(2, clock.nanos() + 10_000_000_000L), deleted);
         assertThat(deleted.future().join()).isEqualTo(2);
         assertAppended(0, nowMs - 2 * HOUR_MS);
+    }
+
+    @Test
+    void queryFailsIfTheLastStableOffsetIsUnknown() {
+        BrokerNode leader = cluster.node(1);
+        assertThat(lags.measure(List.of(at(11))).join().get(at(11)).getStableEndOffset())
+                .isEqualTo(10);
+
+        leader.loop.execute(() -> keepWithdrawn(leader.partition.publisher()));
+
+        assertThat(lags.measure(List.of(at(11))).join()).isEmpty();
+    }
+
+    private static void keepWithdrawn(CommittedLogPublisher publisher) {
+        publisher.withdraw();
+        publisher.watch(LagMeterTest::keepWithdrawn);
     }
 
     @Test
