@@ -16,6 +16,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.retry.Backoff;
@@ -96,6 +97,9 @@ final class PendingReceive {
 
     private final Map<Leader, Set<SharePartitionId>> empty = new TreeMap<>(Leader.ORDER);
     private @Nullable FlotillaError error;
+
+    /** The largest batch that any of the topics may store. */
+    private int recordBytesMax;
 
     /** Whether the round is waiting for a leader that is not overdue. */
     private boolean asking;
@@ -199,8 +203,12 @@ final class PendingReceive {
         empty.clear();
         untried.clear();
         long nowNanos = context.clock().nanos();
-        for (ReceiveRoute route : ReceiveRoute.of(request, context.image().get())) {
+        MetadataImage image = context.image().get();
+        for (ReceiveRoute route : ReceiveRoute.of(request, image)) {
             List<Target> leaders = leaders(route);
+            for (String topic : route.topics()) {
+                recordBytesMax = Math.max(recordBytesMax, image.storedBatchBytesMax(topic));
+            }
             Collections.rotate(leaders, -Math.floorMod(rotation, leaders.size()));
             ranking(route.topics().getFirst()).sort(leaders, Target::broker, nowNanos);
             ready.ifPresent(broker -> leaders.sort(Comparator.comparing(target -> target.broker() != broker)));
@@ -297,13 +305,6 @@ final class PendingReceive {
         });
     }
 
-    private int recordBytesMax() {
-        return ReceiveRoute.topics(request, context.image().get()).stream()
-                .mapToInt(context.image().get()::storedBatchBytesMax)
-                .max()
-                .orElseThrow();
-    }
-
     private CompletableFuture<ShareResponse> call(
             Leader leader, Collection<SharePartitionId> partitions, int recordsMax, int waitMs) {
         var acquire = AcquireRecords.newBuilder()
@@ -314,7 +315,7 @@ final class PendingReceive {
                 .setMaxRecordBytes(
                         request.getMaxMessageBytes() == 0
                                 ? MESSAGE_BYTES_DEFAULT
-                                : Math.min(recordBytesMax(), request.getMaxMessageBytes()))
+                                : Math.min(recordBytesMax, request.getMaxMessageBytes()))
                 .setMaxBytes(context.budget().responseAllowance())
                 .setLockMs(request.getLockMs())
                 // Below that level, the acknowledgements could reach a broker that ignores their offsets.
