@@ -44,21 +44,7 @@ public record LogDirDescription(
             String damage,
             boolean future,
             long offsetLag,
-            long remoteBytes) {
-        /** A replica without remote records. */
-        public ReplicaDescription(
-                String topic,
-                int partition,
-                long sizeBytes,
-                long logStart,
-                long logEnd,
-                long durableEnd,
-                String damage,
-                boolean future,
-                long offsetLag) {
-            this(topic, partition, sizeBytes, logStart, logEnd, durableEnd, damage, future, offsetLag, 0);
-        }
-    }
+            long remoteBytes) {}
 
     /**
      * Results of scrubbing (periodically rereading) a directory's logs since the broker started.

@@ -31,34 +31,4 @@ public record QueueDescription(
         List<String> warnings,
         String source,
         String filter,
-        boolean paused) {
-    /** A queue that is neither bound nor paused. */
-    public QueueDescription(
-            String name,
-            int partitions,
-            int replicationFactor,
-            SortedMap<String, String> configs,
-            OptionalLong depth,
-            OptionalLong oldestAgeMs,
-            long locked,
-            long waiting,
-            long deadLettering,
-            OptionalLong deadLetters,
-            List<String> warnings) {
-        this(
-                name,
-                partitions,
-                replicationFactor,
-                configs,
-                depth,
-                oldestAgeMs,
-                locked,
-                waiting,
-                deadLettering,
-                deadLetters,
-                warnings,
-                "",
-                "",
-                false);
-    }
-}
+        boolean paused) {}

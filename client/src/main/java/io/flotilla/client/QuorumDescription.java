@@ -21,28 +21,6 @@ public record QuorumDescription(
         List<Node> voters,
         List<Node> observers,
         List<Integer> liveVoters) {
-    /** A quorum whose voters are all live. */
-    public QuorumDescription(
-            String clusterId,
-            int leaderId,
-            long leaderEpoch,
-            long highWatermark,
-            long maxFollowerLag,
-            long metadataRevision,
-            List<Node> voters,
-            List<Node> observers) {
-        this(
-                clusterId,
-                leaderId,
-                leaderEpoch,
-                highWatermark,
-                maxFollowerLag,
-                metadataRevision,
-                voters,
-                observers,
-                voters.stream().map(Node::id).toList());
-    }
-
     /** A quorum member, with its lag in entries; -1 if it has not responded to this leader. */
     public record Node(int id, String endpoint, long logEndIndex, long lag) {}
 }

@@ -20,25 +20,6 @@ public record ShareGroupDescription(
         List<String> warnings,
         String filter) {
 
-    /** A description without a filter. */
-    public ShareGroupDescription(
-            String group,
-            ConsumerGroupDescription.Coordinator coordinator,
-            List<Member> members,
-            SortedMap<TopicPartition, Partition> partitions,
-            List<String> warnings) {
-        this(group, coordinator, members, partitions, warnings, "");
-    }
-
-    /** A description without warnings. */
-    public ShareGroupDescription(
-            String group,
-            ConsumerGroupDescription.Coordinator coordinator,
-            List<Member> members,
-            SortedMap<TopicPartition, Partition> partitions) {
-        this(group, coordinator, members, partitions, List.of());
-    }
-
     /** A Kafka share consumer. Other consumers do not join the group. */
     public record Member(String memberId, String clientId, String host, List<String> topics) {}
 
@@ -68,89 +49,5 @@ public record ShareGroupDescription(
             long lost,
             long purged,
             long skipped,
-            long unreadable) {
-        /** A partition without unreadable records. */
-        public Partition(
-                long startOffset,
-                OptionalLong depth,
-                OptionalLong oldestAgeMs,
-                int locked,
-                int waiting,
-                int deadLettering,
-                long redelivered,
-                long deadLettered,
-                long dropped,
-                long lost,
-                long purged,
-                long skipped) {
-            this(
-                    startOffset,
-                    depth,
-                    oldestAgeMs,
-                    locked,
-                    waiting,
-                    deadLettering,
-                    redelivered,
-                    deadLettered,
-                    dropped,
-                    lost,
-                    purged,
-                    skipped,
-                    0);
-        }
-
-        /** A partition without skipped records. */
-        public Partition(
-                long startOffset,
-                OptionalLong depth,
-                OptionalLong oldestAgeMs,
-                int locked,
-                int waiting,
-                int deadLettering,
-                long redelivered,
-                long deadLettered,
-                long dropped,
-                long lost,
-                long purged) {
-            this(
-                    startOffset,
-                    depth,
-                    oldestAgeMs,
-                    locked,
-                    waiting,
-                    deadLettering,
-                    redelivered,
-                    deadLettered,
-                    dropped,
-                    lost,
-                    purged,
-                    0);
-        }
-
-        /** A partition that was never purged. */
-        public Partition(
-                long startOffset,
-                OptionalLong depth,
-                OptionalLong oldestAgeMs,
-                int locked,
-                int waiting,
-                int deadLettering,
-                long redelivered,
-                long deadLettered,
-                long dropped,
-                long lost) {
-            this(
-                    startOffset,
-                    depth,
-                    oldestAgeMs,
-                    locked,
-                    waiting,
-                    deadLettering,
-                    redelivered,
-                    deadLettered,
-                    dropped,
-                    lost,
-                    0);
-        }
-    }
+            long unreadable) {}
 }
