@@ -137,7 +137,7 @@ public final class CompactionState {
         tombstonesFrom.accumulateAndGet(offset, Math::max);
     }
 
-    /** The cleaner may remove the transaction markers below this offset, which no replica needs. Any thread. */
+    /** No replica needs the transaction markers or tombstones below this offset. Any thread. */
     public long markerCleanupOffset() {
         return markerCleanupOffset;
     }

@@ -41,7 +41,7 @@ final class CompactionFilter implements BatchFilter {
      * @param nowMs milliseconds since the Unix epoch
      * @param expiryMs tombstones whose delete horizon is at or before this time are removed
      * @param deleteRetentionMs added to {@code nowMs} to set a new delete horizon
-     * @param markersEnd no replica needs the transaction markers below this offset
+     * @param markersEnd no replica needs the transaction markers or tombstones below this offset
      * @param tombstonesEnd below this offset, a batch with only tombstones left does not wait for a finite horizon
      */
     record Scope(
@@ -109,7 +109,7 @@ final class CompactionFilter implements BatchFilter {
             withoutKey += key == null ? 1 : 0;
             boolean last = key != null && records.offset() >= scope.start && records.offset() >= latest.latest(key);
             boolean tombstone = records.value() == null;
-            if (last && !(tombstone && isPast(horizonMs))) {
+            if (last && !(tombstone && hasExpired(batch, horizonMs))) {
                 kept.set(i);
                 tombstones |= tombstone;
                 values |= !tombstone;
@@ -155,8 +155,11 @@ final class CompactionFilter implements BatchFilter {
         }
     }
 
-    private boolean isPast(long horizonMs) {
-        return horizonMs != BatchRewrite.NO_HORIZON && scope.expiryMs >= horizonMs;
+    /** A replica that has not cleaned this far may still have the deleted value, and would revive it as leader. */
+    private boolean hasExpired(BatchView batch, long horizonMs) {
+        return horizonMs != BatchRewrite.NO_HORIZON
+                && scope.expiryMs >= horizonMs
+                && batch.nextOffset() <= scope.markersEnd;
     }
 
     private boolean mayGoEarly(BatchView batch, long horizonMs) {

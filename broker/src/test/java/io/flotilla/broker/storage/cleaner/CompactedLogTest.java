@@ -225,6 +225,7 @@ class CompactedLogTest {
 
     private void beginCleaning() {
         commit(Math.max(log.highWatermark(), log.durableEnd()));
+        log.compaction().advanceMarkerCleanup(log.compaction().cleanedOffset());
         threads.begin(() -> cleanings += cleaner.cleanDirtyLogs());
     }
 

@@ -90,6 +90,7 @@ class CompactionLoadTest {
         double[] after = latenciesWhile(count -> count < SAMPLES);
         roll(segmentBytes);
         sync();
+        log.compaction().advanceMarkerCleanup(log.compaction().cleanedOffset());
         cleaner.cleanDirtyLogs(); // the tombstones have expired by now
         log.installCleanedSegments();
         check();

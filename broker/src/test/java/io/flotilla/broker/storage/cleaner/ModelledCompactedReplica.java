@@ -122,6 +122,7 @@ public final class ModelledCompactedReplica implements LogModel {
         log.updateHighWatermark(Math.max(log.highWatermark(), log.durableEnd()));
         committed = Math.max(committed, log.highWatermark());
         content.mayBeCleanedBelow(committed);
+        log.compaction().advanceMarkerCleanup(log.compaction().cleanedOffset());
     }
 
     @Override

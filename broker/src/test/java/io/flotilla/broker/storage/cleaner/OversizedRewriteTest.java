@@ -42,7 +42,7 @@ class OversizedRewriteTest {
     }
 
     private static CompactionFilter cleaning(OffsetMap keys, long nowMs, boolean keepEncoding) {
-        var scope = new CompactionFilter.Scope(0, Long.MAX_VALUE, nowMs, nowMs, 1_000, 0, 0);
+        var scope = new CompactionFilter.Scope(0, Long.MAX_VALUE, nowMs, nowMs, 1_000, Long.MAX_VALUE, 0);
         return new CompactionFilter(keys, scope, offset -> false, keepEncoding);
     }
 

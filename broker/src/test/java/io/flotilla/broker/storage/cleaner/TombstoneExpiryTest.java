@@ -32,6 +32,7 @@ class TombstoneExpiryTest {
     private final PartitionLog log;
     private final LogCleaner cleaner;
     private final ManualClock clock = new ManualClock(0, 1_000);
+    private boolean replicaIsOffline;
 
     TombstoneExpiryTest() {
         var config = new LogConfig(
@@ -78,6 +79,17 @@ class TombstoneExpiryTest {
         assertThat(tombstoneSurvivesCleaning()).isTrue();
     }
 
+    @Test
+    void aTombstoneStaysUntilEveryReplicaHasAppliedIt() {
+        replicaIsOffline = true;
+        assertThat(tombstoneSurvivesCleaning()).isTrue();
+        clock.passMs(5 * RETENTION_MS);
+        assertThat(tombstoneSurvivesCleaning()).isTrue();
+
+        replicaIsOffline = false;
+        assertThat(tombstoneSurvivesCleaning()).isFalse();
+    }
+
     private void trustTheJump() {
         long jumpMs = clock.wallMs() - clock.expiryMs();
         clock.jumpMs(-jumpMs);
@@ -92,6 +104,9 @@ class TombstoneExpiryTest {
         flush.run();
         log.completeSync(flush);
         log.updateHighWatermark(log.durableEnd());
+        if (!replicaIsOffline) {
+            log.compaction().advanceMarkerCleanup(log.compaction().cleanedOffset());
+        }
         assertThat(cleaner.cleanDirtyLogs()).isEqualTo(1);
         log.installCleanedSegments();
         return Batches.view(LogOnDisk.content(log.view(), 0, Integer.MAX_VALUE).get(0))
