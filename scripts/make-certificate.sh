@@ -11,7 +11,10 @@
 #   --host HOST    the name or IP address at which clients and other nodes reach the node
 #   --alias HOST   a further name or IP address of the node, such as that of a load balancer
 #   --days N       validity in days (default 365); a negative number gives an expired certificate
-#   --new-ca       create a CA in a local cluster's default folder even though a cluster of --hosts has one on this machine
+#   --new-ca       create a CA, and fail if DIR has one. A local cluster's default folder needs it if a cluster of --hosts has a
+#                  CA on this machine
+#
+# To renew all certificates of a cluster, or to replace its CA, see renew-certificates.sh.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -77,6 +80,10 @@ mkdir -p "$secrets"
 # Concurrent runs must not each create a CA.
 exec 9<"$secrets"
 flock 9
+if $new_ca && { [ -e "$secrets/ca.pem" ] || [ -e "$secrets/ca.key" ]; }; then
+  die "--new-ca: $secrets already has a CA. To sign with it, omit the option; for another CA, choose another folder." \
+    "To replace the CA of a cluster, run: $bin_dir/renew-certificates.sh --replace-ca"
+fi
 work=$(mktemp -d "$secrets/.new.XXXXXX")
 trap 'rm -rf "$work"' EXIT
 cd "$work"

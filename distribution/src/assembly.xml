@@ -28,6 +28,7 @@
         <include>replace-node.sh</include>
         <include>archive-classes.sh</include>
         <include>make-certificate.sh</include>
+        <include>renew-certificates.sh</include>
       </includes>
     </fileSet>
     <fileSet>

@@ -182,11 +182,19 @@ host_unpack() {
 }
 
 # host_keys ID: writes the variables node_pem and ca_pem to the node's folder. As arguments, ps would show them.
+# renew-certificates.sh relies on the order of the writes.
+# Linux only: --secure.
 host_keys() {
   local home
   home=$(node_dir "$1")
   mkdir -p "$home" || return
-  write_private "$home/ca.pem" "${ca_pem:?}" && write_private "$home/node.pem" "${node_pem:?}"
+  write_private "$home/ca.pem" "${ca_pem:?}" && write_private "$home/node.pem" "${node_pem:?}" &&
+    sync "$home/ca.pem" "$home/node.pem" "$home"
+}
+
+# host_certificates ID FILE: the certificates in a file of the node's folder, without its key. Empty if there is no such file.
+host_certificates() {
+  if [ -e "$(node_dir "$1")/$2" ]; then sed -n '/^-----BEGIN CERTIFICATE/,/^-----END CERTIFICATE/p' "$(node_dir "$1")/$2"; fi
 }
 
 # write_private FILE TEXT: atomically, with mode 600.

@@ -65,7 +65,8 @@ record_cluster_id() { if $secure && $remote && ! $dry_run && [ -w "$secrets" ]; 
 issue_certificates() {
   local id
   if [ ${#node_at[@]} = 0 ]; then
-    certificate --client admin --new-ca
+    # The folder has a CA if a first start was interrupted, or if these hosts have had a cluster before.
+    if [ -e "$secrets/ca.pem" ] || [ -e "$secrets/ca.key" ]; then certificate --client admin; else certificate --client admin --new-ca; fi
     if $dry_run; then say "here$ mv $secrets/admin.properties $secrets/client.properties"; else
       mv "$secrets/admin.properties" "$secrets/client.properties"
     fi

@@ -187,7 +187,7 @@ record SecurityRunbooks(Deployment deployment, Operator operator) {
                 // cp keeps the owner of an existing file.
                 deployment.install(node, "node.pem", "");
             }
-            operator.open("security.md#rotation").about(node).runAll();
+            operator.open("security.md#nodes-without-the-scripts").about(node).runAll();
         }
     }
 

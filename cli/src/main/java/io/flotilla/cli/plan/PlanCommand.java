@@ -53,6 +53,7 @@ public final class PlanCommand {
                     plan.print(out);
                 }
                 case "replace" -> new ReplacePlanner(found, arguments, out).plan();
+                case "renew" -> RenewPlanner.check(found, out);
                 default -> throw new IllegalArgumentException("unknown step '" + step + "'; this is for the scripts");
             }
         } catch (Refusal e) {

@@ -287,6 +287,18 @@ class NodeFoldersTest {
     }
 
     @Test
+    void newCaIsRefusedInAFolderThatHasOne() throws Exception {
+        String make = Shell.SCRIPTS + "/make-certificate.sh --new-ca --secrets " + folder + " --client ";
+        assertThat(Shell.run(Map.of(), make + "a").code()).isZero();
+
+        Shell.Run refused = Shell.run(Map.of(), make + "b");
+
+        assertThat(refused.code()).as(refused.output()).isEqualTo(1);
+        assertThat(refused.output()).contains("already has a CA", "renew-certificates.sh --replace-ca");
+        assertThat(folder.resolve("b.pem")).doesNotExist();
+    }
+
+    @Test
     void certificateHasTheAliasesOfItsNode() throws Exception {
         String make =
                 Shell.SCRIPTS + "/make-certificate.sh --new-ca --secrets " + folder + " --node 1 --host a --alias ";
