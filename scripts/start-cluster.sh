@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Starts a Flotilla cluster: three combined nodes (broker and controller) on this host by default, or on several hosts over
 # ssh. A new cluster is verified by producing a record to a temporary topic. Rerunning it starts the nodes that are down, each
-# from its own server.properties. With a higher count it then adds nodes, which needs feature level 17; the others keep running.
+# from its own server.properties. With a higher count, or without counts and with a new host, it then adds nodes, which needs
+# feature level 17; the others keep running.
 # For a node that lost its disk or its host, see replace-node.sh.
 # Reported times are measured from the start of this script.
 #

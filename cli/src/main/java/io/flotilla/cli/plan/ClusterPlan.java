@@ -59,15 +59,20 @@ final class ClusterPlan {
         return node;
     }
 
-    /**
-     * Adds a node with the lowest free id, on the first host with the fewest nodes, and on that host's first free
-     * ports. Ports at which the nodes still look for a controller are not free.
-     */
+    /** Adds a node on the first host with the fewest nodes. */
     PlannedNode place(Roles roles, int basePort) {
         String host = Collections.min(
                 hosts.names(),
                 Comparator.comparingInt(
                         name -> select(node -> node.host().equals(name)).size()));
+        return place(host, roles, basePort);
+    }
+
+    /**
+     * Adds a node with the lowest free id, on the host's first free ports. Ports at which the nodes still look for a
+     * controller are not free.
+     */
+    PlannedNode place(String host, Roles roles, int basePort) {
         Set<Endpoint> taken = new HashSet<>();
         nodes.values().forEach(node -> taken.add(node.internal()));
         for (FoundNode node : found.nodes.values()) {

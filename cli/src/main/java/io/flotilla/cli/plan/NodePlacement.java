@@ -130,7 +130,7 @@ final class NodePlacement {
         }
     }
 
-    /** The brokers whose directory is missing, then those that the counts ask for. */
+    /** The brokers whose directory is missing, then those that the counts ask for, or else one for each new host. */
     private void planAddedNodes() throws Refusal {
         if (plan.controllers().isEmpty()) {
             throw new Refusal("there is no controller in " + hosts.dir() + "; list all hosts of the cluster");
@@ -150,8 +150,7 @@ final class NodePlacement {
             for (String host : hosts.names()) {
                 if (plan.select(node -> node.host().equals(host)).isEmpty()
                         && !found.hostsWithForgotten.contains(host)) {
-                    out.warn(host + " has no node; to add one, raise the count with --nodes, or with --controllers"
-                            + " and --brokers");
+                    added.add(plan.place(host, addedRoles(), basePort));
                 }
             }
             place(plan.count(Roles.CONTROLLER) == plan.nodes.size() ? 1 : 0, Roles.BROKER);
@@ -166,7 +165,7 @@ final class NodePlacement {
             if (nodes.getAsInt() < plan.nodes.size()) {
                 throw mismatch("--nodes " + nodes.getAsInt());
             }
-            place(nodes.getAsInt() - plan.nodes.size(), arguments.flag("combined") ? Roles.COMBINED : Roles.BROKER);
+            place(nodes.getAsInt() - plan.nodes.size(), addedRoles());
             return;
         }
         int moreControllers = controllers.orElseThrow() - plan.count(Roles.CONTROLLER);
@@ -177,6 +176,10 @@ final class NodePlacement {
         }
         place(moreControllers, Roles.CONTROLLER);
         place(moreBrokers, Roles.BROKER);
+    }
+
+    private Roles addedRoles() {
+        return arguments.flag("combined") ? Roles.COMBINED : Roles.BROKER;
     }
 
     private Refusal mismatch(String counts) {

@@ -149,6 +149,35 @@ class PlanCommandTest {
     }
 
     @Test
+    void listedHostWithoutANodeGetsOneUnlessItsNodeWasForgotten() throws Exception {
+        state = RUNNING;
+        node(1, "");
+        Files.writeString(work.resolve("inspect.left"), "forgotten 2\n");
+        String text = "${plan_host[3]} ${plan_roles[3]} " + SUMMARY;
+        String hosts = "hosts=here left new";
+
+        assertThat(plan("start", text, "remote=true", hosts))
+                .startsWith("new broker ")
+                .endsWith("start 3; add 3");
+        assertThat(plan("start", text, "remote=true", hosts, "combined=true")).startsWith("new broker,controller ");
+        assertThat(plan("start", SUMMARY, "remote=true", hosts, "nodes=1")).endsWith("start ; add ");
+    }
+
+    @Test
+    void renewalRefusesStoresThatItWouldNotReplace() throws Exception {
+        String stores = "ssl.keystore.location=/c/node-1/node.pem\nssl.truststore.location=/c/node-1/ca.pem\n";
+        node(1, stores + "listener.name.public.ssl.keystore.location=/public.pem");
+        assertThat(plan("renew", "accepted"))
+                .contains("has its own listener.name.public.")
+                .endsWith("accepted");
+
+        node(1, stores + "listener.name.internal.ssl.truststore.location=/other.pem");
+        assertThat(plan("renew", "accepted")).startsWith("refused:");
+        node(1, stores + "ssl.keystore.location=/other.p12");
+        assertThat(plan("renew", "accepted")).startsWith("refused:");
+    }
+
+    @Test
     void stoppedNodesStartBeforeAnyIsAdded() throws Exception {
         threeVoters("");
 

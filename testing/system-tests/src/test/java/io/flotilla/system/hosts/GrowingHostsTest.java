@@ -22,10 +22,7 @@ class GrowingHostsTest {
         Path pidFile = HOSTS.home(1).resolve("flotilla/node-1/pid");
         String pid = Files.readString(pidFile);
 
-        assertThat(succeeds(HOSTS.script("start-cluster.sh", "--hosts", HOSTS.names())))
-                .contains("host2 has no node");
-        assertThat(succeeds(
-                        HOSTS.script("start-cluster.sh", "--hosts", HOSTS.names(), "--nodes", "2", "--timeout", "180")))
+        assertThat(succeeds(HOSTS.script("start-cluster.sh", "--hosts", HOSTS.names(), "--timeout", "180")))
                 .contains("2 of 2 nodes are serving", "added node 2", "--rebalance");
         assertThat(HOSTS.home(2).resolve("flotilla/node-2/server.properties"))
                 .content()
