@@ -1647,6 +1647,7 @@ components:
         min_insync_replicas: {type: integer}
         restored_from: {$ref: "#/components/schemas/RestoreSource", description: Present if the topic comes from a checkpoint.}
         restoring: {type: boolean, description: "Its restore is not complete, so it may lack records, and is read-only."}
+        warnings: {type: array, items: {type: string}, description: "Only in the response to its creation, if there are any."}
     RestoreSource:
       type: object
       required: [checkpoint, topic_id]

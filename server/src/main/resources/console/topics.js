@@ -85,8 +85,11 @@ function health(topic) {
 
 function create() {
   creationDialog("Create topic", "retention.ms=86400000", async (topic) => {
-    await request("POST", url(["topics"]), topic);
-    location.hash = href("topics", topic.name);
+    /** @type {{warnings?: string[]}} */
+    const { warnings } = await request("POST", url(["topics"]), topic);
+    const open = async () => (location.hash = href("topics", topic.name));
+    if (!warnings) await open();
+    else dialog(`Created ${topic.name}`, warnings.map((warning) => div("notice warn", warning)), { label: "Open topic", submit: open });
   });
 }
 

@@ -249,6 +249,18 @@ test("a topic is deleted only after its name is typed", async () => {
   await assert.rejects(cluster.api("topics/single"), /UNKNOWN_TOPIC/);
 });
 
+test("a topic with two replicas is created with a warning", async () => {
+  await open("topics");
+  await click("Create topic");
+  await field("Name").fill("pair");
+  await field("Replication factor").fill("2");
+  await click("Create");
+  await see(/one broker that is down stops.*replication factor to 3.*min.insync.replicas=1/);
+  await click("Open topic");
+  await see("Health by partition");
+  await cluster.flotilla("topics", "--delete", "--topic=pair");
+});
+
 test("thousands of partitions are paged", async () => {
   const count = WIDE_PARTITIONS.toLocaleString("en-US");
   await cluster.flotilla("topics", "--create", "--topic=wide", `--partitions=${WIDE_PARTITIONS}`, "--replication-factor=1");

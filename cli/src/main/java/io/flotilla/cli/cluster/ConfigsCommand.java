@@ -1,9 +1,11 @@
 package io.flotilla.cli.cluster;
 
 import com.google.common.collect.Maps;
+import com.google.common.primitives.Ints;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.CostOfChange;
+import io.flotilla.cli.common.OptionRules;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
@@ -17,9 +19,11 @@ import io.flotilla.client.ShareGroupListings;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.image.MinIsrWarning;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -28,6 +32,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -136,6 +141,9 @@ public final class ConfigsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        new OptionRules(spec)
+                .onlyWith(
+                        List.of("--alter"), "--add-config", "--add-config-file", "--delete-config", "--validate-only");
         if (entityTypes.stream().allMatch(EnumSet.of(EntityType.USERS, EntityType.CLIENTS, EntityType.IPS)::contains)) {
             return action.alter ? alterQuotas(quotaEntity()) : describeQuotas(quotaEntity());
         }
@@ -201,11 +209,30 @@ public final class ConfigsCommand implements Callable<Integer> {
                 .filter(pair -> pair.getKey().equals("errors.deadletterqueue.topic.name")
                         && !pair.getValue().isEmpty())
                 .forEach(pair -> checkDeadLetterTopic(admin, pair.getValue()));
+        if (resource.type() == ConfigResource.Type.TOPIC) {
+            added.stream()
+                    .filter(pair -> pair.getKey().equals("min.insync.replicas"))
+                    .map(pair -> Ints.tryParse(pair.getValue().strip()))
+                    .filter(Objects::nonNull)
+                    .forEach(minimum -> checkMinIsr(admin, resource.name(), minimum));
+        }
         spec.commandLine()
                 .getOut()
                 .println((validateOnly ? "validated the change to the" : "changed") + " configs of " + resource);
         spec.commandLine().getOut().flush();
         return 0;
+    }
+
+    private void checkMinIsr(Admin admin, String topic, int minimum) {
+        PrintWriter err = spec.commandLine().getErr();
+        try {
+            admin.describeTopics(List.of(topic)).values().stream()
+                    .flatMap(found -> MinIsrWarning.of(found.replicationFactor(), minimum).stream())
+                    .forEach(warning -> err.println("warning: " + warning));
+        } catch (FlotillaException e) { // the user may be allowed to alter only its configs
+            err.println("warning: could not compare min.insync.replicas with the topic's replication factor ("
+                    + e.error().code() + ")");
+        }
     }
 
     /** Only warns, since the topic may be created or opted in later. */

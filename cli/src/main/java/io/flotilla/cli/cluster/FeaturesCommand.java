@@ -2,6 +2,7 @@ package io.flotilla.cli.cluster;
 
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.OptionRules;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
@@ -59,6 +60,7 @@ public final class FeaturesCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        new OptionRules(spec).onlyWith(List.of("--upgrade"), "--level");
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
             if (action.describe) {
                 FeatureDescription features = admin.describeFeatures();

@@ -3,6 +3,7 @@ package io.flotilla.cli.reassign;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.common.HealthText;
+import io.flotilla.cli.common.OptionRules;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.Admin;
@@ -109,6 +110,9 @@ public final class BrokersCommand implements Callable<Integer> {
         } else if ((dryRun || throttle != null) && (action.drainAbove != null || action.removeAbove != null)) {
             throw new CommandFailure("--dry-run and --throttle need --drain, --decommission or --rebalance");
         }
+        new OptionRules(spec)
+                .onlyWith(List.of("--drain", "--decommission", "--rebalance"), "--throttle")
+                .onlyWith(List.of("--rebalance"), "--max-moves");
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
             var operations = new BrokerOperations(admin, out(), throttle, dryRun);
             if (action.cordon != null) {

@@ -141,7 +141,7 @@ final class LogDirPlan {
     }
 
     /** Cancels the ongoing moves. Returns 1 if a cancellation is rejected. */
-    int cancel() {
+    int cancel(boolean preserveThrottles) {
         Map<TopicPartitionReplica, String> back = new TreeMap<>();
         if (!wanted.isEmpty()) {
             locations().forEach((replica, location) -> {
@@ -149,7 +149,9 @@ final class LogDirPlan {
                     back.put(replica, location.dir());
                 }
             });
-            limit(ConfigChange.delete(RATE));
+            if (!preserveThrottles) {
+                limit(ConfigChange.delete(RATE));
+            }
         }
         int rejected = back.isEmpty() ? 0 : alter(back);
         if (!wanted.isEmpty()) {

@@ -2,6 +2,7 @@ package io.flotilla.cli.reassign;
 
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.OptionRules;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.PartitionsFile;
 import io.flotilla.cli.common.Table;
@@ -116,11 +117,16 @@ public final class ReassignPartitionsCommand implements Callable<Integer> {
             description = "with --execute: limit on each broker's copy rate between log directories")
     private @Nullable Long logDirsThrottle;
 
-    @Option(names = "--preserve-throttles", description = "with --verify: do not remove the throttles")
+    @Option(names = "--preserve-throttles", description = "with --verify or --cancel: do not remove the throttles")
     private boolean preserveThrottles;
 
     @Override
     public Integer call() throws Exception {
+        new OptionRules(spec)
+                .onlyWith(List.of("--generate"), "--topics-to-move-json-file", "--broker-list", "--disable-rack-aware")
+                .onlyWith(List.of("--execute"), "--throttle", "--replica-alter-log-dirs-throttle")
+                .onlyWith(List.of("--execute", "--verify", "--cancel"), "--reassignment-json-file")
+                .onlyWith(List.of("--verify", "--cancel"), "--preserve-throttles");
         if (!action.generate && (proposedFile != null || rollbackFile != null)) {
             throw new ParameterException(
                     spec.commandLine(),
@@ -146,7 +152,7 @@ public final class ReassignPartitionsCommand implements Callable<Integer> {
             } else if (action.verify) {
                 return Math.max(run.verify(preserveThrottles), dirs.verify(preserveThrottles));
             }
-            return Math.max(run.cancel(), dirs.cancel());
+            return Math.max(run.cancel(preserveThrottles), dirs.cancel(preserveThrottles));
         }
     }
 

@@ -151,7 +151,7 @@ final class ReassignmentRun {
     }
 
     /** Cancels the plan's reassignments. Returns 0 if none is still ongoing. */
-    int cancel() {
+    int cancel(boolean preserveThrottles) {
         Map<TopicPartition, List<Integer>> moving = new TreeMap<>();
         for (PartitionReassignment move : admin.listPartitionReassignments()) {
             if (targets.containsKey(move.partition())) {
@@ -160,7 +160,9 @@ final class ReassignmentRun {
         }
         int rejected = moving.isEmpty() ? 0 : alter(moving);
         ReassignmentProgress now = progress();
-        removeThrottles(now);
+        if (!preserveThrottles) {
+            removeThrottles(now);
+        }
         int left = now.underWay();
         out.println("cancelled " + (moving.size() - rejected) + " reassignments: " + (moving.size() - left)
                 + " partitions are rolled back");

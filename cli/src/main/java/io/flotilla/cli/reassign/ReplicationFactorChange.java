@@ -4,10 +4,15 @@ import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.client.Admin;
 import io.flotilla.client.TopicDescription;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.MinIsrWarning;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -47,16 +52,22 @@ public final class ReplicationFactorChange {
             }
         }
         var plan = cluster.withReplicationFactor(topics.values(), factor);
-        List<String> fragile = topics.values().stream()
-                .filter(topic -> factor <= topic.minInsyncReplicas())
-                .map(TopicDescription::name)
-                .toList();
-        if (!fragile.isEmpty()) {
-            err.println("warning: the replication factor " + factor + " is not above the min.insync.replicas of "
-                    + fragile.get(0) + (fragile.size() > 1 ? " and " + (fragile.size() - 1) + " more" : "")
-                    + ", so writes with acks=all will fail while one replica is down");
-            err.flush();
-        }
+        warnOfStops(topics.values(), factor, err);
         return new BrokerOperations(admin, out, throttle, dryRun).reassign(cluster, plan, MOVES_MAX);
+    }
+
+    private static void warnOfStops(Collection<TopicDescription> topics, int factor, PrintWriter err) {
+        Map<String, List<String>> namesByWarning = new TreeMap<>();
+        for (TopicDescription topic : topics) {
+            MinIsrWarning.of(factor, topic.minInsyncReplicas())
+                    .or(() -> Optional.of("with one replica, a partition is offline while its broker is down")
+                            .filter(warning -> factor == 1))
+                    .ifPresent(warning -> namesByWarning
+                            .computeIfAbsent(warning, unused -> new ArrayList<>())
+                            .add(topic.name()));
+        }
+        namesByWarning.forEach((warning, names) -> err.println("warning: topic " + names.getFirst()
+                + (names.size() > 1 ? " and " + (names.size() - 1) + " more" : "") + ": " + warning));
+        err.flush();
     }
 }

@@ -2,6 +2,7 @@ package io.flotilla.cli.topic;
 
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.OptionRules;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.PartitionsFile;
 import io.flotilla.cli.common.Table;
@@ -70,6 +71,7 @@ public final class LeaderElectionCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
+        new OptionRules(spec).onlyWith(List.of("--topic"), "--partition");
         List<TopicPartition> partitions = partitions();
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
             List<ElectionOutcome> outcomes =

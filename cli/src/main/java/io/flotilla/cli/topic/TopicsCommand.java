@@ -3,6 +3,7 @@ package io.flotilla.cli.topic;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.OptionRules;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.ShellWords;
 import io.flotilla.cli.common.Table;
@@ -20,6 +21,7 @@ import io.flotilla.client.TopicResult;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.MinIsrWarning;
 import io.flotilla.model.image.Queues;
 import io.flotilla.proto.v1.Topic;
 import io.flotilla.server.input.ErrorMessages;
@@ -29,6 +31,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.function.Predicate;
@@ -145,19 +148,27 @@ public final class TopicsCommand implements Callable<Integer> {
 
     @Override
     public Integer call() throws Exception {
-        boolean hasFactor = spec.commandLine().getParseResult().hasMatchedOption("--replication-factor");
-        boolean changesFactor = action.alter && hasFactor && partitions == 0;
+        OptionRules options = new OptionRules(spec)
+                .onlyWith(List.of("--create"), "--config", "--if-not-exists")
+                .onlyWith(
+                        List.of("--create", "--alter"), "--partitions", "--replication-factor", "--replica-assignment")
+                .onlyWith(List.of("--list", "--describe", "--alter", "--delete", "--verify-replicas"), "--if-exists")
+                .onlyWith(
+                        List.of("--describe"),
+                        "--under-replicated-partitions",
+                        "--under-min-isr-partitions",
+                        "--at-min-isr-partitions",
+                        "--unavailable-partitions");
+        boolean altersWithFactor = action.alter && options.given("--replication-factor");
+        boolean changesFactor = altersWithFactor && !options.given("--partitions");
         if (!changesFactor && factorChange.hasOptions()) {
             throw new CommandFailure(
                     "--dry-run and --throttle need --alter --replication-factor, without --partitions");
         } else if (changesFactor && replicaAssignment != null) {
             throw new CommandFailure(
                     "to choose the brokers of existing partitions, use 'flotilla reassign-partitions'");
-        } else if (action.alter && hasFactor && !changesFactor) {
-            // 1.0.0 ignored it, so applying it could remove replicas or copy a topic when an old script runs.
-            err().println("warning: --replication-factor is ignored with --partitions; to change it, run next:");
-            err().println("  flotilla topics " + cluster.asArguments() + " --alter --topic "
-                    + ShellWords.quote(topicName()) + " --replication-factor " + replicationFactor);
+        } else if (action.alter && options.given("--partitions") && partitions < 1) {
+            throw new CommandFailure("--partitions " + partitions + ": must be more than the topic has");
         }
         try (Admin admin = new Admin(cluster.config(Map.of()))) {
             if (changesFactor) {
@@ -176,13 +187,31 @@ public final class TopicsCommand implements Callable<Integer> {
                         () -> names);
                 return 0;
             }
-            return action.alter || action.delete || action.verifyReplicas ? applyToEach(admin) : describe(admin);
+            if (action.describe) {
+                return describe(admin);
+            }
+            List<String> names = selected(admin);
+            if (altersWithFactor && !names.isEmpty()) {
+                requireFactor(admin.describeTopics(names).values());
+            }
+            return applyToEach(admin, names);
+        }
+    }
+
+    /** Changing the factor as well could remove replicas or copy a topic, for a script that only repeats an option. */
+    private void requireFactor(Collection<TopicDescription> topics) throws CommandFailure {
+        for (TopicDescription each : topics) {
+            if (each.replicationFactor() != replicationFactor) {
+                throw new CommandFailure("nothing was changed: topic " + each.name() + " has the replication factor "
+                        + each.replicationFactor() + ", and --partitions keeps it. Omit --replication-factor, or first"
+                        + " run: flotilla topics " + cluster.asArguments() + " --alter --topic "
+                        + ShellWords.quote(topicName()) + " --replication-factor " + replicationFactor);
+            }
         }
     }
 
     /** A topic that fails does not stop the others. */
-    private int applyToEach(Admin admin) throws Exception {
-        List<String> names = selected(admin);
+    private int applyToEach(Admin admin, List<String> names) throws Exception {
         int code = 0;
         for (String name : names) {
             try {
@@ -251,6 +280,9 @@ public final class TopicsCommand implements Callable<Integer> {
         } else {
             result.orThrow();
             out().println("created topic " + topicName());
+            result.topic()
+                    .flatMap(created -> MinIsrWarning.of(created.replicationFactor(), created.minInsyncReplicas()))
+                    .ifPresent(warning -> err().println("warning: " + warning));
         }
         out().flush();
         return 0;
@@ -276,7 +308,7 @@ public final class TopicsCommand implements Callable<Integer> {
     }
 
     private int delete(Admin admin, String name) {
-        List<String> queues = retainingGroups(admin, name);
+        Optional<String> lostJobs = lostJobs(admin, name);
         TopicResult result = admin.deleteTopics(List.of(name)).get(0);
         if (result.error().isPresent()
                 && ifExists
@@ -285,23 +317,24 @@ public final class TopicsCommand implements Callable<Integer> {
         } else {
             result.orThrow();
             out().println("deleted topic " + name);
-            if (!queues.isEmpty()) {
-                err().println("warning: its records included any unfinished jobs of "
-                        + ErrorMessages.escape(String.join(", ", queues))
-                        + "; flotilla trash --list shows whether they can be restored");
-            }
+            lostJobs.ifPresent(warning -> err().println("warning: " + ErrorMessages.escape(warning)
+                    + "; flotilla trash --list shows whether they can be restored"));
         }
         out().flush();
         return 0;
     }
 
-    /** Empty if the topic's configs cannot be read, which does not prevent its deletion. */
-    private static List<String> retainingGroups(Admin admin, String name) {
+    /** Empty if no queue keeps jobs in the topic. Configs that cannot be read do not prevent its deletion. */
+    private static Optional<String> lostJobs(Admin admin, String name) {
         try {
-            return Queues.retainingGroups(admin.describeConfigs(ConfigResource.topic(name)).stream()
+            List<String> queues = Queues.retainingGroups(admin.describeConfigs(ConfigResource.topic(name)).stream()
                     .collect(Collectors.toMap(ConfigEntry::key, ConfigEntry::value)));
+            return queues.isEmpty()
+                    ? Optional.empty()
+                    : Optional.of("its records included any unfinished jobs of " + String.join(", ", queues));
         } catch (FlotillaException e) {
-            return List.of();
+            return Optional.of("could not tell whether its records included unfinished jobs of a queue, because its"
+                    + " configs could not be read (" + e.error().code() + ")");
         }
     }
 

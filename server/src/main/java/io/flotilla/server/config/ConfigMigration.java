@@ -51,7 +51,9 @@ public final class ConfigMigration {
         resolved.values().forEach((key, value) -> migration.entries.put(key, value.trim()));
         try {
             migration.run(voters);
-            NodeConfig.of(path.toString(), ServerProperties.of(path.toString(), migration.entries, Map.of()));
+            ServerProperties properties = ServerProperties.of(path.toString(), migration.entries, Map.of());
+            NodeConfig.of(path.toString(), properties);
+            ReplicationFactors.warnings(properties).forEach(warning -> migration.notes.add(WARNING + warning));
         } catch (IllegalArgumentException e) {
             throw new ConfigException(
                     path.toString(),

@@ -152,6 +152,7 @@ record Roles(boolean broker, boolean controller) {
         if (Set.copyOf(voters).size() < voters.size()) {
             remarks.add("controller.quorum.voters lists one host:port for two voters; only one of them can bind it");
         }
+        remarks.addAll(ReplicationFactors.warnings(properties));
         if (broker) {
             remarks.addAll(
                     ThreadsConfig.remarks(properties, Runtime.getRuntime().availableProcessors()));

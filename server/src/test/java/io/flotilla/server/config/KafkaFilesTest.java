@@ -186,6 +186,23 @@ class KafkaFilesTest {
                 .hasMessageContaining("did you mean authorizer.class.name?");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"default", "offsets.topic", "transaction.state.log"})
+    void migrationAndCheckWarnOfTwoReplicasUnlessOneInSyncIsEnough(String prefix) throws Exception {
+        String key = prefix + ".replication.factor";
+        String two = ZOOKEEPER + key + "=2\ntransaction.state.log.min.isr=1\n";
+
+        String migrated = ConfigMigration.migrate(file(two), "");
+
+        assertThat(migrated.lines().filter(line -> line.startsWith("# warning: " + key)))
+                .singleElement()
+                .asString()
+                .contains("one broker that is down stops", "replication factor to 3", "min.insync.replicas=1");
+        assertThat(load(migrated).remarks()).anyMatch(remark -> remark.startsWith(key));
+        assertThat(ConfigMigration.migrate(file(two + "min.insync.replicas=1"), ""))
+                .doesNotContain("# warning: " + key);
+    }
+
     @Test
     void migrationKeepsTheReplicaSelector() throws Exception {
         String line = "replica.selector.class=org.apache.kafka.common.replica.RackAwareReplicaSelector";

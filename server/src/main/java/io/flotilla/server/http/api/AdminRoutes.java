@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.StreamReadFeature;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
+import io.flotilla.model.image.MinIsrWarning;
 import io.flotilla.proto.v1.AlterConfigsRequest;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigResourceType;
@@ -15,12 +16,15 @@ import io.flotilla.proto.v1.CreateTopicsRequest;
 import io.flotilla.proto.v1.DeleteTopicsRequest;
 import io.flotilla.proto.v1.NewPartitions;
 import io.flotilla.proto.v1.NewTopic;
+import io.flotilla.proto.v1.Partition;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ResetOffsetsRequest;
+import io.flotilla.proto.v1.Topic;
 import io.flotilla.proto.v1.TopicRef;
 import io.flotilla.server.http.HttpException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Creates, changes and deletes topics, and resets offsets. */
@@ -42,7 +46,20 @@ final class AdminRoutes {
             call.then(call.backend().admin().createTopics(request, call.lookup()), response -> {
                 CreateTopicResult result = response.getResults(0);
                 HttpException.throwIfSet(result.getError());
-                call.respond(json -> ProtoJson.writeFields(json, result.getTopic()));
+                Topic created = result.getTopic();
+                int replicas = created.getPartitionsList().stream()
+                        .mapToInt(Partition::getReplicasCount)
+                        .max()
+                        .orElse(0);
+                Optional<String> warning = MinIsrWarning.of(replicas, created.getMinInsyncReplicas());
+                call.respond(json -> {
+                    ProtoJson.writeFields(json, created);
+                    if (warning.isPresent()) {
+                        json.writeArrayFieldStart("warnings");
+                        json.writeString(warning.get());
+                        json.writeEndArray();
+                    }
+                });
             });
         });
     }

@@ -79,7 +79,7 @@ class ReplicationFactorTest {
         assertThat(run(1, "topics --alter --topic nothing --replication-factor 2"))
                 .contains("nothing");
         assertThat(run(1, "topics --delete --topic orders --dry-run")).contains("--dry-run");
-        assertThat(run(0, "topics --alter --topic ord.* --partitions 5 --replication-factor 1"))
+        assertThat(run(1, "topics --alter --topic ord.* --partitions 5 --replication-factor 1"))
                 .contains("flotilla topics --bootstrap-server " + cluster.address(1)
                         + " --alter --topic 'ord.*' --replication-factor 1\n");
         assertThat(replicas("orders")).hasSize(2);
