@@ -1,6 +1,7 @@
 package io.flotilla.cli.cluster;
 
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.Interrupt;
 import io.flotilla.client.Admin;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
@@ -11,6 +12,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.time.Clock;
 import io.flotilla.server.input.ErrorMessages;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,6 +27,7 @@ import java.util.function.Supplier;
 final class FirstWrite {
     private static final int REPLICAS_MAX = 3;
     private static final long PAUSE_MS = 50;
+    private static final Duration DELETION_TIMEOUT = Duration.ofSeconds(30);
 
     private final Admin admin;
     private final Map<String, String> config;
@@ -43,14 +46,23 @@ final class FirstWrite {
         this.warning = warning;
     }
 
-    /** Waits until the record is acknowledged, and returns the topic's replication factor. */
+    /** Waits until the record is acknowledged and the topic is deleted, and returns its replication factor. */
     int await(int brokers, long deadlineNanos) throws CommandFailure, InterruptedException {
         int replicas = Math.min(REPLICAS_MAX, brokers);
-        try {
-            create(new NewTopic(topic, 1, replicas), deadlineNanos);
-            write(deadlineNanos);
-        } finally {
-            deleteTopic();
+        Optional<String> leftBehind;
+        try (Interrupt interrupt = new Interrupt()) {
+            interrupt.onInterrupt(this::deleteOnce);
+            try {
+                create(new NewTopic(topic, 1, replicas), deadlineNanos);
+                write(deadlineNanos);
+            } catch (CommandFailure | FlotillaException e) {
+                deleteTopic(deadlineNanos).ifPresent(warning);
+                throw e;
+            }
+            leftBehind = deleteTopic(deadlineNanos);
+        }
+        if (leftBehind.isPresent()) {
+            throw new CommandFailure("the first write was acknowledged, but " + leftBehind.get());
         }
         return replicas;
     }
@@ -79,12 +91,22 @@ final class FirstWrite {
         }
     }
 
-    /** A failure to delete the topic is only a warning: the cluster is ready regardless. */
-    private void deleteTopic() {
-        refusal(() -> admin.deleteTopics(List.of(topic)))
-                .filter(error -> error.code() != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-                .ifPresent(
-                        error -> warning.accept("could not delete topic " + topic + "; delete it manually: " + error));
+    /** Returns why the topic may still exist. It retries beyond the deadline, which a slow start may have used up. */
+    private Optional<String> deleteTopic(long deadlineNanos) throws InterruptedException {
+        long nowNanos = clock.nanos();
+        long endNanos = nowNanos + Math.max(deadlineNanos - nowNanos, DELETION_TIMEOUT.toNanos());
+        Optional<FlotillaError> refusal = deleteOnce();
+        while (refusal.isPresent() && refusal.get().code().retriable() && clock.nanos() - endNanos < 0) {
+            TimeUnit.MILLISECONDS.sleep(PAUSE_MS);
+            refusal = deleteOnce();
+        }
+        return refusal.map(error -> "its topic could not be deleted: " + error
+                + "; run: flotilla topics --delete --if-exists --topic " + topic);
+    }
+
+    private Optional<FlotillaError> deleteOnce() {
+        return refusal(() -> admin.deleteTopics(List.of(topic)))
+                .filter(error -> error.code() != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
     }
 
     private static Optional<FlotillaError> refusal(Supplier<List<TopicResult>> call) {
