@@ -9,6 +9,7 @@ import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.FilterRules;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.MinIsrWarning;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
@@ -219,7 +220,17 @@ record QueueCreation(QueueCall call, GroupApi groups, CreateQueueRequest request
                                 .setCreated(true)
                                 .build())
                         : adoptIfNeeded())
-                .thenCompose(response -> finish(existed).thenApply(finished -> response));
+                .thenCompose(response -> finish(existed).thenApply(finished -> withMinIsrWarning(response)));
+    }
+
+    private CreateQueueResponse withMinIsrWarning(CreateQueueResponse response) {
+        return call.image()
+                .topics()
+                .named(call.name())
+                .flatMap(topic -> MinIsrWarning.of(
+                        QueueAdminApi.replicationFactor(topic), topic.settings().minInsyncReplicas()))
+                .map(warning -> response.toBuilder().addWarnings(warning).build())
+                .orElse(response);
     }
 
     /** Checks again, because a producer may have auto-created the topic during this request. */
