@@ -27,7 +27,11 @@ public final class KafkaContainerNode {
     public static int run(PrintStream out) {
         try (DatagramChannel claim = DatagramChannel.open()) {
             return ServerProcess.run(
-                    () -> KafkaVariables.load(System.getenv(), Path.of("/"), port -> claim(claim, port)),
+                    () -> KafkaVariables.load(
+                            System.getenv(),
+                            FormatOptions.parse(System.getenv().getOrDefault(KafkaVariables.FORMAT_ARGS, "")),
+                            Path.of("/"),
+                            port -> claim(claim, port)),
                     config -> announce(config, out));
         } catch (IOException e) {
             out.println("cannot start: " + e.getMessage());

@@ -1,16 +1,12 @@
 package io.flotilla.cli.node;
 
 import io.flotilla.cli.common.CommandFailure;
-import io.flotilla.model.delta.MetadataRecord.ScramCredentialSet;
 import io.flotilla.server.config.ConfigException;
 import io.flotilla.server.config.StorageBootstrap;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -26,25 +22,6 @@ public final class StorageCommand {
 
     @Mixin
     InheritedHelp help = new InheritedHelp();
-
-    /** Without any of these options, the config file determines the initial quorum. */
-    static final class InitialQuorum {
-        @Option(
-                names = {"-s", "--standalone"},
-                description = "this controller is the only initial voter")
-        private boolean standalone;
-
-        @Option(
-                names = {"-I", "--initial-controllers"},
-                paramLabel = "ID@HOST:PORT,...",
-                description = "the initial voters' controller listeners; Kafka's directory ids are ignored")
-        private String controllers = "";
-
-        @Option(
-                names = {"-N", "--no-initial-controllers"},
-                description = "this node joins an existing quorum")
-        private boolean none;
-    }
 
     @Command(name = "random-uuid", description = "Print a new cluster id.")
     void randomUuid() {
@@ -65,36 +42,23 @@ public final class StorageCommand {
                             paramLabel = "ID",
                             description = "the same on every node")
                     String clusterId,
-            @Option(
-                            names = {"-g", "--ignore-formatted"},
-                            description = "succeed if the directory already has this cluster id")
-                    boolean ignoreFormatted,
-            @Option(
-                            names = {"-S", "--add-scram"},
-                            paramLabel = "CREDENTIAL",
-                            description = "a user of the new cluster: " + ScramArgument.EXAMPLE)
-                    @Nullable
-                    List<String> scram,
-            @ArgGroup @Nullable InitialQuorum given)
+            @Mixin FormatOptions options)
             throws IOException, CommandFailure {
-        InitialQuorum quorum = given == null ? new InitialQuorum() : given;
-        Optional<Boolean> standalone = Optional.of(quorum.standalone).filter(value -> value || quorum.none);
-        List<ScramCredentialSet> users = scram == null ? List.of() : ScramArgument.parse(scram);
+        StorageBootstrap.Format format = options.format();
         List<Path> formatted;
         try {
-            formatted =
-                    StorageBootstrap.format(file, System.getenv(), clusterId, standalone, quorum.controllers, users);
+            formatted = StorageBootstrap.format(file, System.getenv(), clusterId, format);
         } catch (ConfigException e) {
             throw new CommandFailure(String.valueOf(e.getMessage()));
         }
-        if (formatted.isEmpty() && !ignoreFormatted) {
+        if (formatted.isEmpty() && !options.ignoreFormatted) {
             throw new CommandFailure("the node is already formatted; pass --ignore-formatted to accept that");
         }
         spec.commandLine()
                 .getOut()
                 .println((formatted.isEmpty() ? "already formatted" : "formatted " + formatted) + " for cluster "
                         + clusterId);
-        if (!users.isEmpty()) {
+        if (!format.users().isEmpty()) {
             spec.commandLine()
                     .getOut()
                     .println(

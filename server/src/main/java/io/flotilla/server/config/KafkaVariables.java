@@ -6,6 +6,7 @@ import io.flotilla.server.input.InputFileException;
 import io.flotilla.server.input.PropertiesFile;
 import io.flotilla.server.input.TextFile;
 import java.io.IOException;
+import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -13,9 +14,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Properties;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -25,6 +28,9 @@ import java.util.stream.Stream;
  * {@code KAFKA_*} variables, overridden by {@code FLOTILLA_*} variables. The keys are those of a {@link KraftFile}.
  */
 public final class KafkaVariables {
+    /** Options of {@code storage format}. */
+    public static final String FORMAT_ARGS = "STORAGE_FORMAT_ARGS";
+
     static final String OWN_PREFIX = "FLOTILLA_";
 
     private static final String SOURCE = "the container's configuration";
@@ -46,15 +52,13 @@ public final class KafkaVariables {
             + " the same KAFKA_CONTROLLER_QUORUM_VOTERS=ID@HOST:PORT,...";
 
     /** The launcher's variables, and those that Kubernetes sets for each service whose name has one of the prefixes. */
-    private static final Pattern NO_KEY = Pattern.compile("KAFKA_(OPTS|HEAP_OPTS|JMX_(OPTS|PORT|HOSTNAME))"
-            + "|KAFKA_LOG4J_ROOT_LOGLEVEL|FLOTILLA_(HEAP|OPTS|LIB|.*LOG_LEVEL|LOG_FILE.*|PROPERTIES)"
-            + "|.*_(SERVICE_HOST|SERVICE_PORT.*|PORT|PORT_\\d.*)");
+    private static final Pattern NO_KEY =
+            Pattern.compile("KAFKA_((HEAP_|JVM_PERFORMANCE_|GC_LOG_|JMX_)?OPTS|JMX_HOSTNAME)"
+                    + "|KAFKA_LOG4J_ROOT_LOGLEVEL|FLOTILLA_(HEAP|OPTS|LIB|.*LOG_LEVEL|LOG_FILE.*|PROPERTIES)"
+                    + "|.*_(SERVICE_HOST|SERVICE_PORT.*|PORT|PORT_\\d.*)");
 
     /** Keys of the ZooKeeper era, which a KRaft broker ignores. */
     private static final Pattern LEGACY = Pattern.compile("zookeeper\\..*|(advertised\\.)?(port|host\\.name)");
-
-    private static final Pattern JAAS_FILE = Pattern.compile("-Djava\\.security\\.auth\\.login\\.config==?(\\S+)");
-    private static final Pattern JAAS_USER = Pattern.compile("(?m)^(?!\\s*//).*\\buser_[^\\s=]+\\s*=");
 
     private static final List<String> KAFKA_FILES =
             List.of("__cluster_metadata-0", "bootstrap.checkpoint", "replication-offset-checkpoint");
@@ -77,28 +81,62 @@ public final class KafkaVariables {
     /**
      * Reads the configuration, and creates the node's directories.
      *
+     * @param format from {@link #FORMAT_ARGS}. As in Kafka, it applies only at the first start
      * @param root of the container's file system
      * @param isFree whether the HTTP listener can have a port that no other listener of this node uses
      * @throws ConfigException also if the node would start empty beside existing data
      */
-    public static NodeConfig load(Map<String, String> environment, Path root, IntPredicate isFree)
+    public static NodeConfig load(
+            Map<String, String> environment, StorageBootstrap.Format format, Path root, IntPredicate isFree)
             throws ConfigException {
         var variables = new KafkaVariables(environment, root);
         try {
             variables.read();
             variables.addDefaults(isFree);
-            variables.refuseJaasUsers();
         } catch (InputFileException e) {
             variables.problems.add(ErrorMessages.describe(e));
         }
+        boolean formats = !format.equals(StorageBootstrap.Format.NONE) && variables.isUnformatted();
+        Map<String, String> quorum = formats ? variables.addQuorum(format) : Map.of();
         variables.failOnProblems();
         NodeConfig config = NodeConfig.of(
                 SOURCE,
                 ServerProperties.ofContainer(
                         SOURCE, variables.entries, variables.origins, variables.warnings, environment));
+        JaasUsers.refuse(SOURCE, config, environment);
         variables.prepareDirectories(config);
         variables.failOnProblems();
+        if (formats) {
+            try {
+                StorageBootstrap.record(config, config.clusterId(), quorum, format.users());
+            } catch (IOException e) {
+                throw new ConfigException(FORMAT_ARGS, List.of(ErrorMessages.describe(e)), List.of());
+            }
+        }
         return config;
+    }
+
+    private boolean isUnformatted() {
+        if (StorageBootstrap.directories(entries).anyMatch(path -> Files.exists(path.resolve(StorageBootstrap.FILE)))) {
+            return false;
+        }
+        Optional<Path> used = StorageBootstrap.directories(entries)
+                .filter(KafkaVariables::holdsNode)
+                .findFirst();
+        used.ifPresent(path -> warnings.add(FORMAT_ARGS + " has no effect: " + path
+                + " was formatted without it; to form a new cluster, start with an empty volume"));
+        return used.isEmpty();
+    }
+
+    private Map<String, String> addQuorum(StorageBootstrap.Format format) {
+        try {
+            Map<String, String> quorum = format.quorum(entries);
+            quorum.forEach((key, value) -> put(key, value, FORMAT_ARGS + ": "));
+            return quorum;
+        } catch (IOException e) {
+            problems.add(FORMAT_ARGS + ": " + e.getMessage());
+            return Map.of();
+        }
     }
 
     private void failOnProblems() throws ConfigException {
@@ -117,6 +155,10 @@ public final class KafkaVariables {
             file.lines().forEach((key, line) -> origins.put(key, mounted + ", line " + line + ": "));
             override(file.values());
         }
+        Stream.of("log4j2.yaml", "log4j.properties")
+                .map(mounted::resolveSibling)
+                .filter(Files::exists)
+                .forEach(file -> warnings.add(file + " has no effect: set KAFKA_LOG4J_ROOT_LOGLEVEL instead"));
         readVariables(PREFIX);
         if (!environment.getOrDefault("CLUSTER_ID", "").isBlank()) {
             put(ServerKey.CLUSTER_ID.key(), environment.getOrDefault("CLUSTER_ID", ""), "CLUSTER_ID: ");
@@ -167,10 +209,27 @@ public final class KafkaVariables {
                             .replace('_', '.')
                             .replace("...", "-")
                             .replace("..", "_"));
-            values.put(key, environment.getOrDefault(name, ""));
+            String value = environment.getOrDefault(name, "");
+            values.put(key, prefix.equals(PREFIX) ? unescape(value, name + ": ") : value);
             origins.put(key, name + ": ");
         });
         override(values);
+    }
+
+    /** Kafka's images paste a value into a properties file. A problem omits it, because it may be a password. */
+    private String unescape(String value, String origin) {
+        Properties parsed = new Properties();
+        try {
+            // The second key is missing if the value ends in a line continuation.
+            parsed.load(new StringReader("value=" + value.replaceFirst("[\r\n]+\\z", "") + "\nnext="));
+        } catch (IOException | IllegalArgumentException e) {
+            parsed.clear();
+        }
+        if (!parsed.keySet().equals(Set.of("value", "next"))) {
+            problems.add(origin + "the value is read as in a properties file; write a backslash as \\\\ and a line"
+                    + " break as \\n, or end every line but the last with a backslash");
+        }
+        return parsed.getProperty("value", "");
     }
 
     private void override(Map<String, String> values) {
@@ -198,7 +257,7 @@ public final class KafkaVariables {
                             key,
                             name.endsWith("filename")
                                     ? path.toString()
-                                    : TextFile.read(path, 1).text(),
+                                    : unescape(TextFile.read(path, 1).text(), origin),
                             origin);
                 } catch (InputFileException e) {
                     // The value may be the password itself, given by mistake.
@@ -242,28 +301,6 @@ public final class KafkaVariables {
             warnings.add("the volume at " + volume + " is not used, because log.dirs is " + text(LOG_DIRS)
                     + "; to keep the data in it, set KAFKA_LOG_DIRS to that path");
         }
-    }
-
-    /** As for the users in sasl.jaas.config: the node would start, and refuse all their logins. */
-    private void refuseJaasUsers() throws InputFileException {
-        Matcher file = JAAS_FILE.matcher(environment.getOrDefault("KAFKA_OPTS", ""));
-        if (hasSaslListener()
-                && file.find()
-                && Files.exists(Path.of(file.group(1)))
-                && JAAS_USER
-                        .matcher(TextFile.read(Path.of(file.group(1)), 1).text())
-                        .find()) {
-            problems.add("KAFKA_OPTS: " + file.group(1) + " lists users, which Flotilla does not read; remove them, and"
-                    + " create them with 'flotilla users --create'");
-        }
-    }
-
-    /** Compose files often map protocols that no listener has. */
-    private boolean hasSaslListener() {
-        String map = "," + text("listener.security.protocol.map").replace(" ", "");
-        return Stream.of(text(LISTENERS).split(",", -1))
-                .map(listener -> listener.trim().split(":", 2)[0])
-                .anyMatch(name -> name.startsWith("SASL_") || map.contains("," + name + ":SASL_"));
     }
 
     private void prepareDirectories(NodeConfig config) {

@@ -201,7 +201,9 @@ public record NodeConfig(
     /** As {@link #load(Path, Map)}, with overrides from the command line. */
     public static NodeConfig load(Path file, Map<String, String> overrides, Map<String, String> environment)
             throws ConfigException {
-        return of(file.toString(), ServerProperties.load(file, overrides, environment));
+        NodeConfig config = of(file.toString(), ServerProperties.load(file, overrides, environment));
+        JaasUsers.refuse(file.toString(), config, environment);
+        return config;
     }
 
     /** As {@link #load}, from properties whose individual values are already validated. */

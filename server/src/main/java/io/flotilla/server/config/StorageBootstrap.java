@@ -44,6 +44,35 @@ public final class StorageBootstrap {
     /** Keeps the file below the size limit of a properties file. */
     private static final int CREDENTIALS_MAX = 500;
 
+    /**
+     * What a format records besides the cluster id.
+     *
+     * @param standalone false for a node that joins a quorum; empty to let the config decide
+     * @param controllers Kafka's {@code id@host:port:directory-id,...}, or empty
+     * @param users recorded only on an initial voter
+     */
+    public record Format(Optional<Boolean> standalone, String controllers, List<ScramCredentialSet> users) {
+        public static final Format NONE = new Format(Optional.empty(), "", List.of());
+
+        /** The entries that it adds to the node's own. */
+        Map<String, String> quorum(Map<String, String> own) throws IOException {
+            boolean kraft = own.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES);
+            String voters = ServerKey.CONTROLLER_QUORUM_VOTERS.key();
+            if ((!controllers.isEmpty() || standalone.orElse(false)) && (!kraft || own.containsKey(voters))) {
+                throw new IOException("--standalone and --initial-controllers need a KRaft file without"
+                        + " controller.quorum.voters; leave them out");
+            }
+            Map<String, String> entries = new LinkedHashMap<>();
+            if (!controllers.isEmpty()) {
+                entries.put(voters, controllers.replaceAll("(:\\d+):[\\w-]{22}", "$1"));
+            }
+            if (kraft) {
+                standalone.ifPresent(value -> entries.put(STANDALONE, value.toString()));
+            }
+            return entries;
+        }
+    }
+
     private StorageBootstrap() {}
 
     /** An id in Kafka's form: 22 characters of base64. It never starts with a dash, which would read as an option. */
@@ -111,7 +140,7 @@ public final class StorageBootstrap {
         return logDirs.isEmpty() ? List.of(node.quorum().metadataDir()) : logDirs;
     }
 
-    private static Stream<Path> directories(Map<String, String> entries) {
+    static Stream<Path> directories(Map<String, String> entries) {
         return Stream.of(ServerKey.LOG_DIRS, ServerKey.METADATA_LOG_DIR)
                 .flatMap(key -> Stream.of(entries.getOrDefault(key.key(), "").split(",")))
                 .map(String::trim)
@@ -123,43 +152,31 @@ public final class StorageBootstrap {
     /**
      * Checks the config, and durably records the cluster id and the initial quorum.
      *
-     * @param controllers Kafka's {@code id@host:port:directory-id,...}, or empty
-     * @param standalone false for a node that joins a quorum; empty to let the config file decide
-     * @param users recorded only on an initial voter
      * @return the directories that did not have this cluster id yet
      */
-    public static List<Path> format(
-            Path config,
-            Map<String, String> environment,
-            String clusterId,
-            Optional<Boolean> standalone,
-            String controllers,
-            List<ScramCredentialSet> users)
+    public static List<Path> format(Path config, Map<String, String> environment, String clusterId, Format format)
             throws ConfigException, IOException {
-        Map<String, String> stored = new LinkedHashMap<>();
-        stored.put(ServerKey.CLUSTER_ID.key(), clusterId);
-        if (!controllers.isEmpty()) {
-            stored.put(ServerKey.CONTROLLER_QUORUM_VOTERS.key(), controllers.replaceAll("(:\\d+):[\\w-]{22}", "$1"));
-        }
         Map<String, String> own =
                 new ResolvedProperties(PropertiesFile.read(config).values(), environment).values();
-        if ((stored.size() > 1 || standalone.orElse(false))
-                && (!own.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES)
-                        || own.containsKey(ServerKey.CONTROLLER_QUORUM_VOTERS.key()))) {
-            throw new IOException("--standalone and --initial-controllers need a KRaft file without"
-                    + " controller.quorum.voters; for " + config + ", leave them out");
-        }
-        if (own.containsKey(KraftFile.CONTROLLER_LISTENER_NAMES)) {
-            standalone.ifPresent(value -> stored.put(STANDALONE, value.toString()));
-        }
+        Map<String, String> stored = new LinkedHashMap<>(format.quorum(own));
+        stored.put(ServerKey.CLUSTER_ID.key(), clusterId);
         NodeConfig node = NodeConfig.load(config, stored, environment);
-        if (!users.isEmpty() && node.controller() && !node.joinsQuorum()) {
-            stored.put(CREDENTIALS, encode(users));
-        }
         requireId(
                 config,
                 own.getOrDefault(ServerKey.CLUSTER_ID.key(), node.clusterId()).trim(),
                 clusterId);
+        return record(node, clusterId, stored, format.users());
+    }
+
+    /** Writes the file to each of the node's directories that has no cluster id yet, and returns those. */
+    static List<Path> record(
+            NodeConfig node, String clusterId, Map<String, String> quorum, List<ScramCredentialSet> users)
+            throws IOException {
+        Map<String, String> stored = new LinkedHashMap<>(quorum);
+        stored.put(ServerKey.CLUSTER_ID.key(), clusterId);
+        if (!users.isEmpty() && node.controller() && !node.joinsQuorum()) {
+            stored.put(CREDENTIALS, encode(users));
+        }
         List<Path> unformatted = new ArrayList<>();
         for (Path directory : directories(node)) {
             Path identity = Stream.of(FILE, "meta.properties")

@@ -167,7 +167,10 @@ class ConfigProvidersTest {
     @Test
     void storageIsFormattedWithAResolvedClusterId() throws Exception {
         assertThat(StorageBootstrap.format(
-                        write("cluster.id=c${env:ID}"), ENVIRONMENT, "c1", Optional.empty(), "", List.of()))
+                        write("cluster.id=c${env:ID}"),
+                        ENVIRONMENT,
+                        "c1",
+                        new StorageBootstrap.Format(Optional.empty(), "", List.of())))
                 .containsExactly(folder.resolve("data"));
     }
 

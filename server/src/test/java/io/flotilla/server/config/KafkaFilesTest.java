@@ -135,20 +135,24 @@ class KafkaFilesTest {
         assertThat(NodeConfig.load(file, Map.of()).joinsQuorum()).isTrue();
         String controllers = "1@localhost:9093:JEXY6aqzQY-32P5TStzaFg,2@b:9093:MvDxzVmcRsaTz33bUuRU6A";
 
-        assertThat(StorageBootstrap.format(file, Map.of(), "ours", Optional.empty(), controllers, List.of()))
+        assertThat(StorageBootstrap.format(
+                        file, Map.of(), "ours", new StorageBootstrap.Format(Optional.empty(), controllers, List.of())))
                 .hasSize(1);
 
         assertThat(NodeConfig.load(file, Map.of()).clusterId()).isEqualTo("ours");
         assertThat(NodeConfig.load(file, Map.of()).quorum().voter(2)).isEqualTo(new Endpoint("b", 10093));
-        assertThat(StorageBootstrap.format(file, Map.of(), "ours", Optional.empty(), "", List.of()))
+        assertThat(StorageBootstrap.format(
+                        file, Map.of(), "ours", new StorageBootstrap.Format(Optional.empty(), "", List.of())))
                 .isEmpty();
-        assertThatThrownBy(() -> StorageBootstrap.format(file, Map.of(), "other", Optional.empty(), "", List.of()))
+        assertThatThrownBy(() -> StorageBootstrap.format(
+                        file, Map.of(), "other", new StorageBootstrap.Format(Optional.empty(), "", List.of())))
                 .hasMessageContaining("cluster.id=ours, not other");
     }
 
     @Test
     void controllerFormattedToJoinNeverBootstrapsAQuorumEvenAfterMigration() throws Exception {
-        StorageBootstrap.format(file(STOCK), Map.of(), "ours", Optional.of(false), "", List.of());
+        StorageBootstrap.format(
+                file(STOCK), Map.of(), "ours", new StorageBootstrap.Format(Optional.of(false), "", List.of()));
 
         assertThat(load(STOCK).joinsQuorum()).isTrue();
         assertThat(ConfigMigration.migrate(file(STOCK), ""))

@@ -5,15 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.model.id.ClientListener;
 import io.flotilla.model.id.Endpoint;
+import io.flotilla.server.config.StorageBootstrap.Format;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class KafkaVariablesTest {
     private static final String ONE_NODE = """
@@ -32,6 +36,13 @@ class KafkaVariablesTest {
             KAFKA_SSL_KEYSTORE_CREDENTIALS=password
             KAFKA_SSL_TRUSTSTORE_FILENAME=trust.jks
             """;
+
+    private static final String DYNAMIC_QUORUM = ONE_NODE.replaceFirst(".*_VOTERS=.*\n", "") + """
+            KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=broker:29093,other:29093
+            KAFKA_ADVERTISED_LISTENERS=OUT_SIDE://localhost:9092,PLAINTEXT://broker:19092,CONTROLLER://broker:29093
+            """;
+
+    private static final Format STANDALONE = new Format(Optional.of(true), "", List.of());
 
     @TempDir
     private Path root;
@@ -98,7 +109,7 @@ class KafkaVariablesTest {
         String onThatPort = ONE_NODE.replace(":9092", ":9095");
 
         assertThat(load(onThatPort).listeners().http()).contains(new Endpoint("0.0.0.0", 31093));
-        assertThat(KafkaVariables.load(variables(ONE_NODE), root, port -> false)
+        assertThat(KafkaVariables.load(variables(ONE_NODE), Format.NONE, root, port -> false)
                         .listeners()
                         .http())
                 .contains(new Endpoint("0.0.0.0", 31093));
@@ -114,6 +125,8 @@ class KafkaVariablesTest {
                         FLOTILLA_PORT=tcp://127.0.0.1:9092
                         FLOTILLA_LIB=/lib
                         KAFKA_HEAP_OPTS=-Xmx1g
+                        KAFKA_JVM_PERFORMANCE_OPTS=-server
+                        KAFKA_GC_LOG_OPTS=-Xlog:gc
                         KAFKA_JMX_HOSTNAME=localhost""").remarks()).isEqualTo(load(ONE_NODE).remarks());
     }
 
@@ -140,6 +153,75 @@ class KafkaVariablesTest {
     })
     void problemNamesItsVariable(String variable, String problem) {
         assertThatThrownBy(() -> load(ONE_NODE + variable)).hasMessageContaining(problem);
+    }
+
+    @Test
+    void valuesAreReadAsInAPropertiesFile() throws Exception {
+        Map<String, String> variables = variables(ONE_NODE);
+        variables.put("KAFKA_BROKER_RACK", " a\\\\b\\u0063\\:\\\n    d\n");
+        assertThat(load(variables).rack()).contains("a\\bc:d");
+
+        variables.put("FLOTILLA_BROKER_RACK", "a\\b");
+        assertThat(load(variables).rack()).contains("a\\b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"s3cret\\u12", "s3cret\nnum.partitions=3", "s3cret\\", "s3cret\\\n"})
+    void valueThatIsNotOnePropertyIsRefused(String value) {
+        Map<String, String> variables = variables(ONE_NODE);
+        variables.put("KAFKA_BROKER_RACK", value);
+
+        assertThatThrownBy(() -> load(variables))
+                .hasMessageContainingAll("KAFKA_BROKER_RACK: ", "backslash")
+                .hasMessageNotContaining("s3cret");
+    }
+
+    @Test
+    void passwordFileIsReadAsInAPropertiesFile() throws Exception {
+        write("etc/kafka/secrets/password", "a\\\\b\n");
+
+        assertThat(load(TLS).security().stores().keyStore().password().value()).isEqualTo("a\\b");
+    }
+
+    @Test
+    void firstFormatOutlivesTheVariable() throws Exception {
+        var both = new Format(Optional.empty(), "1@broker:29093:AAAAAAAAAAAAAAAAAAAAAQ,2@other:29093", List.of());
+
+        assertThat(load(DYNAMIC_QUORUM, both).quorum().voters()).containsOnlyKeys(1, 2);
+        assertThat(load(DYNAMIC_QUORUM, both).quorum().voters()).containsOnlyKeys(1, 2);
+        assertThat(load(DYNAMIC_QUORUM, STANDALONE).quorum().voters()).containsOnlyKeys(1, 2);
+        assertThat(load(DYNAMIC_QUORUM).quorum().voters()).containsOnlyKeys(1, 2);
+    }
+
+    @Test
+    void standaloneControllerIsTheOnlyVoter() throws Exception {
+        assertThat(load(DYNAMIC_QUORUM, STANDALONE).quorum().voters()).containsOnlyKeys(1);
+    }
+
+    @Test
+    void controllerThatHasRunNeverBecomesStandalone() throws Exception {
+        write("var/lib/kafka/data/meta.properties", "");
+
+        NodeConfig config = load(DYNAMIC_QUORUM, STANDALONE);
+
+        assertThat(config.joinsQuorum()).isTrue();
+        assertThat(config.remarks()).anyMatch(remark -> remark.contains("STORAGE_FORMAT_ARGS has no effect"));
+    }
+
+    @Test
+    void rejectedFormatIsNotRecorded() throws Exception {
+        var withoutThisNode = new Format(Optional.empty(), "2@other:29093", List.of());
+
+        assertThatThrownBy(() -> load(ONE_NODE, STANDALONE)).hasMessageContaining("STORAGE_FORMAT_ARGS: --standalone");
+        assertThatThrownBy(() -> load(DYNAMIC_QUORUM, withoutThisNode)).hasMessageContaining("is not among");
+        assertThat(load(DYNAMIC_QUORUM).joinsQuorum()).isTrue();
+    }
+
+    @Test
+    void mountedLogConfigurationIsReported() throws Exception {
+        write("mnt/shared/config/log4j2.yaml", "");
+
+        assertThat(load(ONE_NODE).remarks()).anyMatch(remark -> remark.contains("log4j2.yaml has no effect"));
     }
 
     @Test
@@ -235,7 +317,15 @@ class KafkaVariablesTest {
     }
 
     private NodeConfig load(String lines) throws ConfigException {
-        return KafkaVariables.load(variables(lines), root, port -> true);
+        return load(variables(lines));
+    }
+
+    private NodeConfig load(Map<String, String> variables) throws ConfigException {
+        return KafkaVariables.load(variables, Format.NONE, root, port -> true);
+    }
+
+    private NodeConfig load(String lines, Format format) throws ConfigException {
+        return KafkaVariables.load(variables(lines), format, root, port -> true);
     }
 
     private static Map<String, String> variables(String lines) {
