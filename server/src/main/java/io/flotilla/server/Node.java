@@ -10,6 +10,7 @@ import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import io.flotilla.server.backup.NodeDirectories;
 import io.flotilla.server.broker.BrokerRole;
+import io.flotilla.server.config.FileDescriptors;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.controller.ControllerRole;
 import io.flotilla.server.controller.QuorumStartup;
@@ -103,6 +104,7 @@ final class Node implements AutoCloseable {
                 config.broker() ? "broker" : "",
                 config.controller() ? (config.broker() ? " and controller" : "controller") : "");
         config.remarks().forEach(LOG::warn);
+        checkDescriptors();
         try {
             new NodeDirectories(config).refuseUnfinishedRestore();
         } catch (IOException e) {
@@ -146,6 +148,18 @@ final class Node implements AutoCloseable {
         reachable = true;
         if (brokerRole != null) {
             serveClients(brokerRole, httpApi, reporter);
+        }
+    }
+
+    private void checkDescriptors() throws StartupException {
+        FileDescriptors descriptors = FileDescriptors.ofProcess();
+        Optional<String> defect =
+                descriptors.defect(config.broker() ? config.threads().network() : 0);
+        if (defect.isPresent()) {
+            throw new StartupException(defect.get());
+        }
+        if (config.broker()) {
+            descriptors.remark(config.threads().network()).ifPresent(LOG::warn);
         }
     }
 

@@ -1,9 +1,12 @@
 package io.flotilla.server;
 
+import com.sun.management.OperatingSystemMXBean;
 import io.flotilla.server.config.ConfigException;
+import io.flotilla.server.config.FileDescriptors;
 import io.flotilla.server.config.NodeConfig;
 import io.flotilla.server.runtime.FatalFaultHandler;
 import io.flotilla.server.runtime.StartupException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CountDownLatch;
@@ -21,9 +24,13 @@ public final class ServerProcess {
     /** Netty's property for the number of shared event loops; two per core by default. */
     private static final String EVENT_LOOPS = "io.netty.eventLoopThreads";
 
-    private static final int EVENT_LOOPS_MIN = 16;
+    /** The same in the copy of Netty with which Ratis connects to the other voters. */
+    private static final String RAFT_EVENT_LOOPS = "org.apache.ratis.thirdparty." + EVENT_LOOPS;
 
     private static final String LEAK_DETECTION = "io.netty.leakDetection.level";
+
+    /** The heap's default share of the memory, as in scripts/flotilla. */
+    private static final int HEAP_PERCENT = 35;
 
     private static final int READY_POLL_MS = 20;
     private static final long STARTUP_HEAP_BYTES_MAX = 128 << 20;
@@ -42,14 +49,27 @@ public final class ServerProcess {
         SLF4JBridgeHandler.install();
     }
 
-    /**
-     * Raises Netty's event loop count. With few cores, heartbeats would otherwise queue behind the traffic of thousands
-     * of replicas until the session expires. Call before the first connection.
-     */
-    private static void spreadConnections() {
-        if (System.getProperty(EVENT_LOOPS) == null) {
-            int loops = Math.max(EVENT_LOOPS_MIN, 2 * Runtime.getRuntime().availableProcessors());
-            System.setProperty(EVENT_LOOPS, Integer.toString(loops));
+    /** Sizes the event loops of outgoing connections. Call before the first connection. */
+    private static void sizeEventLoops() {
+        int loops = FileDescriptors.ofProcess().outboundLoops();
+        System.getProperties().putIfAbsent(EVENT_LOOPS, Integer.toString(loops));
+        System.getProperties().putIfAbsent(RAFT_EVENT_LOOPS, "4");
+    }
+
+    /** The kernel kills a process that outgrows its container, which leaves no line in the log. */
+    private static void logMemory() {
+        if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
+            long heapMib = Runtime.getRuntime().maxMemory() >> 20;
+            long memoryMib = system.getTotalMemorySize() >> 20;
+            LOG.info("The heap is {} MiB, of {} MiB of memory", heapMib, memoryMib);
+            if (2 * heapMib > memoryMib) {
+                LOG.warn(
+                        "A heap of {} MiB may not fit into {} MiB of memory, because network buffers can take as much"
+                                + " again; add memory, or set FLOTILLA_HEAP={}m",
+                        heapMib,
+                        memoryMib,
+                        memoryMib * HEAP_PERCENT / 100);
+            }
         }
     }
 
@@ -82,13 +102,14 @@ public final class ServerProcess {
      */
     public static int run(ConfigSource source, @Nullable Consumer<NodeConfig> onReady) {
         bridgeLogs();
-        spreadConnections();
+        sizeEventLoops();
         System.getProperties().putIfAbsent(LEAK_DETECTION, "disabled"); // it takes a stack trace per 128 buffers
         FatalFaultHandler faultHandler = new FatalFaultHandler();
         Thread.setDefaultUncaughtExceptionHandler(faultHandler);
         CountDownLatch stopped = new CountDownLatch(1);
         try {
             NodeConfig config = source.load();
+            logMemory();
             Node node = new Node(config);
             Runtime.getRuntime()
                     .addShutdownHook(new Thread(

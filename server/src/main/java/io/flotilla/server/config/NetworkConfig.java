@@ -61,7 +61,7 @@ public record NetworkConfig(
     /** How many connections the descriptor limit and the memory allow. */
     public int fittingConnections() {
         return (int) Math.min(
-                FileDescriptors.limit() / 4,
+                FileDescriptors.ofProcess().clientConnections(),
                 Math.min(
                         effectiveMemoryBytes() / BUDGET_BYTES_PER_CONNECTION,
                         Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION));

@@ -463,7 +463,8 @@ public enum ServerKey {
             "num.network.threads",
             "",
             ValueCheck.between(1, 1024),
-            "threads that serve the connections of all client listeners; defaults to one per core"),
+            "maximum threads that serve the connections of all client listeners; defaults to one per core, and at most"
+                    + " 1/64 of ulimit -n"),
     NUM_IO_THREADS(
             "num.io.threads",
             "",

@@ -6,7 +6,7 @@ import java.util.stream.Stream;
 /**
  * The sizes of a broker's thread pools, which follow the core count unless Kafka's thread keys set them.
  *
- * @param network the event loops that all client listeners share
+ * @param network the most event loops that all client listeners share
  * @param io the size of each pool that processes requests
  * @param decompressors the size of each pool whose threads hold a decompressed batch outside the memory budget
  * @param background the threads that create and delete log files
@@ -23,18 +23,18 @@ public record ThreadsConfig(
     private static final long HEAP_BYTES_PER_THREAD = 256L << 20;
 
     static ThreadsConfig of(ServerProperties properties) {
-        Runtime runtime = Runtime.getRuntime();
-        return of(properties, runtime.availableProcessors(), runtime.maxMemory());
+        return of(properties, FileDescriptors.ofProcess(), Runtime.getRuntime().maxMemory());
     }
 
-    static ThreadsConfig of(ServerProperties properties, int cores, long heapBytes) {
+    static ThreadsConfig of(ServerProperties properties, FileDescriptors descriptors, long heapBytes) {
+        int cores = descriptors.cores();
         int io = count(properties, ServerKey.NUM_IO_THREADS, cores);
         int partitionLoops = count(properties, ServerKey.NUM_PARTITION_LOOPS, io);
         int withinHeap = (int) Math.min(Integer.MAX_VALUE, heapBytes / HEAP_BYTES_PER_THREAD);
         // Bounds the operations that run at once, and so their memory and their excess over a quota.
         int coordinatorLoops = Math.min(partitionLoops, Math.max(8, withinHeap));
         return new ThreadsConfig(
-                count(properties, ServerKey.NUM_NETWORK_THREADS, cores),
+                count(properties, ServerKey.NUM_NETWORK_THREADS, descriptors.clientLoops()),
                 io,
                 Math.min(io, Math.max(4, withinHeap)),
                 // More than one, so that creating a topic's logs does not wait for the deletion of another topic's.

@@ -2,6 +2,7 @@ package io.flotilla.server.http;
 
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.time.Clock;
+import io.flotilla.server.runtime.AcceptFailureHandler;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
@@ -99,6 +100,7 @@ public final class HttpListener implements AutoCloseable {
         ChannelFuture bound = new ServerBootstrap()
                 .group(loop)
                 .channel(NioServerSocketChannel.class)
+                .handler(new AcceptFailureHandler())
                 .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
                 .childOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES)
                 .childHandler(new ChannelInitializer<SocketChannel>() {

@@ -8,46 +8,51 @@ import io.netty.channel.IoHandler;
 import io.netty.channel.IoHandlerContext;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.IoRegistration;
-import io.netty.util.concurrent.ThreadAwareExecutor;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
 
 /** Measures the event loops of the client listeners, which are Kafka's network processors. Thread-safe. */
 public final class NetworkLoad {
-    private final Clock clock;
     private final boolean enabled = JmxReporter.isEnabled();
-    private final List<Processor> processors = new CopyOnWriteArrayList<>();
+
+    /** One for each loop that may be opened. Until then, it is idle. */
+    private final List<Processor> processors;
+
+    private final Map<Executor, Processor> byLoop = new ConcurrentHashMap<>();
 
     /** @param connections by listener name */
-    private record Processor(ThreadAwareExecutor loop, BusyTime busy, Map<String, Integer> connections) {}
+    private record Processor(BusyTime busy, Map<String, Integer> connections) {}
 
-    public NetworkLoad(Clock clock) {
-        this.clock = clock;
+    public NetworkLoad(Clock clock, int loopsMax) {
+        this.processors = Stream.generate(() -> new Processor(new BusyTime(clock), new ConcurrentHashMap<>()))
+                .limit(enabled ? loopsMax : 0)
+                .toList();
     }
 
-    /** Returns the factory for the loops to measure. Without JMX, nothing is measured. */
+    /** Returns the factory for the loops to measure, for one thread at a time. Without JMX, nothing is measured. */
     public IoHandlerFactory measure(IoHandlerFactory handlers) {
         if (!enabled) {
             return handlers;
         }
         return loop -> {
-            var busy = new BusyTime(clock);
-            processors.add(new Processor(loop, busy, new ConcurrentHashMap<>()));
-            return new TimedHandler(handlers.newHandler(loop), busy);
+            IoHandler handler = handlers.newHandler(loop);
+            Processor processor = processors.get(byLoop.size());
+            byLoop.put(loop, processor);
+            return new TimedHandler(handler, processor.busy());
         };
     }
 
     /** Counts a connection until it closes. Call once it has been assigned to its loop. */
     public void count(String listener, Channel connection) {
-        for (Processor processor : processors) {
-            if (connection.isOpen() && processor.loop().equals(connection.eventLoop())) {
-                processor.connections().merge(listener, 1, Integer::sum);
-                var unused = connection
-                        .closeFuture()
-                        .addListener(closed -> processor.connections().merge(listener, -1, Integer::sum));
-            }
+        Processor processor = enabled && connection.isOpen() ? byLoop.get(connection.eventLoop()) : null;
+        if (processor != null) {
+            processor.connections().merge(listener, 1, Integer::sum);
+            var unused = connection
+                    .closeFuture()
+                    .addListener(closed -> processor.connections().merge(listener, -1, Integer::sum));
         }
     }
 

@@ -20,6 +20,7 @@ import io.flotilla.server.config.NetworkConfig;
 import io.flotilla.server.jmx.NetworkLoad;
 import io.flotilla.server.metrics.MetricGroup;
 import io.flotilla.server.metrics.NetworkMetrics;
+import io.flotilla.server.runtime.AcceptFailureHandler;
 import io.flotilla.server.runtime.StartupException;
 import io.flotilla.server.security.NodeSecurity;
 import io.grpc.ServerServiceDefinition;
@@ -79,7 +80,8 @@ public final class ClientNetwork implements AutoCloseable {
     private final ClientTransport transport;
     private final ResponseBuffers responseBuffers;
     private final ConnectionQuotas connections;
-    private final EventLoopGroup acceptor = eventLoops("client-acceptor", 1, ioHandlers());
+    private final EventLoopGroup acceptor =
+            new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("client-acceptor", true), ioHandlers());
     private final EventLoopGroup workers;
     private final NetworkLoad load;
 
@@ -95,8 +97,8 @@ public final class ClientNetwork implements AutoCloseable {
             NodeSecurity security) {
         this.security = security;
         this.config = config;
-        this.load = new NetworkLoad(clock);
-        this.workers = eventLoops("client-network", threads, load.measure(ioHandlers()));
+        this.load = new NetworkLoad(clock, threads);
+        this.workers = new OnDemandEventLoops("client-network", threads, load.measure(ioHandlers()));
         this.transport = new ClientTransport(budget, ListenerOptions.MESSAGE_BYTES_MAX, readers, codecs, clock);
         this.responseBuffers = new ResponseBuffers(budget.growthBytesMax());
         this.connections =
@@ -164,10 +166,6 @@ public final class ClientNetwork implements AutoCloseable {
         }
     }
 
-    private static EventLoopGroup eventLoops(String name, int threads, IoHandlerFactory handlers) {
-        return new MultiThreadIoEventLoopGroup(threads, new DefaultThreadFactory(name, true), handlers);
-    }
-
     private static IoHandlerFactory ioHandlers() {
         return Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory();
     }
@@ -205,7 +203,7 @@ public final class ClientNetwork implements AutoCloseable {
 
     private ServerChannel serverSocket(ClientListener listener) {
         ServerChannel socket = Epoll.isAvailable() ? new EpollServerSocketChannel() : new NioServerSocketChannel();
-        socket.pipeline().addLast(connections, new ChannelInboundHandlerAdapter() {
+        socket.pipeline().addLast(connections, new AcceptFailureHandler(), new ChannelInboundHandlerAdapter() {
             @Override
             public void channelRead(ChannelHandlerContext context, Object accepted) {
                 security.secureClient(listener, (Channel) accepted);

@@ -1,9 +1,11 @@
 package io.flotilla.server.network;
 
 import io.flotilla.broker.request.network.PeerTransport;
+import io.flotilla.broker.storage.disk.DescriptorLimit;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.quorum.raft.network.PeerConnections;
 import io.flotilla.server.config.FileDescriptors;
+import io.flotilla.server.runtime.AcceptFailureHandler;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
@@ -15,14 +17,12 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MaxMessagesRecvByteBufAllocator;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
-import io.netty.util.concurrent.DefaultThreadFactory;
 import java.net.SocketAddress;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -41,10 +41,11 @@ public final class InternalNetwork extends ChannelInboundHandlerAdapter implemen
 
     private final PeerConnections connections = new PeerConnections(
             BrokerRegistration.INTERNAL_LISTENER,
-            Math.max(CONNECTIONS_FLOOR, Math.min(CONNECTIONS_CEILING, FileDescriptors.limit() / 8)),
+            Math.max(CONNECTIONS_FLOOR, Math.min(CONNECTIONS_CEILING, DescriptorLimit.current() / 8)),
             LOG::warn);
-    private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(
-            new DefaultThreadFactory("internal-network", true),
+    private final EventLoopGroup loops = new OnDemandEventLoops(
+            "internal-network",
+            FileDescriptors.ofProcess().inboundLoops(),
             Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     private volatile @Nullable Channel socket;
     private volatile @Nullable PeerTransport replication;
@@ -69,7 +70,7 @@ public final class InternalNetwork extends ChannelInboundHandlerAdapter implemen
         opened.config()
                 .<MaxMessagesRecvByteBufAllocator>getRecvByteBufAllocator()
                 .maxMessagesPerRead(1);
-        opened.pipeline().addLast(this);
+        opened.pipeline().addLast(this, new AcceptFailureHandler());
         socket = opened;
         return opened;
     }

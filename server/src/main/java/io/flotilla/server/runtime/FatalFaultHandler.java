@@ -1,7 +1,10 @@
 package io.flotilla.server.runtime;
 
+import io.flotilla.broker.storage.disk.DescriptorLimit;
 import io.flotilla.model.disk.DescriptorExhaustion;
 import io.flotilla.quorum.raft.FatalStop;
+import io.netty.channel.ChannelException;
+import java.io.IOException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,9 +43,19 @@ public final class FatalFaultHandler implements FatalStop, Thread.UncaughtExcept
         LOG.error(
                 FATAL,
                 "halting this node: {}",
-                DescriptorExhaustion.caused(cause) ? DescriptorExhaustion.ADVICE : reason,
+                isOutOfDescriptors(cause) ? DescriptorLimit.exhausted() : reason,
                 cause);
         halt.stop(reason, cause);
+    }
+
+    /** When it opens an event loop, Netty reports the error without an IOException. */
+    private static boolean isOutOfDescriptors(Throwable failure) {
+        for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
+            if (cause instanceof ChannelException && DescriptorExhaustion.caused(new IOException(cause.getMessage()))) {
+                return true;
+            }
+        }
+        return DescriptorExhaustion.caused(failure);
     }
 
     /** As {@link #stop(String, Throwable)}, for a fault without an exception. */

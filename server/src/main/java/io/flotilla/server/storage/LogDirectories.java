@@ -122,7 +122,8 @@ public final class LogDirectories implements AutoCloseable {
             FatalFaultHandler faultHandler,
             Runnable onLogsLost)
             throws StartupException {
-        int openFilesMax = FileDescriptors.forLogFiles(config.storage().openFilesMax(), FileDescriptors.limit());
+        int openFilesMax = FileDescriptors.ofProcess()
+                .logFiles(config.storage().openFilesMax(), config.threads().network());
         LogDirectories opened = new LogDirectories(
                 disks, syncs, new OpenFileCache(openFilesMax), config.storage().memory(), clock, threads);
         try {

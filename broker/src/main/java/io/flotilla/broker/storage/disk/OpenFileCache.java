@@ -1,6 +1,5 @@
 package io.flotilla.broker.storage.disk;
 
-import io.flotilla.model.disk.DescriptorExhaustion;
 import java.io.IOException;
 import java.nio.channels.ClosedByInterruptException;
 import java.util.HashMap;
@@ -127,7 +126,7 @@ public final class OpenFileCache {
                     LOG.warn(
                             "Cannot open {}; closing idle log files and retrying. {}",
                             e.getMessage(),
-                            DescriptorExhaustion.ADVICE);
+                            DescriptorLimit.exhausted());
                 }
             }
             if (!shrinkTo(openFiles() / 2)) {

@@ -36,12 +36,16 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("process")
 class OpenFilesTest {
     private static final int ULIMIT = 1024;
+
+    /** What the reserve, the connections and 34 event loops leave. */
+    private static final double OPEN_FILES_MAX = 410;
+
     private static final int FILES = 1100;
     private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
     @RegisterExtension
-    static final TestCluster CLUSTER =
-            TestCluster.ofNodes(1, Map.of("log.retention.ms", "-1", "log.cleaner.backoff.ms", "200"));
+    static final TestCluster CLUSTER = TestCluster.ofNodes(
+            1, Map.of("num.network.threads", "2", "log.retention.ms", "-1", "log.cleaner.backoff.ms", "200"));
 
     private static final NodeProcess NODE = CLUSTER.node(1).withDescriptorLimit(ULIMIT);
 
@@ -120,8 +124,8 @@ class OpenFilesTest {
         var all = IntStream.range(0, FILES).boxed().toList();
         assertThat(read("wide", FILES, FILES)).isEqualTo(all);
         assertThat(read("deep", 1, FILES)).isEqualTo(all);
-        assertThat(metric("log_open_files_max")).isEqualTo(ULIMIT / 2.0);
-        assertThat(metric("log_open_files")).isBetween(1.0, ULIMIT / 2.0);
+        assertThat(metric("log_open_files_max")).isEqualTo(OPEN_FILES_MAX);
+        assertThat(metric("log_open_files")).isBetween(1.0, OPEN_FILES_MAX);
         assertThat(metric("log_file_evictions_total")).isPositive();
     }
 
