@@ -8,6 +8,7 @@
 # node-3:9112. Programs on the host use OUTSIDE, at the same ports of 127.0.0.1. For clients on other hosts, start with
 # FLOTILLA_HOST=ADDRESS, which OUTSIDE then advertises, and FLOTILLA_PUBLISH=0.0.0.0.
 # Metrics and health checks are on ports 9095, 9105 and 9115 of the host: curl 127.0.0.1:9095/health/ready
+# The nodes share this host's memory, so FLOTILLA_OPTS gives each a third of the default heap percentage.
 services:
   node-1:
     image: ${FLOTILLA_IMAGE:-flotilla:latest}
@@ -17,6 +18,7 @@ services:
     environment:
       FLOTILLA_NODE_ID: "1"
       FLOTILLA_CLUSTER_ID: compose
+      FLOTILLA_OPTS: -XX:MaxRAMPercentage=11 -XX:ErgoHeapSizeLimit=1g
       FLOTILLA_LISTENERS: CLIENT://0.0.0.0:9092,OUTSIDE://0.0.0.0:9192,INTERNAL://0.0.0.0:9093
       FLOTILLA_ADVERTISED_LISTENERS: CLIENT://node-1:9092,OUTSIDE://${FLOTILLA_HOST:-127.0.0.1}:9092,INTERNAL://node-1:9093
       FLOTILLA_LISTENER_SECURITY_PROTOCOL_MAP: OUTSIDE:PLAINTEXT
@@ -33,6 +35,7 @@ services:
     environment:
       FLOTILLA_NODE_ID: "2"
       FLOTILLA_CLUSTER_ID: compose
+      FLOTILLA_OPTS: -XX:MaxRAMPercentage=11 -XX:ErgoHeapSizeLimit=1g
       FLOTILLA_LISTENERS: CLIENT://0.0.0.0:9102,OUTSIDE://0.0.0.0:9192,INTERNAL://0.0.0.0:9093
       FLOTILLA_ADVERTISED_LISTENERS: CLIENT://node-2:9102,OUTSIDE://${FLOTILLA_HOST:-127.0.0.1}:9102,INTERNAL://node-2:9093
       FLOTILLA_LISTENER_SECURITY_PROTOCOL_MAP: OUTSIDE:PLAINTEXT
@@ -49,6 +52,7 @@ services:
     environment:
       FLOTILLA_NODE_ID: "3"
       FLOTILLA_CLUSTER_ID: compose
+      FLOTILLA_OPTS: -XX:MaxRAMPercentage=11 -XX:ErgoHeapSizeLimit=1g
       FLOTILLA_LISTENERS: CLIENT://0.0.0.0:9112,OUTSIDE://0.0.0.0:9192,INTERNAL://0.0.0.0:9093
       FLOTILLA_ADVERTISED_LISTENERS: CLIENT://node-3:9112,OUTSIDE://${FLOTILLA_HOST:-127.0.0.1}:9112,INTERNAL://node-3:9093
       FLOTILLA_LISTENER_SECURITY_PROTOCOL_MAP: OUTSIDE:PLAINTEXT

@@ -22,10 +22,10 @@
 #   FLOTILLA_CLUSTER_ID                           single-node
 # A broker without a vote, and a voter that joins later, have the last two and no voters; a voter that joins also has
 # RAFT://0.0.0.0:9094 among its listeners (docs/operate/operations.md).
-# No keys: FLOTILLA_HEAP (default 1g), FLOTILLA_OPTS (JVM options), FLOTILLA_LIB, FLOTILLA_LOG_LEVEL, FLOTILLA_LOG_FILE*.
+# No keys: FLOTILLA_HEAP, FLOTILLA_OPTS (JVM options), FLOTILLA_LIB, FLOTILLA_LOG_LEVEL, FLOTILLA_LOG_FILE*.
 set -euo pipefail
 
-flotilla=/opt/flotilla/scripts/flotilla
+flotilla=$(dirname "$(readlink -f "$0")")/flotilla
 properties=${FLOTILLA_PROPERTIES:-/etc/flotilla/server.properties}
 # A node with Kafka's variables writes HOST/PORT of its INTERNAL listener there, once it is ready.
 ready_file=/tmp/flotilla-ready
@@ -45,7 +45,8 @@ export_launcher_variables() {
   local level=${KAFKA_LOG4J_ROOT_LOGLEVEL:-INFO} remote=-Dcom.sun.management.jmxremote host
   level=${level^^}
   export FLOTILLA_LOG_LEVEL=${FLOTILLA_LOG_LEVEL:-${level/FATAL/ERROR}}
-  if [[ ${KAFKA_HEAP_OPTS:-} =~ -Xmx([0-9]+[kKmMgG]?) ]]; then export FLOTILLA_HEAP=${FLOTILLA_HEAP:-${BASH_REMATCH[1]}}; fi
+  # Kafka's script passes EXTRA_ARGS to the JVM, except for its own options.
+  KAFKA_OPTS+=" $(sed -E 's/(^| )-(name +[^ ]+|loggc)//g' <<<"${EXTRA_ARGS:-}")"
   if [ -n "${KAFKA_JMX_PORT:-}" ]; then
     host=${KAFKA_JMX_HOSTNAME:-$(hostname -i 2>/dev/null || hostname)}
     export JMX_PORT=$KAFKA_JMX_PORT
@@ -81,14 +82,20 @@ export FLOTILLA_OPTS="-Dsun.net.inetaddr.ttl=5 ${FLOTILLA_OPTS:-}"
 if [ "${1:-}" != server ] || [ $# -gt 1 ]; then
   exec "$flotilla" "$@"
 fi
+export KAFKA_OPTS="${KAFKA_HEAP_OPTS:-} ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_GC_LOG_OPTS:-} ${KAFKA_OPTS:-}"
 if configured_for_kafka; then
   rm -f "$ready_file"
   export_launcher_variables
   exec "$flotilla" server --kafka-variables
 fi
+if [ -n "${STORAGE_FORMAT_ARGS:-}" ]; then
+  echo "STORAGE_FORMAT_ARGS needs Kafka's other variables, such as KAFKA_LISTENERS; see docs/start/kafka-containers.md" >&2
+  exit 2
+fi
 for variable in "${!KAFKA_@}"; do
   case $variable in
-    KAFKA_OPTS | KAFKA_JMX_OPTS | KAFKA_*SERVICE_HOST | KAFKA_*SERVICE_PORT* | KAFKA_*PORT | KAFKA_*PORT_[0-9]*) ;;
+    KAFKA_OPTS | KAFKA_HEAP_OPTS | KAFKA_JVM_PERFORMANCE_OPTS | KAFKA_GC_LOG_OPTS | KAFKA_JMX_OPTS) ;;
+    KAFKA_*SERVICE_HOST | KAFKA_*SERVICE_PORT* | KAFKA_*PORT | KAFKA_*PORT_[0-9]*) ;;
     *) echo "warning: ignoring $variable: Kafka's variables need KAFKA_LISTENERS; see docs/start/kafka-containers.md" >&2 ;;
   esac
 done

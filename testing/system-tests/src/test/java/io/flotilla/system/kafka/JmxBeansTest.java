@@ -206,7 +206,7 @@ class JmxBeansTest {
 
     @ParameterizedTest
     @CsvSource({
-        "'', server, -Xmx, jmxremote",
+        "'', server, UseG1GC, jmxremote",
         "JMX_PORT=9999, topics, -Xmx, jmxremote",
         "JMX_PORT=9999, server, jmxremote.host=127.0.0.1, ignoring",
         "JMX_PORT=9999 KAFKA_JMX_OPTS=-Dcom.sun.management.jmxremote.ssl=true, server, remote.port=9999, authenticate",
