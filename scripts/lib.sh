@@ -84,6 +84,14 @@ trial_disables_c2() {
   [ "$1" -gt 1 ] && [ "$(core_count)" -lt $((2 * $1)) ] && [[ ${FLOTILLA_OPTS:-} != *TieredStopAtLevel* ]]
 }
 
+# shared_heap_options NODES: FLOTILLA_OPTS for nodes that share this host, and so the launcher's default heap percentage.
+shared_heap_options() {
+  if [ "$1" -gt 1 ] && [[ -z ${FLOTILLA_HEAP:-} && "${FLOTILLA_OPTS:-} ${JAVA_TOOL_OPTIONS:-}" != *-XX:MaxRAMPercentage=* ]]; then
+    printf '%s ' "-XX:MaxRAMPercentage=$(($1 > 35 ? 1 : 35 / $1))" -XX:ErgoHeapSizeLimit=1g
+  fi
+  printf '%s' "${FLOTILLA_OPTS:-}"
+}
+
 # tool_options: the system properties in FLOTILLA_OPTS, for a tool that runs beside the nodes. JMX and the other options
 # may name a node's port or file.
 tool_options() {

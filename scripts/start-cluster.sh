@@ -300,6 +300,10 @@ if [ ${#down[@]} -gt 0 ]; then
   fi
 fi
 if $systemd; then each_host install_units "${reachable[@]}" || die "nothing was started"; fi
+if ! $remote; then
+  FLOTILLA_OPTS=$(shared_heap_options ${#plan_host[@]})
+  export FLOTILLA_OPTS
+fi
 each_host start ${down_hosts[@]+"${down_hosts[@]}"} || die "not every node was started; fix the errors above and run this again"
 wait_ready
 if $dry_run; then

@@ -73,6 +73,15 @@ class HeapSizeTest {
                 .contains("Using Parallel");
     }
 
+    @ParameterizedTest
+    @CsvSource({"2g, 226", "64g, 1024"})
+    void threeLocalNodesShareTheMemory(String memory, long mebibytes) throws Exception {
+        String options = "FLOTILLA_OPTS=\"$(. " + Shell.SCRIPTS + "/lib.sh; shared_heap_options 3)\"";
+
+        assertThat(flags(memory, options, "flotilla server file"))
+                .containsPattern(flag("MaxHeapSize", mebibytes << 20));
+    }
+
     @Test
     void daemonGetsOnlyTheUsersCollector() throws Exception {
         Shell.Run run = run("KAFKA_JVM_PERFORMANCE_OPTS=-XX:+UseParallelGC JDK_JAVA_OPTIONS=-XX:+PrintVMOptions"
