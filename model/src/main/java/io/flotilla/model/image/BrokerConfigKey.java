@@ -331,6 +331,11 @@ public enum BrokerConfigKey {
         };
     }
 
+    /** Whether the key has an effect only with an authorizer. */
+    public boolean needsAuthorizer() {
+        return this == SUPER_USERS || this == ALLOW_EVERYONE_IF_NO_ACL_FOUND;
+    }
+
     /** Whether the key falls back to the active controller's server.properties below feature level 17. */
     public boolean isClusterWide() {
         return scope == Scope.ALL || scope == Scope.LEADER;

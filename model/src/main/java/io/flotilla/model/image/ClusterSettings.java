@@ -43,6 +43,15 @@ public final class ClusterSettings {
                 image.brokerConfigs().of(BrokerConfigsImage.STATIC_CONTROLLER).get(key.key()));
     }
 
+    /** The value without a dynamic default: the stored one, or else the built-in default. */
+    public static String agreed(MetadataImage image, BrokerConfigKey key) {
+        return stored(image, key).orElseGet(() -> builtIn(image, key));
+    }
+
+    public static String builtIn(MetadataImage image, BrokerConfigKey key) {
+        return image.brokerConfigs().builtIn(key);
+    }
+
     /** The dynamic cluster default, or else the stored value. */
     public static Optional<String> configured(MetadataImage image, BrokerConfigKey key) {
         return Optional.ofNullable(

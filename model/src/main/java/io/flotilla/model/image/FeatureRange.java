@@ -170,6 +170,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: the metadata holds the values of the server keys that concern the whole cluster. */
     public static final int CLUSTER_SETTINGS = 17;
 
+    /** From this level on: the controller follows the {@link SettingOrder} when it stores a cluster setting. */
+    public static final int SETTING_ORDER = 18;
+
     /** From this level on: log directories keep removed records in a trash, by default in a cluster created so. */
     public static final int TRASH = 17;
 

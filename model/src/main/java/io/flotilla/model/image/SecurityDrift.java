@@ -25,7 +25,9 @@ public record SecurityDrift(String key, int nodeId, String description, String r
             for (String listener : ListenerSettings.listeners(file)) {
                 weakness(image, files, file, listener).ifPresent(drift::add);
                 for (BrokerConfigKey key : ListenerSettings.RULES) {
-                    rules(image, file, ListenerSettings.entry(listener, key.key()))
+                    String entry = ListenerSettings.entry(listener, key.key());
+                    rules(image, file, entry)
+                            .or(() -> rulesInNoFile(image, files, file, entry))
                             .ifPresent(drift::add);
                 }
             }
@@ -87,5 +89,16 @@ public record SecurityDrift(String key, int nodeId, String description, String r
                         "the file of node " + file.nodeId() + " has " + entry + "=" + own + ", but the cluster uses "
                                 + stored.orElse("the rules without a prefix"),
                         "give it one value in the files of all brokers with that listener, and restart them"));
+    }
+
+    private static Optional<SecurityDrift> rulesInNoFile(
+            MetadataImage image, List<StaticConfig> files, StaticConfig file, String entry) {
+        return ListenerSettings.stored(image, entry)
+                .filter(any -> files.stream().noneMatch(other -> other.values().containsKey(entry)))
+                .map(stored -> new SecurityDrift(
+                        entry,
+                        file.nodeId(),
+                        "node " + file.nodeId() + " uses the cluster's " + entry + "=" + stored + ", which no file has",
+                        "put it into one file and restart that node; to end it, then remove it and restart again"));
     }
 }

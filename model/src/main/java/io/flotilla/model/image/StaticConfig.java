@@ -24,6 +24,16 @@ public record StaticConfig(int nodeId, boolean broker, boolean controller, Map<S
         return Optional.ofNullable(values.get(key.key()));
     }
 
+    /** As {@link #value}, but a file with an authorizer asks for the defaults of the ACL keys that it omits. */
+    public Optional<String> stated(BrokerConfigKey key) {
+        return value(key)
+                .or(() -> Optional.of(key.defaultValue()).filter(any -> key.needsAuthorizer() && hasAuthorizer()));
+    }
+
+    public boolean hasAuthorizer() {
+        return !value(BrokerConfigKey.AUTHORIZER_CLASS_NAME).orElse("").isEmpty();
+    }
+
     /** The same node with a file that sets no cluster key. */
     public StaticConfig withoutValues() {
         return new StaticConfig(nodeId, broker, controller, Map.of());

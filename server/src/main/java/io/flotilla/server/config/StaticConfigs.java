@@ -168,20 +168,8 @@ public final class StaticConfigs implements MetadataListener {
             Stream<String> security = SecurityDrift.in(image).stream()
                     .filter(one -> one.nodeId() == nodeId)
                     .map(one -> "Config drift: " + one.description() + "; " + one.remedy());
-            logOnce(Stream.concat(Stream.concat(drift, security), overridden(image))
-                    .toList());
+            logOnce(Stream.concat(drift, security).toList());
         }
-    }
-
-    /** No edit of the files changes such a key, which would surprise an operator who has forgotten the default. */
-    private Stream<String> overridden(MetadataImage image) {
-        Map<String, String> dynamic = image.brokerConfigs().of(BrokerConfigsImage.ALL);
-        return new TreeMap<>(report.getValuesMap())
-                .entrySet().stream()
-                        .filter(own -> !dynamic.getOrDefault(own.getKey(), own.getValue())
-                                .equals(own.getValue()))
-                        .map(own ->
-                                notInEffect(own.getKey(), own.getValue(), String.valueOf(dynamic.get(own.getKey()))));
     }
 
     private static String notInEffect(String key, String value, String effective) {

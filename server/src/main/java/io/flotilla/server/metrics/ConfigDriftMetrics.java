@@ -14,7 +14,7 @@ public record ConfigDriftMetrics(int nodeId, Supplier<MetadataImage> image) impl
     public void read(Readings readings) {
         MetadataImage now = image.get();
         Stream<String> settings = ConfigDrift.in(now).stream()
-                .filter(drift -> drift.nodeId() == nodeId)
+                .filter(drift -> drift.nodeId() == nodeId && !drift.isHarmless())
                 .map(drift -> drift.key().key());
         Stream<String> security = SecurityDrift.in(now).stream()
                 .filter(drift -> drift.nodeId() == nodeId)

@@ -54,6 +54,10 @@ public final class BrokerConfigs {
         boolean wasCordoned = draft.image().brokerConfigs().cordons(id);
         for (ConfigChange change : changes) {
             set(draft, id, change.getKey(), change.hasValue() ? Optional.of(change.getValue()) : Optional.empty());
+            if (change.hasValue()) {
+                StoreSettings.onDynamicDefault(
+                        draft, BrokerConfigKey.named(change.getKey()).orElseThrow());
+            }
         }
         adjustTopics(draft, before);
         if (wasCordoned && !draft.image().brokerConfigs().cordons(id)) {

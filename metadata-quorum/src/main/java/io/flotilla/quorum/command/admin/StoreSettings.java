@@ -9,6 +9,7 @@ import io.flotilla.model.image.ConfigDifference;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.SecurityDrift;
+import io.flotilla.model.image.SettingOrder;
 import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.image.TopicsImage;
 import io.flotilla.model.wire.StaticConfigMessages;
@@ -20,6 +21,7 @@ import io.flotilla.quorum.command.decision.Draft;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 
 /**
@@ -27,6 +29,15 @@ import java.util.function.Predicate;
  * in docs/design/cluster-settings.md.
  */
 public final class StoreSettings {
+    /** One edited file can be a mistake, and its node the last of a shrinking cluster. */
+    private static final int EDITED_FILES_MIN = 2;
+
+    /** The only keys whose {@link SettingOrder} counts at feature level 17. */
+    private static final List<BrokerConfigKey> RETENTIONS = List.of(
+            BrokerConfigKey.LOG_RETENTION_MS,
+            BrokerConfigKey.LOG_RETENTION_BYTES,
+            BrokerConfigKey.OFFSETS_RETENTION_MINUTES);
+
     private StoreSettings() {}
 
     /**
@@ -52,15 +63,26 @@ public final class StoreSettings {
             boolean counts = owns(file, key) && !isEmergency(draft.image(), previous, file, key);
             if (!now.equals(old) || now.isEmpty()) {
                 boolean differs = now.isPresent() && !now.equals(ClusterSettings.stored(draft.image(), key));
-                PendingEdits.set(draft, key, file.nodeId(), counts && differs && previous.isPresent() && keptStorage);
+                PendingEdits.EDITED.set(
+                        draft, key, file.nodeId(), counts && differs && previous.isPresent() && keptStorage);
+            }
+            boolean removed = now.isEmpty()
+                    && old.isPresent()
+                    && keptStorage
+                    && old.equals(ClusterSettings.stored(draft.image(), key));
+            if (!now.equals(old) && followsOrder(draft.image())) {
+                PendingEdits.REMOVED.set(
+                        draft, key, file.nodeId(), counts && removed && mayRemove(draft.image(), file, key));
             }
             if (!counts) {
                 continue;
             }
             if (now.isPresent() && !now.equals(old) && agree(files, key, now)) {
-                store(draft, key, now);
-            } else if (now.isEmpty() && old.isPresent() && keptStorage && wasLast(draft.image(), files, key, old)) {
-                store(draft, key, now);
+                storeEdit(draft, files, key, now);
+            } else if (followsOrder(draft.image())
+                    ? isRemoved(draft.image(), files, key)
+                    : removed && allOmit(files, key)) {
+                storeEdit(draft, files, key, Optional.empty());
             } else if (founding && hasMajority(draft.image(), files, key, now)) {
                 store(draft, key, now);
             } else if (previous.isEmpty() && before.partitionCount() == 0 && mostBrokersSecure(files, key, now)) {
@@ -112,12 +134,30 @@ public final class StoreSettings {
                         .allMatch(gives);
     }
 
-    /** Removing a value that was only drift must not reset a stored value that no file has. */
-    private static boolean wasLast(
-            MetadataImage image, List<StaticConfig> files, BrokerConfigKey key, Optional<String> removed) {
-        return ClusterSettings.stored(image, key).equals(removed)
-                && files.stream()
-                        .noneMatch(file -> owns(file, key) && file.value(key).isPresent());
+    private static boolean followsOrder(MetadataImage image) {
+        return image.featureLevel() >= FeatureRange.SETTING_ORDER;
+    }
+
+    /**
+     * A line can get lost, so its absence never grants or deletes more. The cluster thus keeps an authorizer that the
+     * file has dropped, and must keep the keys that let its users in.
+     */
+    private static boolean mayRemove(MetadataImage image, StaticConfig file, BrokerConfigKey key) {
+        return !SettingOrder.isLessSafe(key, ClusterSettings.builtIn(image, key), ClusterSettings.agreed(image, key))
+                && (!key.needsAuthorizer()
+                        || file.hasAuthorizer()
+                        || ClusterSettings.agreed(image, BrokerConfigKey.AUTHORIZER_CLASS_NAME)
+                                .isEmpty());
+    }
+
+    /** Files that never had the stored value have removed nothing. */
+    private static boolean isRemoved(MetadataImage image, List<StaticConfig> files, BrokerConfigKey key) {
+        return !PendingEdits.REMOVED.nodes(image, key).isEmpty() && allOmit(files, key);
+    }
+
+    private static boolean allOmit(List<StaticConfig> files, BrokerConfigKey key) {
+        return files.stream()
+                .noneMatch(file -> owns(file, key) && file.value(key).isPresent());
     }
 
     /**
@@ -187,7 +227,10 @@ public final class StoreSettings {
             Optional<StaticConfig> gone = StaticConfig.of(draft.image(), nodeId);
             replace(draft, nodeId, Map.of());
             gone.ifPresent(file -> StoreListeners.leave(draft, file));
-            ClusterSettings.KEYS.forEach(key -> PendingEdits.set(draft, key, nodeId, false));
+            for (BrokerConfigKey key : ClusterSettings.KEYS) {
+                PendingEdits.EDITED.set(draft, key, nodeId, false);
+                PendingEdits.REMOVED.set(draft, key, nodeId, false);
+            }
             storeHeldBack(draft, activeFiles(draft.image(), nodeId));
         }
     }
@@ -201,11 +244,54 @@ public final class StoreSettings {
                     .flatMap(file -> file.value(key).stream())
                     .distinct()
                     .filter(value -> agree(files, key, Optional.of(value)))
-                    .filter(value -> PendingEdits.mayApply(draft.image(), files, key, value))
+                    .filter(value -> editedTo(draft.image(), files, key, value) >= EDITED_FILES_MIN
+                            || isSafer(draft.image(), key, value))
                     .findFirst()
-                    .ifPresent(value -> store(draft, key, Optional.of(value)));
+                    .ifPresent(value -> storeEdit(draft, files, key, Optional.of(value)));
+            if (isRemoved(draft.image(), files, key)) {
+                storeEdit(draft, files, key, Optional.empty());
+            }
         }
         BrokerConfigs.adjustTopics(draft, before);
+    }
+
+    private static long editedTo(MetadataImage image, List<StaticConfig> files, BrokerConfigKey key, String value) {
+        Set<Integer> edited = PendingEdits.EDITED.nodes(image, key);
+        return files.stream()
+                .filter(file ->
+                        edited.contains(file.nodeId()) && file.value(key).equals(Optional.of(value)))
+                .count();
+    }
+
+    private static boolean isSafer(MetadataImage image, BrokerConfigKey key, String value) {
+        String stored = ClusterSettings.agreed(image, key);
+        return (followsOrder(image) || RETENTIONS.contains(key))
+                && SettingOrder.isLessSafe(key, stored, value)
+                && !SettingOrder.isLessSafe(key, value, stored);
+    }
+
+    /**
+     * A new value of a security key also ends its dynamic default, or a permission that was removed from every file
+     * would stay. If it grants more than that default, every file must have been edited since the default was set.
+     */
+    private static void storeEdit(Draft draft, List<StaticConfig> files, BrokerConfigKey key, Optional<String> value) {
+        MetadataImage image = draft.image();
+        if (followsOrder(image) && key.isSecurityKey() && !value.equals(ClusterSettings.stored(image, key))) {
+            String agreed = value.orElse(key.defaultValue());
+            long owners = files.stream().filter(file -> owns(file, key)).count();
+            if (!SettingOrder.isLessSafe(key, agreed, ClusterSettings.value(image, key))
+                    || editedTo(image, files, key, agreed) == owners) {
+                BrokerConfigs.set(draft, BrokerConfigsImage.ALL, key.key(), Optional.empty());
+            }
+        }
+        store(draft, key, value);
+    }
+
+    /** The edits that are under way are older than this default, so their end must not undo what it revokes. */
+    static void onDynamicDefault(Draft draft, BrokerConfigKey key) {
+        if (followsOrder(draft.image()) && key.isSecurityKey()) {
+            PendingEdits.EDITED.clear(draft, key);
+        }
     }
 
     private static void replace(Draft draft, int nodeId, Map<String, String> entries) {
@@ -219,6 +305,7 @@ public final class StoreSettings {
 
     private static void store(Draft draft, BrokerConfigKey key, Optional<String> value) {
         BrokerConfigs.set(draft, BrokerConfigsImage.STATIC_CONTROLLER, key.key(), value);
-        PendingEdits.clear(draft, key);
+        PendingEdits.EDITED.clear(draft, key);
+        PendingEdits.REMOVED.clear(draft, key);
     }
 }

@@ -15,6 +15,7 @@ import io.flotilla.model.wire.StaticConfigMessages;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
 import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.proto.internal.v1.StaticConfigReport;
+import io.flotilla.proto.v1.ConfigResourceType;
 import io.flotilla.proto.v1.UnregisterBrokerRequest;
 import io.flotilla.proto.v1.UpdateFeaturesRequest;
 import io.flotilla.proto.v1.UpdateFeaturesResponse;
@@ -23,6 +24,7 @@ import io.flotilla.quorum.command.TestCluster;
 import io.flotilla.quorum.command.decision.Draft;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,6 +35,8 @@ class StoreSettingsTest {
     private static final BrokerConfigKey RETENTION = BrokerConfigKey.LOG_RETENTION_MS;
     private static final BrokerConfigKey MIN_ISR = BrokerConfigKey.MIN_INSYNC_REPLICAS;
     private static final BrokerConfigKey BATCH = BrokerConfigKey.MESSAGE_MAX_BYTES;
+    private static final BrokerConfigKey ADMINS = BrokerConfigKey.SUPER_USERS;
+    private static final BrokerConfigKey ALLOW = BrokerConfigKey.ALLOW_EVERYONE_IF_NO_ACL_FOUND;
     private static final Map<String, String> BARE = Map.of();
     private static final Map<String, String> FOR_EVER = Map.of(RETENTION.key(), "-1");
     private static final Map<String, String> AN_HOUR = Map.of(RETENTION.key(), "3600000");
@@ -56,8 +60,8 @@ class StoreSettingsTest {
         assertThat(value(RETENTION)).isEqualTo("-1");
         assertThat(drift())
                 .containsExactly(
-                        new ConfigDrift(RETENTION, 1, "3600000", "-1", true, List.of(3)),
-                        new ConfigDrift(RETENTION, 2, "3600000", "-1", true, List.of(3)));
+                        new ConfigDrift(RETENTION, 1, "3600000", "-1", ConfigDrift.Cause.FILE, List.of(3)),
+                        new ConfigDrift(RETENTION, 2, "3600000", "-1", ConfigDrift.Cause.FILE, List.of(3)));
 
         start(AN_HOUR, 3);
         assertThat(value(RETENTION)).isEqualTo("3600000");
@@ -87,12 +91,181 @@ class StoreSettingsTest {
 
     @Test
     void removingAKeyFromItsLastFileRestoresTheDefault() {
-        start(FOR_EVER, 1, 2);
+        start(AN_HOUR, 1, 2);
         start(BARE, 1);
-        assertThat(value(RETENTION)).isEqualTo("-1");
+        assertThat(value(RETENTION)).isEqualTo("3600000");
 
         start(BARE, 2);
         assertThat(value(RETENTION)).isEqualTo(RETENTION.defaultValue());
+        assertThat(removalMarks()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "log.retention.ms, -1",
+        "log.cleanup.policy, compact",
+        "log.trash.retention.ms, 604800000",
+        "log.cleaner.min.compaction.lag.ms, 60000",
+        "log.cleaner.delete.retention.ms, 604800000",
+        "offsets.retention.minutes, 100000",
+        "backup.retention.ms, 604800000",
+        "min.insync.replicas, 3",
+        "delete.topic.enable, false",
+        "ssl.principal.mapping.rules, RULE:^CN=(.*)$/$1/",
+        "authorizer.class.name, " + BrokerConfigKey.AUTHORIZER
+    })
+    void aLostLineNeverDeletesOrGrantsMore(String key, String value) {
+        start(Map.of(key, value), 1);
+        start(BARE, 2, 3);
+        start(BARE, 1);
+        unregister(3);
+
+        assertThat(value(BrokerConfigKey.named(key).orElseThrow())).isEqualTo(value);
+    }
+
+    @Test
+    void aFileThatLosesAllItsAclKeysLocksNobodyOut() {
+        start(acls("User:admin"), 1);
+        start(BARE, 1);
+
+        assertThat(value(ADMINS)).isEqualTo("User:admin");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRemovalTakesEffectWhenTheDeadBrokerIsUnregisteredOrReplaced(boolean replaced) {
+        start(openAcls(), 1, 2, 3);
+        cluster.fence(3);
+        start(acls("User:admin"), 1, 2);
+        start(acls("User:admin"), 1, 2);
+        assertThat(value(ALLOW)).isEqualTo("true");
+
+        if (replaced) {
+            cluster.wipe(3);
+            start(BARE, 3);
+        } else {
+            unregister(3);
+        }
+        assertThat(value(ALLOW)).isEqualTo("false");
+        assertThat(removalMarks()).isEmpty();
+    }
+
+    @Test
+    void theDepartureOfTheOnlyFileWithAKeyIsNoRemoval() {
+        start(acls("User:admin"), 1);
+        start(BARE, 2, 3);
+        unregister(1);
+
+        assertThat(value(ADMINS)).isEqualTo("User:admin");
+    }
+
+    @Test
+    void aRemovalThatWasTakenBackOrWhoseNodeLeftLeavesNoMark() {
+        start(AN_HOUR, 1, 2, 3);
+        start(BARE, 2, 3);
+        start(AN_HOUR, 2);
+        assertThat(removalMarks()).containsExactly("3");
+
+        unregister(3);
+        assertThat(removalMarks()).isEmpty();
+    }
+
+    @Test
+    void oneEditedFileRevokesASuperUserWhenTheOtherNodeIsRemoved() {
+        start(acls("User:admin;User:bob"), 1, 2);
+        start(acls("User:admin"), 1);
+        unregister(2);
+
+        assertThat(value(ADMINS)).isEqualTo("User:admin");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"User:admin, false", "User:admin, true", "User:carol, false", "User:carol, true"})
+    void anEditOfAllFilesReplacesAnEarlierDynamicDefaultOfASecurityKey(String edited, boolean lastNodeLeaves) {
+        start(acls("User:admin;User:bob"), 1, 2, 3);
+        setDefault(ADMINS, "User:admin;User:bob;User:eve");
+        start(acls(edited), 1, 2);
+        assertThat(value(ADMINS)).isEqualTo("User:admin;User:bob;User:eve");
+
+        if (lastNodeLeaves) {
+            unregister(3);
+        } else {
+            start(acls(edited), 3);
+        }
+        assertThat(value(ADMINS)).isEqualTo(edited);
+    }
+
+    @Test
+    void aRemovalFromAllFilesReplacesADynamicDefaultThatGrantsMore() {
+        start(openAcls(), 1, 2);
+        setDefault(ALLOW, "true");
+        start(acls("User:admin"), 1, 2);
+
+        assertThat(value(ALLOW)).isEqualTo("false");
+    }
+
+    @Test
+    void theEndOfARollingEditDoesNotUndoALaterRevocation() {
+        start(acls("User:admin;User:bob"), 1, 2);
+        start(acls("User:admin;User:bob;User:carol"), 1);
+        setDefault(ADMINS, "User:admin");
+        start(acls("User:admin;User:bob;User:carol"), 2);
+
+        assertThat(value(ADMINS)).isEqualTo("User:admin");
+    }
+
+    @Test
+    void restartsAndCorrectionsKeepADynamicDefault() {
+        start(acls("User:admin"), 1, 2);
+        setDefault(ADMINS, "User:admin;User:alice");
+        start(acls("User:typo"), 2);
+        start(acls("User:admin"), 1, 2);
+
+        assertThat(value(ADMINS)).isEqualTo("User:admin;User:alice");
+    }
+
+    @Test
+    void anEditOfAllFilesKeepsTheDynamicDefaultOfAnotherKey() {
+        start(BARE, 1, 2);
+        setDefault(RETENTION, "-1");
+        start(AN_HOUR, 1, 2);
+
+        assertThat(value(RETENTION)).isEqualTo("-1");
+    }
+
+    @Test
+    void level17IsReplayedAsItsVotersDecided() {
+        cluster = TestCluster.atLevel(FeatureRange.CLUSTER_SETTINGS, 0);
+        start(FOR_EVER, 1);
+        start(BARE, 1);
+        assertThat(value(RETENTION)).isEqualTo(RETENTION.defaultValue());
+
+        start(openAcls(), 1, 2);
+        setDefault(ADMINS, "User:eve");
+        start(acls("User:carol"), 1);
+        assertThat(removalMarks()).isEmpty();
+        unregister(2);
+        start(acls("User:dave"), 1);
+        assertThat(List.of(value(ALLOW), value(ADMINS))).containsExactly("true", "User:eve");
+    }
+
+    private static Map<String, String> acls(String superUsers) {
+        return Map.of("authorizer.class.name", BrokerConfigKey.AUTHORIZER, ADMINS.key(), superUsers);
+    }
+
+    private static Map<String, String> openAcls() {
+        Map<String, String> file = new TreeMap<>(acls("User:admin"));
+        file.put(ALLOW.key(), "true");
+        return file;
+    }
+
+    private void setDefault(BrokerConfigKey key, String value) {
+        var operation = AdministrativeOperation.newBuilder();
+        var alteration = operation.getAlterConfigsBuilder().addAlterationsBuilder();
+        alteration.getResourceBuilder().setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER);
+        alteration.addChangesBuilder().setKey(key.key()).setValue(value);
+        Operations.run(cluster, operation);
+        assertThat(value(key)).isEqualTo(value);
     }
 
     @Test
@@ -156,7 +329,8 @@ class StoreSettingsTest {
 
         unregister(1);
         assertThat(value(RETENTION)).isEqualTo("-1");
-        assertThat(drift()).containsExactly(new ConfigDrift(RETENTION, 3, "3600000", "-1", true, List.of()));
+        assertThat(drift())
+                .containsExactly(new ConfigDrift(RETENTION, 3, "3600000", "-1", ConfigDrift.Cause.FILE, List.of()));
     }
 
     @ParameterizedTest
@@ -183,8 +357,16 @@ class StoreSettingsTest {
     }
 
     private List<String> editMarks() {
+        return marks("edited.");
+    }
+
+    private List<String> removalMarks() {
+        return marks("removed.");
+    }
+
+    private List<String> marks(String prefix) {
         return cluster.image().brokerConfigs().of(BrokerConfigsImage.MARKS).entrySet().stream()
-                .filter(mark -> mark.getKey().startsWith(PendingEdits.MARK))
+                .filter(mark -> mark.getKey().startsWith(prefix))
                 .map(Map.Entry::getValue)
                 .toList();
     }
@@ -302,7 +484,7 @@ class StoreSettingsTest {
         registerController(10, Map.of(MIN_ISR.key(), "3", BATCH.key(), "2000000"));
         register(report(1, true, false, Map.of(RETENTION.key(), "-1", MIN_ISR.key(), "1"), false));
         assertThat(List.of(value(RETENTION), value(MIN_ISR), value(BATCH))).containsExactly("-1", "3", "2000000");
-        assertThat(drift()).containsExactly(new ConfigDrift(MIN_ISR, 1, "1", "3", true, List.of(10)));
+        assertThat(drift()).containsExactly(new ConfigDrift(MIN_ISR, 1, "1", "3", ConfigDrift.Cause.FILE, List.of(10)));
 
         register(report(1, true, false, Map.of(BATCH.key(), "3000000"), false));
         assertThat(value(BATCH)).isEqualTo("3000000");

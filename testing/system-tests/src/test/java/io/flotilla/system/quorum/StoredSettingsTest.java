@@ -2,6 +2,8 @@ package io.flotilla.system.quorum;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.Scrape;
@@ -45,6 +47,34 @@ class StoredSettingsTest {
             Await.until("the drift ends", TIMEOUT, () -> !drifts(cluster, 1));
             assertThat(partitionsOfANewTopic(cluster)).isEqualTo(5);
         }
+    }
+
+    /** KAFKA-17584, and then a file that has lost the line. */
+    @Test
+    void retentionInHoursSurvivesAnotherDynamicChangeAndTheLossOfItsLine() {
+        try (var cluster = InProcessCluster.ofNodes(1, Map.of("log.retention.hours", "1000"))
+                .start()) {
+            cluster.createTopic(new NewTopic("orders", 1, 1));
+            var change = List.of(ConfigChange.set("message.max.bytes", "2000000"));
+            assertThat(cluster.admin()
+                            .alterConfigs(Map.of(ConfigResource.allBrokers(), change))
+                            .getFirst()
+                            .error())
+                    .isEmpty();
+            assertThat(retentionOfOrders(cluster)).isEqualTo("3600000000");
+
+            cluster.stop(1);
+            start(cluster, 1, Map.of());
+            assertThat(retentionOfOrders(cluster)).isEqualTo("3600000000");
+        }
+    }
+
+    private static String retentionOfOrders(InProcessCluster cluster) {
+        return cluster.admin().describeConfigs(ConfigResource.topic("orders")).stream()
+                .filter(entry -> entry.key().equals("retention.ms"))
+                .findFirst()
+                .orElseThrow()
+                .value();
     }
 
     private static void start(InProcessCluster cluster, int id, Map<String, String> settings) {
