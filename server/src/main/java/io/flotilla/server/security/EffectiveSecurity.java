@@ -6,12 +6,14 @@ import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.broker.request.security.ListenerRules;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
+import io.flotilla.model.image.BrokersImage;
 import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.ListenerSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.StaticConfig;
 import io.flotilla.server.config.SecurityConfig;
 import io.flotilla.server.config.SecurityConfig.ListenerSecurity;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
@@ -20,8 +22,9 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * The security settings that a node uses: the cluster's from feature level 17, and those of its file below. It reads
- * them from the metadata when asked, so that they change in the same instant as the ACLs. Thread-safe.
+ * The security settings that a node uses: those of its file below feature level 17, and from there the cluster's, less
+ * what its file does not grant. It reads them from the metadata when asked, so that they change in the same instant as
+ * the ACLs. Thread-safe.
  */
 final class EffectiveSecurity implements Authorizer.Source {
     private final SecurityConfig config;
@@ -31,13 +34,14 @@ final class EffectiveSecurity implements Authorizer.Source {
     private volatile View view;
 
     /** @param closed why each closed listener is closed, by name */
-    private record View(BrokerConfigsImage configs, Authorizer.Settings acls, Map<String, String> closed) {}
+    private record View(
+            BrokerConfigsImage configs, BrokersImage brokers, Authorizer.Settings acls, Map<String, String> closed) {}
 
     /** @param current empty until the node has caught up with the metadata */
     EffectiveSecurity(SecurityConfig config, Supplier<Optional<MetadataImage>> current) {
         this.config = config;
         this.current = current;
-        this.view = new View(BrokerConfigsImage.EMPTY, config.acls(), Map.of());
+        this.view = new View(BrokerConfigsImage.EMPTY, BrokersImage.EMPTY, config.acls(), Map.of());
     }
 
     /** Call before any metadata arrives. */
@@ -66,13 +70,45 @@ final class EffectiveSecurity implements Authorizer.Source {
             return config.acls();
         }
         Authorizer.Settings cluster = SecurityConfig.acls(key -> ClusterSettings.value(image, key));
+        Authorizer.Settings own = config.acls().enabled() ? withinFile(image, cluster) : cluster;
         return config.overridesSuperUsers()
                 ? new Authorizer.Settings(
-                        cluster.enabled(),
+                        own.enabled(),
                         Set.copyOf(
                                 Sets.union(cluster.superUsers(), config.acls().superUsers())),
-                        cluster.allowsWithoutAcls())
-                : cluster;
+                        own.allowsWithoutAcls())
+                : own;
+    }
+
+    /**
+     * Grants only what both the cluster and this node's file grant. A dynamic default still overrides a file that has
+     * the stored value, because an administrator set it against that value.
+     */
+    private Authorizer.Settings withinFile(MetadataImage image, Authorizer.Settings cluster) {
+        Authorizer.Settings file = config.acls();
+        if (!cluster.enabled()) {
+            return file;
+        }
+        Authorizer.Settings stored = SecurityConfig.acls(key -> ClusterSettings.agreed(image, key));
+        Set<String> superUsers = cluster.superUsers();
+        if (!file.superUsers().equals(stored.superUsers())) {
+            superUsers = Set.copyOf(Sets.intersection(superUsers, file.superUsers()));
+            if (superUsers.isEmpty() && isOnEveryBrokerInService(image, file.superUsers())) {
+                superUsers = file.superUsers(); // or none could remove the dead broker that holds the edit back
+            }
+        }
+        boolean removed = stored.allowsWithoutAcls() && !file.allowsWithoutAcls();
+        return new Authorizer.Settings(true, superUsers, cluster.allowsWithoutAcls() && !removed);
+    }
+
+    private static boolean isOnEveryBrokerInService(MetadataImage image, Set<String> superUsers) {
+        List<Set<String>> lists = StaticConfig.allIn(image).stream()
+                .filter(file -> image.brokers().eligible(file.nodeId()))
+                .map(file -> SecurityConfig.acls(key -> file.value(key).orElse(key.defaultValue()))
+                        .superUsers())
+                .distinct()
+                .toList();
+        return lists.equals(List.of(superUsers));
     }
 
     @Override
@@ -122,7 +158,7 @@ final class EffectiveSecurity implements Authorizer.Source {
     @SuppressWarnings("ReferenceEquality") // images share their unchanged parts
     private View view(MetadataImage image) {
         View last = view;
-        if (last.configs == image.brokerConfigs()) {
+        if (last.configs == image.brokerConfigs() && last.brokers == image.brokers()) {
             return last;
         }
         Authorizer.Settings acls = at(image);
@@ -130,7 +166,7 @@ final class EffectiveSecurity implements Authorizer.Source {
         registration.ifPresent(own -> ListenerSettings.listeners(own)
                 .forEach(listener -> ListenerSettings.closedBecause(image, own, listener)
                         .ifPresent(reason -> closed.put(listener, reason))));
-        View next = new View(image.brokerConfigs(), acls.equals(last.acls) ? last.acls : acls, closed);
+        View next = new View(image.brokerConfigs(), image.brokers(), acls.equals(last.acls) ? last.acls : acls, closed);
         view = next;
         return next;
     }

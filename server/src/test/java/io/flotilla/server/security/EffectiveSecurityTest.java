@@ -19,6 +19,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Whether the file or the metadata decides, before and after the node has caught up. */
 class EffectiveSecurityTest {
@@ -35,11 +37,43 @@ class EffectiveSecurityTest {
         assertThat(error(secured)).contains(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
         assertThat(error(open)).isEmpty();
 
-        image = storing(Map.of());
-        assertThat(error(secured)).isEmpty();
-
         image = storing(ACLS);
         assertThat(error(open)).contains(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+    }
+
+    @Test
+    void aNodeKeepsTheAuthorizerOfItsFile() throws Exception {
+        Authorizer secured = start("broker", ACLS);
+        caughtUp = true;
+
+        image = storing(Map.of());
+        assertThat(error(secured)).contains(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+
+        image = storing(Map.of("authorizer.class.name", ""));
+        assertThat(error(secured)).contains(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"allow.everyone.if.no.acl.found, true", "super.users, User:ANONYMOUS"})
+    void aPermissionThatItsFileNoLongerGrantsEndsButADynamicDefaultCanAddOne(String key, String value)
+            throws Exception {
+        Authorizer secured = start("broker", ACLS);
+        Authorizer bare = start("broker", Map.of());
+        caughtUp = true;
+
+        image = with(storing(ACLS), BrokerConfigsImage.STATIC_CONTROLLER, key, value);
+        assertThat(error(secured)).contains(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+        assertThat(error(bare)).isEmpty();
+
+        image = with(image, BrokerConfigsImage.ALL, key, value);
+        assertThat(error(secured)).contains(ErrorCode.CLUSTER_AUTHORIZATION_FAILED);
+
+        image = with(storing(ACLS), BrokerConfigsImage.ALL, key, value);
+        assertThat(error(secured)).isEmpty();
+    }
+
+    private static MetadataImage with(MetadataImage image, int layer, String key, String value) {
+        return image.withBrokerConfigs(image.brokerConfigs().with(layer, key, Optional.of(value)));
     }
 
     @Test

@@ -8,12 +8,14 @@ import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.ClusterSettings;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.StaticConfig;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.v1.ConfigAlteration;
 import io.flotilla.proto.v1.ConfigChange;
 import io.flotilla.proto.v1.ConfigResourceType;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -30,7 +32,7 @@ record SecurityKeyChecks(Authorizer authorizer, Supplier<MetadataImage> image) {
                 .check(caller, AclOperation.ALTER, Resource.CLUSTER)
                 .or(() -> defect(changes)
                         .or(() -> alteration.getResource().getName().isEmpty()
-                                ? lockOut(changes, caller)
+                                ? keptByFiles(changes).or(() -> lockOut(changes, caller))
                                 : Optional.empty()) // the controller refuses a value for one broker
                         .map(problem -> FlotillaError.notApplied(ErrorCode.INVALID_CONFIG, problem)));
     }
@@ -60,6 +62,22 @@ record SecurityKeyChecks(Authorizer authorizer, Supplier<MetadataImage> image) {
     private Optional<String> defect(BrokerConfigKey key, String value) {
         return BrokerConfigKey.validateValue(image.get().featureLevel(), key.key(), value)
                 .or(() -> authorizer.defect(key, value));
+    }
+
+    /** A broker keeps the authorizer of its file, so such a change would do less than it says. */
+    private Optional<String> keptByFiles(Map<BrokerConfigKey, Optional<String>> changes) {
+        BrokerConfigKey key = BrokerConfigKey.AUTHORIZER_CLASS_NAME;
+        if (!Optional.of("").equals(changes.get(key))) {
+            return Optional.empty();
+        }
+        List<Integer> brokers = StaticConfig.allIn(image.get()).stream()
+                .filter(StaticConfig::hasAuthorizer)
+                .map(StaticConfig::nodeId)
+                .toList();
+        return brokers.isEmpty()
+                ? Optional.empty()
+                : Optional.of("the files of brokers " + brokers + " have " + key.key() + ", so they would still enforce"
+                        + " ACLs; remove it there, and restart them first");
     }
 
     /** The author must still be able to undo the change, with the credential that it uses now. */
