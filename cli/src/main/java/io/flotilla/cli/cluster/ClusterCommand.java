@@ -211,7 +211,7 @@ public final class ClusterCommand {
             return serving + " of " + brokers + " brokers are serving";
         }
         if (description.controllerId() < 0) {
-            return "there is no active controller";
+            return "the broker knows of no active controller";
         }
         if (fullIsr) {
             Collection<TopicDescription> topics = admin.describeTopics().values();

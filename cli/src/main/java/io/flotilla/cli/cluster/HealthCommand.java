@@ -166,9 +166,9 @@ final class HealthCommand implements Callable<Integer> {
             throws IOException, InterruptedException {
         archive.addJson("cluster.json", admin::describeCluster);
         archive.addJson("features.json", admin::describeFeatures);
-        if (health.getFindingsList().stream()
-                .anyMatch(one -> one.getCode().equals(Problem.NO_ACTIVE_CONTROLLER.code()))) {
-            archive.omit("quorum.json", "there is no active controller");
+        var silent = List.of(Problem.NO_ACTIVE_CONTROLLER.code(), Problem.QUORUM_NOT_CHECKED.code());
+        if (health.getFindingsList().stream().anyMatch(one -> silent.contains(one.getCode()))) {
+            archive.omit("quorum.json", "no active controller responded");
         } else {
             archive.addJson("quorum.json", admin::describeQuorum);
         }

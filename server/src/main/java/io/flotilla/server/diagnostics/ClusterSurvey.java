@@ -23,7 +23,10 @@ import io.flotilla.proto.v1.HealthFinding;
 import io.flotilla.proto.v1.HealthStatus;
 import io.flotilla.proto.v1.QuorumNode;
 import io.flotilla.server.diagnostics.Problem.Check;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.function.Predicate;
@@ -47,14 +50,15 @@ record ClusterSurvey(
 
     DescribeHealthResponse verdict() {
         var collected = new Findings();
+        checkMetadata(collected);
+        if (!isCurrent()) {
+            collected.markUnconfirmed();
+            collected.add(
+                    Problem.METADATA_STALE,
+                    "this broker's metadata, at revision " + image.revision() + ", may be out of date");
+        }
         checkQuorum(collected);
         checkNodes(collected);
-        for (TopicImage topic : image.topics().byName().values()) {
-            checkPartitions(topic, collected);
-        }
-        checkReplicationFactors(collected);
-        checkPauses(collected);
-        checkDrift(collected);
         List<HealthFinding> findings = collected.toList();
         var response = DescribeHealthResponse.newBuilder()
                 .setClusterId(clusterId)
@@ -113,16 +117,47 @@ record ClusterSurvey(
         return quorum.isPresent() && image.revision() >= quorum.get().getMetadataRevision();
     }
 
-    private void checkQuorum(Findings findings) {
-        if (!isCurrent()) {
-            findings.add(
-                    Problem.METADATA_STALE,
-                    "this broker's metadata, at revision " + image.revision() + ", may be out of date");
+    private void checkMetadata(Findings findings) {
+        for (BrokerRegistration broker : image.brokers().all()) {
+            if (!broker.eligible()) {
+                findings.add(
+                        Problem.BROKER_DOWN,
+                        "broker " + broker.brokerId() + (broker.fenced() ? " is fenced" : " is shutting down"));
+            }
         }
-        if (quorum.isEmpty()) {
+        for (TopicImage topic : image.topics().byName().values()) {
+            checkPartitions(topic, findings);
+        }
+        checkReplicationFactors(findings);
+        checkPauses(findings);
+        if (ClusterSettings.isInForce(image)) {
+            checkDrift(findings);
+        }
+    }
+
+    /** Silence alone shows nothing: the active controller may be slow, or out of this broker's reach. */
+    private void checkSilentQuorum(Findings findings) {
+        List<Integer> controllers = nodes.entrySet().stream()
+                .filter(node -> node.getValue().hasKnowsActiveController())
+                .map(Map.Entry::getKey)
+                .toList();
+        if (anyNode(ReportNodeResponse::getKnowsActiveController)) {
+            findings.add(
+                    Problem.QUORUM_NOT_CHECKED,
+                    "a controller knows an active one, but that did not respond to this broker in time");
+        } else if (controllers.isEmpty()) {
+            findings.add(Problem.QUORUM_NOT_CHECKED, "no controller told this broker whether one is active");
+        } else {
             findings.add(
                     Problem.NO_ACTIVE_CONTROLLER,
-                    "none responded to this broker; without one, no leader is elected and no topic is created");
+                    "controllers " + controllers + " responded, and know of none; without one, no leader is"
+                            + " elected and no topic is created");
+        }
+    }
+
+    private void checkQuorum(Findings findings) {
+        if (quorum.isEmpty()) {
+            checkSilentQuorum(findings);
             return;
         }
         for (QuorumNode voter : quorum.get().getVotersList()) {
@@ -136,13 +171,6 @@ record ClusterSurvey(
     }
 
     private void checkNodes(Findings findings) {
-        for (BrokerRegistration broker : image.brokers().all()) {
-            if (!broker.eligible()) {
-                findings.add(
-                        Problem.BROKER_DOWN,
-                        "broker " + broker.brokerId() + (broker.fenced() ? " is fenced" : " is shutting down"));
-            }
-        }
         nodes.forEach((id, report) -> {
             report.getFindingsList().forEach(finding -> findings.merge(id, finding));
             if (!report.getIncomplete().isEmpty()) {
@@ -150,7 +178,16 @@ record ClusterSurvey(
             }
         });
         if (anyNode(ReportNodeResponse::getTakesCheckpoints) && !anyNode(ReportNodeResponse::getKnowsCheckpoint)) {
-            findings.add(Problem.NO_CHECKPOINT_YET, "no broker has heard of a checkpoint since it started");
+            findings.add(
+                    Problem.NO_CHECKPOINT_YET, "no broker that reported has heard of a checkpoint since it started");
+        }
+        if (image.bootstrapped() && !ClusterSettings.isInForce(image)) {
+            List<StaticConfig> files = nodes.values().stream()
+                    .filter(ReportNodeResponse::hasStaticConfig)
+                    .map(report -> StaticConfigMessages.config(report.getStaticConfig()))
+                    .toList();
+            ConfigDifference.among(files)
+                    .forEach(difference -> findings.add(Problem.FILES_DISAGREE, difference::description));
         }
     }
 
@@ -165,26 +202,35 @@ record ClusterSurvey(
     }
 
     private void checkDrift(Findings findings) {
-        if (ClusterSettings.isInForce(image)) {
-            for (ConfigDrift drift : ConfigDrift.in(image)) {
-                findings.add(Problem.CONFIG_DRIFT, () -> drift.description() + "; " + drift.remedy());
+        Map<List<?>, List<ConfigDrift>> alike = new LinkedHashMap<>();
+        for (ConfigDrift drift : ConfigDrift.in(image)) {
+            if (drift.isUnsafe() || drift.isHarmless()) {
+                alike.computeIfAbsent(List.of(drift.key(), drift.cause(), drift.nodeValue()), any -> new ArrayList<>())
+                        .add(drift);
+            } else {
+                findings.add(Problem.CONFIG_DRIFT, () -> describe(List.of(drift)));
             }
-            for (SecurityDrift drift : SecurityDrift.in(image)) {
-                findings.add(Problem.CONFIG_DRIFT, () -> drift.description() + "; " + drift.remedy());
-            }
-            ClusterSettings.inFewFiles(image)
-                    .forEach((key, nodes) -> findings.add(
-                            Problem.SETTING_IN_FEW_FILES,
-                            () -> key.key() + "=" + ClusterSettings.value(image, key) + " is in "
-                                    + (nodes.isEmpty() ? "no file" : "the files of nodes " + nodes + " only")));
-        } else if (image.bootstrapped()) {
-            List<StaticConfig> files = nodes.values().stream()
-                    .filter(ReportNodeResponse::hasStaticConfig)
-                    .map(report -> StaticConfigMessages.config(report.getStaticConfig()))
-                    .toList();
-            ConfigDifference.among(files)
-                    .forEach(difference -> findings.add(Problem.FILES_DISAGREE, difference::description));
         }
+        for (List<ConfigDrift> drift : alike.values()) {
+            findings.add(
+                    drift.getFirst().isUnsafe() ? Problem.UNSAFE_SETTING : Problem.FILE_OVERRIDDEN,
+                    () -> describe(drift));
+        }
+        for (SecurityDrift drift : SecurityDrift.in(image)) {
+            findings.add(Problem.CONFIG_DRIFT, () -> drift.description() + "; " + drift.remedy());
+        }
+        ClusterSettings.inFewFiles(image)
+                .forEach((key, giving) -> findings.add(
+                        Problem.SETTING_IN_FEW_FILES,
+                        () -> key.key() + "=" + ClusterSettings.value(image, key) + " is in "
+                                + (giving.isEmpty() ? "no file" : "the files of nodes " + giving + " only")));
+    }
+
+    /** @param alike the same drift on one or more nodes */
+    private static String describe(List<ConfigDrift> alike) {
+        List<Integer> nodeIds = alike.stream().map(ConfigDrift::nodeId).toList();
+        return alike.getFirst().description() + (nodeIds.size() > 1 ? " (on nodes " + nodeIds + ")" : "") + "; "
+                + alike.getFirst().remedy();
     }
 
     private static void checkPartitions(TopicImage topic, Findings findings) {

@@ -1,12 +1,15 @@
 package io.flotilla.server.diagnostics;
 
 import io.flotilla.proto.v1.HealthFinding;
+import io.flotilla.proto.v1.HealthStatus;
 import io.flotilla.server.input.ErrorMessages;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /** Collects cases into one finding for each kind of problem, so that the size is bounded. One thread. */
@@ -14,6 +17,7 @@ final class Findings {
     static final int DETAILS_MAX = 20;
 
     private final Map<String, HealthFinding.Builder> byCode = new LinkedHashMap<>();
+    private final Set<String> unconfirmed = new HashSet<>();
 
     void add(Problem problem, String detail) {
         add(problem, () -> detail);
@@ -38,6 +42,11 @@ final class Findings {
                 .forEach(detail -> finding.addDetails("node " + nodeId + ": " + detail));
     }
 
+    /** The findings so far rest on metadata that may be out of date, so none of them is a fact. */
+    void markUnconfirmed() {
+        unconfirmed.addAll(byCode.keySet());
+    }
+
     /** The worst first. */
     List<HealthFinding> toList() {
         Map<String, HealthFinding.Builder> rest = new LinkedHashMap<>(byCode);
@@ -45,7 +54,12 @@ final class Findings {
         for (Problem problem : Problem.values()) {
             HealthFinding.Builder finding = rest.remove(problem.code());
             if (finding != null) {
-                all.add(finding.setSummary(problem.summary(finding.getCount())).build());
+                finding.setSummary(problem.summary(finding.getCount()));
+                if (unconfirmed.contains(problem.code()) && finding.getStatus() != HealthStatus.HEALTH_STATUS_HEALTHY) {
+                    finding.setStatus(HealthStatus.HEALTH_STATUS_UNKNOWN)
+                            .setSummary(finding.getSummary() + " (last known)");
+                }
+                all.add(finding.build());
             }
         }
         rest.values().forEach(finding -> all.add(finding.build()));

@@ -31,6 +31,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reports the problems that only this node can see, and its files for a bug report. Thread-safe; never blocks. */
@@ -165,15 +166,20 @@ public final class NodeReporter {
     }
 
     private ReportNodeResponse.Builder withRoles(Findings findings) {
-        String reasons = roles.get().stream()
+        List<Health.Role> now = roles.get();
+        String reasons = now.stream()
                 .filter(role -> !role.ready())
                 .map(role -> role.name() + ": " + role.notReadyReason())
                 .collect(Collectors.joining("; "));
         if (!reasons.isEmpty()) {
             findings.add(Problem.NODE_NOT_READY, reasons);
         }
-        return ReportNodeResponse.newBuilder()
-                .setNodeId(config.nodeId())
+        var response = ReportNodeResponse.newBuilder();
+        now.stream()
+                .filter(role -> role.name().equals("controller"))
+                .flatMap(role -> Stream.ofNullable(role.details().get("activeController")))
+                .forEach(leader -> response.setKnowsActiveController(leader >= 0));
+        return response.setNodeId(config.nodeId())
                 .setVersion(version)
                 .setStaticConfig(staticConfig)
                 .addAllFindings(findings.toList());

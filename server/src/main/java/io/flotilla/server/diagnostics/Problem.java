@@ -14,7 +14,7 @@ public enum Problem {
     NO_ACTIVE_CONTROLLER(
             Check.QUORUM,
             HEALTH_STATUS_UNAVAILABLE,
-            "no active controller",
+            "no active controller reachable",
             "Start the controllers that are down. A majority must run and reach each other",
             "monitoring.md#no-active-controller"),
     PARTITION_OFFLINE(
@@ -147,7 +147,7 @@ public enum Problem {
     CHECKPOINT_OLD(
             Check.BACKUPS,
             HEALTH_STATUS_DEGRADED,
-            "no recent checkpoint",
+            "no recent checkpoint seen",
             "Check the bucket. The brokers' logs say why checkpoints fail",
             "tiered-storage.md#when-the-bucket-fails"),
     CHECKPOINT_PARTIAL(
@@ -192,6 +192,12 @@ public enum Problem {
             "# queue(s) full",
             "Add workers, or raise partition.max.bytes",
             "monitoring.md#full-queue"),
+    UNSAFE_SETTING(
+            Check.DRIFT,
+            HEALTH_STATUS_DEGRADED,
+            "# cluster setting(s) less safe than the files",
+            "The value in force may grant or delete more than intended. A rolling edit ends this at its last restart",
+            "cluster-settings.md#drift"),
     CONFIG_DRIFT(
             Check.DRIFT,
             HEALTH_STATUS_DEGRADED,
@@ -204,6 +210,12 @@ public enum Problem {
             "# cluster key(s) on which the files disagree",
             "Each node uses its own value. Give the key one value in all files, and restart those nodes",
             "cluster-settings.md#upgrading"),
+    QUORUM_NOT_CHECKED(
+            Check.QUORUM,
+            HEALTH_STATUS_UNKNOWN,
+            "quorum not checked",
+            "Repeat this, or ask another broker. Check that the controllers run, and that this broker reaches them",
+            "monitoring.md#no-active-controller"),
     NODE_NOT_CHECKED(
             Check.NODES,
             HEALTH_STATUS_UNKNOWN,
@@ -214,7 +226,7 @@ public enum Problem {
             Check.REPLICAS,
             HEALTH_STATUS_UNKNOWN,
             "replicas not confirmed",
-            "Ask another broker, or repeat this once there is an active controller",
+            "Ask another broker, or repeat this once the active controller responds",
             "monitoring.md#no-active-controller"),
     DISK_NOT_CHECKED(
             Check.DISKS,
@@ -254,6 +266,12 @@ public enum Problem {
             "# topic(s) with few replicas and min.insync.replicas=1",
             "If their records must survive the loss of a disk, raise the replication factor",
             "scaling.md#change-a-replication-factor"),
+    FILE_OVERRIDDEN(
+            Check.DRIFT,
+            HEALTH_STATUS_HEALTHY,
+            "# setting(s) in which a dynamic config overrides the files",
+            "Update the files. For a security key, their next edit replaces the dynamic default",
+            "cluster-settings.md#drift"),
     SETTING_IN_FEW_FILES(
             Check.DRIFT,
             HEALTH_STATUS_HEALTHY,

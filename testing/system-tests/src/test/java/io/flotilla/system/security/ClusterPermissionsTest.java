@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterPermissionsTest {
     private static final String AUTHORIZER = "authorizer.class.name";
     private static final String SUPER_USERS = "super.users";
+    private static final String ALLOW = "allow.everyone.if.no.acl.found";
     private static final String RULES = "ssl.principal.mapping.rules";
     private static final String SHORT_NAMES = "RULE:^CN=(.*)$/$1/";
     private static final Map<String, String> ACLS =
@@ -82,7 +83,7 @@ class ClusterPermissionsTest {
                         AUTHORIZER,
                         BrokerConfigKey.AUTHORIZER,
                         SUPER_USERS,
-                        "User:alice",
+                        "User:alice;User:CN=alice;User:CN=admin",
                         "allow.everyone.if.no.acl.found",
                         "true",
                         RULES,
@@ -92,6 +93,68 @@ class ClusterPermissionsTest {
             assertAllowed(admin, id);
             assertDenied(alice, id);
         }
+    }
+
+    @Test
+    void aBrokerEnforcesTheAuthorizerOfItsFileThoughTheFirstNodeLacksIt() throws Exception {
+        nodes.start(1, Map.of());
+        createTopic();
+        nodes.start(2, ACLS);
+
+        assertDenied(alice, 2);
+        assertAllowed(admin, 2);
+        assertThat(health(2)).contains("less safe than the files", AUTHORIZER);
+        assertThat(alter(admin, 2, Map.of(AUTHORIZER, "")))
+                .hasValueSatisfying(error -> assertThat(error.message()).contains("the files of brokers [2]"));
+
+        nodes.start(1, ACLS);
+        assertDenied(alice, 1);
+        assertAllowed(admin, 1);
+    }
+
+    @Test
+    void aPermissionThatADeadBrokersFileStillGrantsEndsAndTheNewSuperUserCanRemoveThatBroker() throws Exception {
+        var open = Map.of(AUTHORIZER, BrokerConfigKey.AUTHORIZER, SUPER_USERS, "User:CN=alice", ALLOW, "true");
+        nodes.start(1, open);
+        nodes.start(2, open);
+        nodes.stop(2);
+        nodes.start(1, ACLS);
+        assertDenied(alice, 1);
+
+        try (var client = new Admin(admin.config(nodes.layout.client(1)))) {
+            client.unregisterBroker(2);
+        }
+        assertDenied(alice, 1);
+        assertAllowed(admin, 1);
+    }
+
+    @Test
+    void aSuperUserWhoIsRemovedFromEveryFileIsDeniedDespiteAnEarlierDynamicDefault() throws Exception {
+        nodes.start(1, Map.of(AUTHORIZER, BrokerConfigKey.AUTHORIZER, SUPER_USERS, "User:CN=admin;User:CN=alice"));
+        assertThat(alter(admin, 1, Map.of(SUPER_USERS, "User:CN=admin;User:CN=alice;User:CN=bob")))
+                .isEmpty();
+        assertThat(health(1)).contains("less safe than the files", "--delete-config super.users");
+
+        nodes.start(1, ACLS);
+
+        assertDenied(alice, 1);
+        assertThat(health(1)).doesNotContain(SUPER_USERS);
+    }
+
+    @Test
+    void onlyAnEmptyAuthorizerInTheFilesTurnsAclsOff() throws Exception {
+        nodes.start(1, ACLS);
+        nodes.start(1, Map.of());
+        assertDenied(alice, 1);
+        assertAllowed(admin, 1);
+
+        nodes.start(1, Map.of(AUTHORIZER, ""));
+        assertThat(httpStatus(alice, 1)).isEqualTo(200);
+        assertThat(health(1)).doesNotContain("less safe");
+    }
+
+    private String health(int id) {
+        return admin.https(nodes.layout.http(id), "/v1/cluster/health", "").body();
     }
 
     @Test

@@ -69,7 +69,7 @@ final class MutualTlsNodes implements AutoCloseable {
 
     /** Starts or restarts a node, with these keys in its file and these on its command line. */
     void launch(int id, Map<String, String> keys, Map<String, String> overrides) throws Exception {
-        Optional.ofNullable(running.remove(id)).ifPresent(EmbeddedServer::close);
+        stop(id);
         var properties = new Properties();
         properties.putAll(layout.properties(id, folder.resolve("node-" + id), false));
         properties.putAll(Map.of(
@@ -86,6 +86,10 @@ final class MutualTlsNodes implements AutoCloseable {
             properties.store(out, null);
         }
         running.put(id, EmbeddedServer.start(NodeConfig.load(file, overrides, Map.of())));
+    }
+
+    void stop(int id) {
+        Optional.ofNullable(running.remove(id)).ifPresent(EmbeddedServer::close);
     }
 
     String log() {
