@@ -1,6 +1,10 @@
 package io.flotilla.sim.fault;
 
+import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.proto.internal.v1.AdministrativeOperation;
+import io.flotilla.proto.v1.ConfigResourceType;
+import io.flotilla.proto.v1.UnregisterBrokerRequest;
 import io.flotilla.sim.node.Node;
 import io.flotilla.sim.settings.FileKey;
 import io.flotilla.sim.world.World;
@@ -14,13 +18,16 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Gives each node a random file, and edits the files during the faults: a mistake in one, a rolling change or removal
- * in all, or a bare file on empty disks. Below feature level 17, the files are equal.
+ * in all, or a bare file on empty disks. A rolling edit may follow a dynamic default, and may end by unregistering the
+ * last node instead of restarting it. Below feature level 17, the files are equal.
  */
 public final class FileEditor {
     private static final int PAUSE_MS_MAX = 5_000;
+    private static final long RETRY_NANOS = 200 * World.MS;
 
     private final FaultContext context;
     private final Consumer<String> count;
@@ -104,15 +111,60 @@ public final class FileEditor {
             FileKey key = FileKey.any(random);
             changes.put(key, key.harmless(random));
         }
+        if (random.nextInt(3) == 0) {
+            addSuperUsersDynamically();
+            changes.put(FileKey.SUPER_USERS, FileKey.SUPER_USERS.harmless(random));
+        }
+        if (random.nextBoolean()) {
+            List<FileKey> given = Stream.of(FileKey.values())
+                    .filter(key -> key.mayBeOmitted() && key.in(intended).isPresent())
+                    .toList();
+            if (!given.isEmpty()) {
+                changes.put(given.get(random.nextInt(given.size())), Optional.empty());
+            }
+        }
         changes.forEach((key, value) -> key.set(intended, value));
         boolean replaces = random.nextBoolean();
         List<Node> order = new ArrayList<>(context.nodes());
         Collections.shuffle(order, random);
+        Node last = order.getLast();
+        boolean removes = fallible.contains(last) && random.nextInt(4) > 0;
         order.forEach(node -> rolling.add(() -> {
             Map<String, String> file = new TreeMap<>(replaces ? intended : node.file());
             changes.forEach((key, value) -> key.set(file, value));
+            if (removes && node == last && DiskReplacement.emptyAll(context, node)) {
+                unregister(node, node.incarnation());
+            }
             restart(node, file);
         }));
+    }
+
+    private void addSuperUsersDynamically() {
+        var operation = AdministrativeOperation.newBuilder();
+        var alteration = operation.getAlterConfigsBuilder().addAlterationsBuilder();
+        alteration.getResourceBuilder().setType(ConfigResourceType.CONFIG_RESOURCE_TYPE_BROKER);
+        alteration
+                .addChangesBuilder()
+                .setKey(FileKey.SUPER_USERS.key())
+                .setValue("User:ANONYMOUS;User:alice;User:carol");
+        context.operator().administer(operation);
+    }
+
+    /**
+     * Retries until the node starts again and joins as a new one. A frozen controller could decide after that, which
+     * would lose replicas that the loss budget has not counted.
+     */
+    private void unregister(Node node, IncarnationId dead) {
+        if (node.incarnation().equals(dead)
+                && context.image().brokers().broker(node.id()).isPresent()) {
+            if (context.nodes().stream().noneMatch(Node::frozen)) {
+                context.operator()
+                        .administer(AdministrativeOperation.newBuilder()
+                                .setUnregisterBroker(
+                                        UnregisterBrokerRequest.newBuilder().setBrokerId(node.id())));
+            }
+            context.env().world().at(RETRY_NANOS, () -> unregister(node, dead));
+        }
     }
 
     /** A node that is down reads the file when it starts. */

@@ -5,6 +5,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** The cluster keys in which the files of a run differ. */
 @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
@@ -18,8 +19,14 @@ public enum FileKey {
     UNCLEAN_ELECTION("unclean.leader.election.enable", Owners.CONTROLLERS, "false", "true", "false"),
     DELETE_TOPICS("delete.topic.enable", Owners.BROKERS, "true", "false", "true", "false"),
     AUTHORIZER("authorizer.class.name", Owners.BROKERS, "", FileKey.STANDARD, FileKey.STANDARD),
-    /** The simulated clients are anonymous. */
-    SUPER_USERS("super.users", Owners.BROKERS, "", "User:bob", "User:ANONYMOUS", "User:ANONYMOUS;User:alice"),
+    /** The simulated clients are anonymous, and every node must serve them. */
+    SUPER_USERS(
+            "super.users",
+            Owners.BROKERS,
+            "",
+            "User:ANONYMOUS;User:bob",
+            "User:ANONYMOUS",
+            "User:ANONYMOUS;User:alice"),
     ALLOW_WITHOUT_ACL("allow.everyone.if.no.acl.found", Owners.BROKERS, "false", "true", "true", "false");
 
     private static final String STANDARD = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
@@ -49,17 +56,22 @@ public enum FileKey {
         return values()[random.nextInt(values().length)];
     }
 
-    /** The file without the keys that need an authorizer, if it has none. A node would refuse to start with them. */
+    /**
+     * Without an authorizer, a node would refuse to start with the keys that need one. With one, it would refuse the
+     * simulated clients unless they are super users.
+     */
     public static Map<String, String> valid(Map<String, String> file) {
         Map<String, String> valid = new TreeMap<>(file);
         if (AUTHORIZER.in(file).isEmpty()) {
             valid.remove(SUPER_USERS.key);
             valid.remove(ALLOW_WITHOUT_ACL.key);
+        } else {
+            valid.putIfAbsent(SUPER_USERS.key, SUPER_USERS.harmless.getFirst());
         }
         return valid;
     }
 
-    String key() {
+    public String key() {
         return key;
     }
 
@@ -71,7 +83,27 @@ public enum FileKey {
         return defaultValue;
     }
 
-    Optional<String> in(Map<String, String> file) {
+    boolean isSecurityKey() {
+        return this == AUTHORIZER || this == SUPER_USERS || this == ALLOW_WITHOUT_ACL;
+    }
+
+    /** Whether the first value grants or deletes anything that the second does not. Empty is the default. */
+    boolean exceeds(Optional<String> first, Optional<String> second) {
+        String one = first.orElse(defaultValue);
+        String other = second.orElse(defaultValue);
+        return !one.equals(other)
+                && switch (this) {
+                    case RETENTION_MS, RETENTION_BYTES, OFFSETS_RETENTION, MIN_ISR ->
+                        Long.compareUnsigned(Long.parseLong(one), Long.parseLong(other)) < 0;
+                    case CLEANUP_POLICY -> true;
+                    case MESSAGE_MAX_BYTES -> false;
+                    case UNCLEAN_ELECTION, DELETE_TOPICS, ALLOW_WITHOUT_ACL -> one.equals("true");
+                    case AUTHORIZER -> one.isEmpty();
+                    case SUPER_USERS -> !Stream.of(one.split(";")).allMatch(other::contains);
+                };
+    }
+
+    public Optional<String> in(Map<String, String> file) {
         return Optional.ofNullable(file.get(key));
     }
 
@@ -80,9 +112,14 @@ public enum FileKey {
         value.ifPresentOrElse(given -> file.put(key, given), () -> file.remove(key));
     }
 
+    /** Whether the simulated clients are still served if every file omits the key. */
+    public boolean mayBeOmitted() {
+        return this != AUTHORIZER && this != SUPER_USERS;
+    }
+
     /** A value with which every invariant holds. Empty omits the key. */
     public Optional<String> harmless(Random random) {
-        return this != AUTHORIZER && this != SUPER_USERS && random.nextInt(3) == 0
+        return mayBeOmitted() && random.nextInt(3) == 0
                 ? Optional.empty()
                 : Optional.of(harmless.get(random.nextInt(harmless.size())));
     }

@@ -28,6 +28,7 @@ import io.flotilla.sim.node.NodeWiring;
 import io.flotilla.sim.rpc.BrokerCalls;
 import io.flotilla.sim.rpc.StubClient;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -35,7 +36,7 @@ import java.util.stream.LongStream;
 
 /**
  * Whatever its file says, a node describes the values of its metadata revision, and applies them to topic deletions,
- * permissions and logs.
+ * permissions and logs. But it grants no permission that its own file has dropped.
  */
 public final class SameOnEveryNode implements Predicate {
     public static final String AGAINST_FILE = "settings: responses that differ from the node's file";
@@ -164,10 +165,12 @@ public final class SameOnEveryNode implements Predicate {
 
     private void verifyPermissions(Node node, Authorizer authorizer, long revision) {
         MetadataImage image = cluster.controller().at(revision).orElseThrow();
-        for (String user : List.of("User:alice", "User:bob")) {
-            boolean expected = value(image, FileKey.AUTHORIZER).isEmpty()
-                    || value(image, FileKey.SUPER_USERS).contains(user)
-                    || value(image, FileKey.ALLOW_WITHOUT_ACL).equals("true");
+        Map<String, String> file = node.startup(node.incarnation()).file();
+        for (String user : List.of("User:alice", "User:bob", "User:carol")) {
+            boolean expected = (value(image, FileKey.AUTHORIZER).isEmpty()
+                            && FileKey.AUTHORIZER.in(file).isEmpty())
+                    || grants(image, file, FileKey.SUPER_USERS, user)
+                    || grants(image, file, FileKey.ALLOW_WITHOUT_ACL, "true");
             var caller = CallContext.ofClient(user, "settings", "10.0.0.1", ClientListener.DEFAULT);
             boolean allowed = authorizer.allows(caller, AclOperation.READ, Resource.topic(TOPIC));
             check(
@@ -177,8 +180,22 @@ public final class SameOnEveryNode implements Predicate {
                     allowed ? "allows" : "denies",
                     user,
                     revision,
-                    node.startup(node.incarnation()).file());
+                    file);
         }
+    }
+
+    /** A file without an authorizer follows the cluster, and one with the stored value follows a dynamic default. */
+    private boolean grants(MetadataImage image, Map<String, String> file, FileKey key, String word) {
+        String own = key.in(file).orElse(key.defaultValue());
+        boolean follows = FileKey.AUTHORIZER.in(file).isEmpty()
+                || own.equals(StoredOnAgreement.stored(image, key).orElse(key.defaultValue()));
+        if (!value(image, key).contains(word)) {
+            return false;
+        } else if (follows || own.contains(word)) {
+            return true;
+        }
+        count.accept("settings: permissions that a node's file ends");
+        return false;
     }
 
     /** A log follows the metadata with a delay, so logs are compared once the files have stopped changing. */

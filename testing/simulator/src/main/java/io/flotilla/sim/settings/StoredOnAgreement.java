@@ -11,15 +11,18 @@ import io.flotilla.sim.node.Node;
 import io.flotilla.sim.node.Startup;
 import io.flotilla.sim.settings.FileKey.Owners;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A stored value changes when the files agree, and only then. Each revision is compared with the files that the
+ * A stored value changes when the files agree, and only then. From feature level 18, an omitted key never grants or
+ * deletes more, and a revocation in all files ends a dynamic default. Each revision is compared with the files that the
  * registered processes really read, not with the metadata's copies.
  */
 public final class StoredOnAgreement implements Predicate {
@@ -28,6 +31,11 @@ public final class StoredOnAgreement implements Predicate {
     private final List<Node> nodes;
     private final List<Integer> voters;
     private final Consumer<String> count;
+    /** By node, the changes of files that are not stored yet; false if the node may count as having lost its disks. */
+    private final Map<FileKey, Map<Integer, Boolean>> edits = new EnumMap<>(FileKey.class);
+
+    private final Map<FileKey, Map<Integer, Boolean>> removals = new EnumMap<>(FileKey.class);
+
     private long checkedRevision;
     /** Whether every voter has registered. */
     private boolean founded;
@@ -37,6 +45,10 @@ public final class StoredOnAgreement implements Predicate {
         this.nodes = nodes;
         this.voters = voters;
         this.count = count;
+        for (FileKey key : FileKey.values()) {
+            edits.put(key, new TreeMap<>());
+            removals.put(key, new TreeMap<>());
+        }
     }
 
     static Optional<String> stored(MetadataImage image, FileKey key) {
@@ -61,21 +73,27 @@ public final class StoredOnAgreement implements Predicate {
         Optional<Integer> restarted = files.keySet().stream()
                 .filter(id -> !Objects.equals(files.get(id), earlier.get(id)))
                 .findFirst();
-        boolean otherDisk = restarted.isPresent() && hasOtherDisk(before, after, restarted.get());
+        Optional<Integer> left =
+                earlier.keySet().stream().filter(id -> !files.containsKey(id)).findFirst();
+        left.ifPresent(id -> count.accept("settings: nodes removed"));
+        boolean ordered = before.featureLevel() >= FeatureRange.SETTING_ORDER;
         for (FileKey key : FileKey.values()) {
             Optional<String> old = stored(before, key);
             Optional<String> now = stored(after, key);
+            var state = new KeyState(key, old, values(key, files), ordered);
             List<Optional<String>> allowed = List.of(old);
             if (!founded) {
                 allowed = founding(key, after);
             } else if (before.featureLevel() < FeatureRange.CLUSTER_SETTINGS) {
                 allowed = List.of(key.in(nodes.get(0).file())); // the files are equal until the upgrade
             } else if (restarted.isPresent()) {
-                allowed = onRegistration(key, old, restarted.get(), earlier, files, otherDisk);
-                if (!now.equals(old)) {
-                    count.accept(CHANGES);
-                    count.accept(now.isPresent() ? "settings: values stored" : "settings: values removed");
-                }
+                int id = restarted.get();
+                allowed = state.onRegistration(
+                        id, earlier.get(id), Objects.requireNonNull(files.get(id)), hasOtherDisk(before, after, id));
+                countChange(old, now, "");
+            } else if (left.isPresent()) {
+                allowed = state.onDeparture(left.get());
+                countChange(old, now, " because a node left");
             }
             check(
                     allowed.contains(now),
@@ -88,6 +106,47 @@ public final class StoredOnAgreement implements Predicate {
                     values(key, earlier),
                     values(key, files));
             verifyEditMarks(key, after, values(key, files));
+            if (!files.equals(earlier)) {
+                verifyDynamicDefault(key, before, after, ordered);
+            }
+            if (!now.equals(old)) {
+                state.edited.clear();
+                state.removed.clear();
+            } else if (ordered && key.isSecurityKey() && dynamic(after, key).isPresent()) {
+                // Setting the default, even to the value that it has, voids the earlier edits.
+                state.edited.replaceAll((id, certain) -> false);
+            }
+        }
+    }
+
+    private void countChange(Optional<String> old, Optional<String> now, String cause) {
+        if (!now.equals(old)) {
+            count.accept(CHANGES);
+            count.accept((now.isPresent() ? "settings: values stored" : "settings: values removed") + cause);
+        }
+    }
+
+    private static Optional<String> dynamic(MetadataImage image, FileKey key) {
+        return key.in(image.brokerConfigs().of(BrokerConfigsImage.ALL));
+    }
+
+    private void verifyDynamicDefault(FileKey key, MetadataImage before, MetadataImage after, boolean ordered) {
+        Optional<String> had = dynamic(before, key);
+        Optional<String> has = dynamic(after, key);
+        Optional<String> agreed = stored(after, key);
+        boolean edited = ordered && key.isSecurityKey() && !agreed.equals(stored(before, key));
+        boolean revokes = edited && had.isPresent() && !key.exceeds(agreed, had);
+        check(
+                has.isEmpty() ? had.isEmpty() || edited : has.equals(had) && !revokes,
+                "the dynamic default of %s was %s and is %s in revision %d; the stored value was %s and is %s",
+                key.key(),
+                had,
+                has,
+                after.revision(),
+                stored(before, key),
+                agreed);
+        if (revokes) {
+            count.accept("settings: dynamic defaults replaced");
         }
     }
 
@@ -132,35 +191,92 @@ public final class StoredOnAgreement implements Predicate {
                         .toList());
     }
 
-    private List<Optional<String>> onRegistration(
-            FileKey key,
-            Optional<String> stored,
-            int id,
-            Map<Integer, Startup> earlier,
-            Map<Integer, Startup> files,
-            boolean otherDisk) {
-        Map<Integer, Optional<String>> owners = values(key, files);
-        if (key.owners() == Owners.CONTROLLERS) {
-            owners.keySet().retainAll(voters);
+    /** One key in one revision. Each event returns the stored values that it allows. */
+    private final class KeyState {
+        private final FileKey key;
+        private final Optional<String> stored;
+        private final Map<Integer, Optional<String>> owners;
+        private final boolean ordered;
+        private final Map<Integer, Boolean> edited;
+        private final Map<Integer, Boolean> removed;
+
+        KeyState(FileKey key, Optional<String> stored, Map<Integer, Optional<String>> values, boolean ordered) {
+            this.key = key;
+            this.stored = stored;
+            this.owners = values;
+            this.ordered = ordered;
+            this.edited = Objects.requireNonNull(edits.get(key));
+            this.removed = Objects.requireNonNull(removals.get(key));
+            if (key.owners() == Owners.CONTROLLERS) {
+                owners.keySet().retainAll(voters);
+            }
         }
-        Optional<String> value = owners.getOrDefault(id, Optional.empty());
-        Startup previous = earlier.get(id);
-        Startup current = files.get(id);
-        Optional<String> had = previous == null ? Optional.empty() : key.in(previous.file());
-        if (key.owners() == Owners.EITHER && value.isPresent()) {
-            owners.entrySet()
-                    .removeIf(file ->
-                            !voters.contains(file.getKey()) && file.getValue().isEmpty());
-        }
-        boolean agreed = owners.containsKey(id) && owners.values().stream().allMatch(value::equals);
-        if (!agreed || value.equals(had)) {
-            return List.of(stored);
-        } else if (value.isPresent()) {
+
+        List<Optional<String>> onRegistration(int id, @Nullable Startup previous, Startup current, boolean otherDisk) {
+            if (!owners.containsKey(id)) {
+                return List.of(stored);
+            }
+            Optional<String> value = key.in(current.file());
+            Optional<String> had = previous == null ? Optional.empty() : key.in(previous.file());
+            if (value.equals(had)) {
+                return afterRemovals();
+            }
+            edited.remove(id);
+            removed.remove(id);
+            if (previous != null && !current.lostAllDisksSince(previous)) {
+                boolean certain = current.keptAllDisksSince(previous) && !otherDisk;
+                if (value.isPresent() && !value.equals(stored)) {
+                    edited.put(id, certain);
+                } else if (value.isEmpty() && had.equals(stored) && !ordered && agree(value)) {
+                    return certain ? List.of(value) : List.of(value, stored);
+                } else if (value.isEmpty() && had.equals(stored) && ordered && mayRemove(current)) {
+                    removed.put(id, certain);
+                }
+            }
+            if (value.isEmpty() || !agree(value)) {
+                return afterRemovals();
+            }
+            removed.clear(); // also if that value was stored already
             return List.of(value);
-        } else if (previous == null || current == null || !had.equals(stored) || current.lostAllDisksSince(previous)) {
-            return List.of(stored);
         }
-        return current.keptAllDisksSince(previous) && !otherDisk ? List.of(value) : List.of(value, stored);
+
+        private boolean mayRemove(Startup node) {
+            return !key.exceeds(Optional.empty(), stored)
+                    && (!key.isSecurityKey()
+                            || FileKey.AUTHORIZER.in(node.file()).isPresent());
+        }
+
+        List<Optional<String>> onDeparture(int id) {
+            edited.remove(id);
+            removed.remove(id);
+            Optional<String> value =
+                    owners.values().stream().flatMap(Optional::stream).findFirst();
+            if (value.isEmpty() || !agree(value)) {
+                return afterRemovals();
+            }
+            boolean safer = (ordered || key.key().contains("retention"))
+                    && key.exceeds(stored, value)
+                    && !key.exceeds(value, stored);
+            if (safer || Collections.frequency(edited.values(), true) >= 2) {
+                return List.of(value);
+            }
+            return edited.size() >= 2 ? List.of(value, stored) : List.of(stored);
+        }
+
+        private List<Optional<String>> afterRemovals() {
+            if (removed.isEmpty() || !agree(Optional.empty())) {
+                return List.of(stored);
+            }
+            return removed.containsValue(true) ? List.of(Optional.empty()) : List.of(Optional.empty(), stored);
+        }
+
+        private boolean agree(Optional<String> value) {
+            return owners.entrySet().stream()
+                    .allMatch(file -> file.getValue().equals(value)
+                            || (key.owners() == Owners.EITHER
+                                    && !voters.contains(file.getKey())
+                                    && file.getValue().isEmpty()));
+        }
     }
 
     private Map<Integer, Startup> registered(MetadataImage image) {
