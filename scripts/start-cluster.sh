@@ -271,7 +271,7 @@ wait_ready() {
 # report_drift: the findings of flotilla cluster health about settings, each a paragraph.
 report_drift() {
   { tool cluster health --bootstrap-server "$endpoints" 2>/dev/null || true; } |
-    awk -v RS= '/^[a-z]+: [^\n]*(unlike the cluster|the files disagree)/ { sub(/^[a-z]+/, "warning"); print }' >&2
+    awk -v RS= '/^[a-z]+: [^\n]*(unlike the cluster|less safe than the files|the files disagree)/ { sub(/^[a-z]+/, "warning"); print }' >&2
 }
 
 each_host check "${reachable[@]}" || die "nothing was started"
