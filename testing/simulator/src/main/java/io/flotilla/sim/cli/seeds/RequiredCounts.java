@@ -50,7 +50,8 @@ final class RequiredCounts {
                         "queues: logs checked after cleaning",
                         "queues: depths compared without a worker");
             case MIRROR -> Set.of("mirror: local writes failed");
-            case KV, REMOTE, SETTINGS, SCHEMAS -> Set.of();
+            case SETTINGS -> Set.of("settings: nodes removed", "settings: permissions that a node's file ends");
+            case KV, REMOTE, SCHEMAS -> Set.of();
         };
     }
 }
