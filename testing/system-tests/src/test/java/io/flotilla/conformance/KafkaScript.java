@@ -73,6 +73,11 @@ public abstract class KafkaScript {
         return Files.readAllLines(recording());
     }
 
+    /** Kafka's transcript, with the fixes that Flotilla has taken from later versions. */
+    List<String> expectedOfFlotilla() throws IOException {
+        return expected();
+    }
+
     /** Waits for a result, and adds its value or error code to the transcript. */
     final void record(String what, KafkaFuture<?> result) {
         transcript.add(what + ": "

@@ -7,6 +7,7 @@ import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.testkit.FlotillaCluster;
 import java.io.IOException;
+import java.lang.reflect.Field;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +29,8 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's transactional producer and read_committed consumer against a broker in this process. */
 class KafkaTransactionsTest {
@@ -102,14 +105,29 @@ class KafkaTransactionsTest {
         }
     }
 
-    @Test
-    void coordinatorAbortsATransactionThatTimesOut() {
-        CLUSTER.createTopic("slow", 1);
-        try (var producer = producer("slow", 1_000)) {
-            send(producer, "slow", "late");
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void commitAfterTheTimeoutIsFenced(int protocolVersion) throws Exception {
+        String name = "slow-" + protocolVersion;
+        CLUSTER.createTopic(name, 1);
+        try (var producer = producer(name, 1_000)) {
+            if (protocolVersion == 1) {
+                useFirstProtocol(producer);
+            }
+            send(producer, name, "late");
 
-            assertThat(read("slow", "read_committed", 2)).isEmpty();
+            assertThat(read(name, "read_committed", 2)).isEmpty();
+            assertThatThrownBy(producer::commitTransaction).isInstanceOf(ProducerFencedException.class);
         }
+    }
+
+    /** Kafka's producer has no config for this: it takes the highest version that the cluster has. */
+    private static void useFirstProtocol(KafkaProducer<?, ?> producer) throws ReflectiveOperationException {
+        Field manager = KafkaProducer.class.getDeclaredField("transactionManager");
+        Field enabled = manager.getType().getDeclaredField("isTransactionV2Enabled");
+        manager.setAccessible(true);
+        enabled.setAccessible(true);
+        enabled.setBoolean(manager.get(producer), false);
     }
 
     @Test

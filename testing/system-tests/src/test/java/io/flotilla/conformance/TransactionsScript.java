@@ -6,6 +6,7 @@ import io.flotilla.system.support.KafkaRequests;
 import io.flotilla.system.support.KafkaSocket;
 import io.flotilla.system.support.TransactionalRequests;
 import io.flotilla.testkit.internal.Await;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -61,6 +62,20 @@ final class TransactionsScript extends KafkaScript {
 
     TransactionsScript() {
         super("transactions");
+    }
+
+    /** KAFKA-20785: a commit in the epoch that an abort has ended is fenced. */
+    @Override
+    List<String> expectedOfFlotilla() throws IOException {
+        List<String> lines = new ArrayList<>(expected());
+        for (String request : List.of("reverse the abort: ", "timed out, commit: ")) {
+            String last = lines.reversed().stream() // only the last versions raise the epoch
+                    .filter(line -> line.startsWith(request))
+                    .findFirst()
+                    .orElseThrow();
+            lines.set(lines.lastIndexOf(last), last.replace("INVALID_TXN_STATE", "PRODUCER_FENCED"));
+        }
+        return lines;
     }
 
     @Override

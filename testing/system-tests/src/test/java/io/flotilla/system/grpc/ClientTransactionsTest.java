@@ -137,6 +137,17 @@ class ClientTransactionsTest {
     }
 
     @Test
+    void commitAfterTheTimeoutIsFenced() {
+        var partition = topic("late");
+        try (var producer = producer("late", "transaction.timeout.ms", "2000")) {
+            open(producer, "late", "late");
+            assertThat(read(partition, COMMITTED, 2)).isEmpty();
+
+            assertFails(producer::commitTransaction, ErrorCode.PRODUCER_FENCED);
+        }
+    }
+
+    @Test
     void recordThatSendRejectsPreventsTheCommit() {
         var partition = topic("rejected");
         try (var producer = producer("rejected")) {

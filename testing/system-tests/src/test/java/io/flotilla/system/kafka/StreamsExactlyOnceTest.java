@@ -121,7 +121,6 @@ class StreamsExactlyOnceTest {
         return committed.records().stream().anyMatch(record -> record.offset() == offset);
     }
 
-    /** The transaction timeout outlasts a slow failover: as with Kafka, a commit after the timeout is fatal. */
     private void startStreams() throws IOException {
         Path file = Files.writeString(folder.resolve("streams.properties"), """
                 bootstrap.servers=%s

@@ -320,13 +320,14 @@ public final class GroupCore {
     }
 
     /**
-     * With a transaction, the offsets stay pending until {@link #endTransaction}; INVALID_TXN_STATE if it has ended.
+     * With a transaction, the offsets stay pending until {@link #endTransaction}. If it has ended, as by its timeout,
+     * the error is INVALID_PRODUCER_EPOCH, as for a record that arrives after its marker.
      */
     public Decision<List<OffsetResult>> commit(
             OffsetCommit commit, @Nullable TransactionRef transaction, EventTime now) {
         if (transaction != null && ended.contains(transaction)) {
             return DecisionBuilder.reject(GroupRequestValidation.error(
-                    ErrorCode.INVALID_TXN_STATE, "the transaction ended before its offsets arrived"));
+                    ErrorCode.INVALID_PRODUCER_EPOCH, "the transaction ended before its offsets arrived"));
         }
         Group group = context.groups().named(commit.group());
         Optional<FlotillaError> error = GroupRequestValidation.group(commit.group(), commit.kafka())

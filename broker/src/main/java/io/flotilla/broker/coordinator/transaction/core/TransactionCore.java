@@ -403,12 +403,22 @@ public final class TransactionCore {
                 || (!request.bumpEpoch() && !(sameOutcome && request.commit()))) {
             return ids.reject(TransactionErrors.fenced(state, request.producer()));
         } else if (!sameOutcome) {
-            return ids.reject(TransactionErrors.invalidState(state, request.commit()));
+            // A commit after an abort has lost the race with a timeout or a successor (KAFKA-20785).
+            return ids.reject(
+                    request.commit() && !holdsLock(state, request)
+                            ? TransactionErrors.fenced(state, request.producer())
+                            : TransactionErrors.invalidState(state, request.commit()));
         }
         if (request.sequence() == null) {
             unusedEpochs.remove(state.id());
         }
         return ids.accept(state.producer());
+    }
+
+    /** Whether a Transact request has the id's latest lock token. Its client takes PRODUCER_FENCED for a lost lock. */
+    private static boolean holdsLock(TransactionalIdState state, End request) {
+        TransactSequence sequence = request.sequence();
+        return sequence != null && sequence.getLockToken() != 0 && sequence.getLockToken() == state.lockToken();
     }
 
     /**

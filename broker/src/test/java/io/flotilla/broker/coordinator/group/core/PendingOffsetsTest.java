@@ -71,7 +71,7 @@ class PendingOffsetsTest {
     void commitThatArrivesAfterItsMarkerIsRejected() {
         end(FIRST, true);
 
-        assertThat(rejection(commit(FIRST, 5)).code()).isEqualTo(ErrorCode.INVALID_TXN_STATE);
+        assertThat(rejection(commit(FIRST, 5)).code()).isEqualTo(ErrorCode.INVALID_PRODUCER_EPOCH);
     }
 
     @Test

@@ -65,6 +65,33 @@ class TransactionCoreTest {
     }
 
     @Test
+    void commitAfterTheTimeoutIsFencedAtAnyVersionBeforeAndAfterTheMarkers() {
+        ProducerIdAndEpoch producer = init();
+        enlist(producer, ORDERS);
+        after(TIMEOUT_MS);
+
+        assertRejected(end(producer, true, true), ErrorCode.PRODUCER_FENCED);
+        commitMarkers();
+        assertRejected(end(producer, true, true), ErrorCode.PRODUCER_FENCED);
+        assertRejected(end(producer, true, false), ErrorCode.PRODUCER_FENCED);
+        assertThat(end(producer, false, true).error()).isNull();
+    }
+
+    @Test
+    void lateCommitOfALockHolderIsFencedOnlyByAHigherToken() {
+        TransactSequence held = sequence(1, "a").toBuilder().setLockToken(7).build();
+        ProducerIdAndEpoch producer = apply(core.beginAttempt(ID, TIMEOUT_MS, held, NO_OWNER, spareId++, now()))
+                .value();
+        var commit = new TransactionCore.End(ID, producer, true, true, held);
+        enlist(producer, ORDERS);
+        after(TIMEOUT_MS);
+
+        assertRejected(core.end(commit, spareId++, now()), ErrorCode.INVALID_TXN_STATE);
+        apply(core.init(ID, TIMEOUT_MS, ProducerIdAndEpoch.NONE, 8, NO_OWNER, spareId++, now()));
+        assertRejected(core.end(commit, spareId++, now()), ErrorCode.PRODUCER_FENCED);
+    }
+
+    @Test
     void afterARestoreEveryNewEpochHasANewProducerId() {
         spareId = TransactionalProducerIds.of(100, 0);
         ProducerIdAndEpoch backedUp = init();
