@@ -185,11 +185,16 @@ public final class BackupCommand {
     /** Whether the other nodes are restored too. */
     static final class Scope {
         @Option(
+                names = "--whole-cluster",
+                required = true,
+                description = "every node is restored, in the next unused generation")
+        private boolean wholeCluster;
+
+        @Option(
                 names = "--generation",
                 required = true,
                 paramLabel = "N",
-                description = "restore the whole cluster, and number this restore: 1 the first time, higher each"
-                        + " later time, and the same on every node; --checkpoint chooses it by itself")
+                description = "every node is restored, in this generation")
         private int generation;
 
         @Option(
@@ -362,7 +367,7 @@ public final class BackupCommand {
             @Mixin CheckpointOptions more,
             @Option(
                             names = "--keep-voters",
-                            description = "with --generation: the voters are those of the backup,"
+                            description = "with --from: the voters are those of the backup,"
                                     + " not of controller.quorum.voters")
                     boolean keepVoters,
             @Option(
@@ -372,8 +377,9 @@ public final class BackupCommand {
                     boolean nonVoter)
             throws IOException, CommandFailure, InterruptedException {
         boolean rejoin = scope != null && scope.rejoin;
-        OptionalInt generation = scope == null ? OptionalInt.empty() : OptionalInt.of(scope.generation);
-        require(source.backup == null || scope != null, "restore", "--from needs --generation or --rejoin");
+        OptionalInt generation =
+                scope == null || scope.wholeCluster ? OptionalInt.empty() : OptionalInt.of(scope.generation);
+        require(source.backup == null || scope != null, "restore", "--from needs --whole-cluster or --rejoin");
         require(source.backup != null || !(rejoin || keepVoters), "restore", "--rejoin and --keep-voters need --from");
         require(source.backup == null || !more.isAnyGiven(), "restore", "--from takes no option for checkpoints");
         require(!more.readOnly || source.checkpoint.contains("/"), "restore", "--read-only needs a checkpoint's id");
@@ -393,13 +399,12 @@ public final class BackupCommand {
                 sayRestored(config, new CheckpointRestore(file, bucket(store, config), options, this::say).run());
             }
         } else if (rejoin) {
-            new NodeRestore(config, source.backup).rejoin();
+            new NodeRestore(config, node.file, source.backup).rejoin();
             say("Restored the logs of node " + config.nodeId() + ". Start it.");
         } else {
-            new NodeRestore(config, source.backup)
-                    .withCluster(generation.orElseThrow(), keepVoters)
-                    .forEach(this::say);
-            sayRestored(config, generation.orElseThrow());
+            var result = new NodeRestore(config, node.file, source.backup).withCluster(generation, keepVoters);
+            result.notes().forEach(this::say);
+            sayRestored(config, result.generation());
         }
         if (config.joinsQuorum()
                 && !StoragePreflight.isFormatted(config.quorum().metadataDir())) {
@@ -417,7 +422,7 @@ public final class BackupCommand {
 
     private void sayRestored(NodeConfig config, int generation) {
         say("Restored node " + config.nodeId() + " in generation " + generation
-                + ". Start the nodes once all of them are restored.");
+                + ". Start the nodes once all of them are restored in this generation.");
         say("Nothing will expire until you run flotilla backup adopt.");
     }
 

@@ -5,13 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.proto.internal.v1.AllocateProducerIdsRequest;
+import io.flotilla.proto.internal.v1.Command;
 import io.flotilla.quorum.command.admin.NewHistory;
+import io.flotilla.quorum.command.broker.AllocateProducerIds;
+import io.flotilla.quorum.command.decision.Decision;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Recovery from a lost majority keeps the metadata and continues with unused revisions, epochs and producer ids. */
 class NewHistoryTest {
@@ -37,6 +44,39 @@ class NewHistoryTest {
         assertThat(now.leader()).isEqualTo(old.leader());
         assertThat(now.isr()).isEqualTo(old.isr());
         assertThat(now.replicas()).isEqualTo(old.replicas());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"17, true", "18, false"})
+    void twoHistoriesFromOneImageShareProducerIdsOnlyBelowLevel18(int level, boolean shared) {
+        long first = firstProducerIdOfNewHistory(level, 1);
+        long second = firstProducerIdOfNewHistory(level, 2);
+
+        assertThat(first == second).isEqualTo(shared);
+        assertThat(List.of(first, second)).allMatch(id -> id >> 30 == 5, "is from 2^32 + 2^30 to 2^32 + 2^31");
+    }
+
+    /** Each restart gives the broker another incarnation id. */
+    private static long firstProducerIdOfNewHistory(int level, int restarts) {
+        TestCluster cluster = TestCluster.atLevel(level, 1);
+        cluster.accepted(Command.newBuilder().setAllocateProducerIds(allocation(cluster)));
+        for (int i = 0; i < restarts; i++) {
+            cluster.fence(1);
+            cluster.restart(1, true);
+        }
+        Decision decision = AllocateProducerIds.decide(NewHistory.of(cluster.image(), "h2"), allocation(cluster));
+        return ((Decision.Accepted) decision)
+                .response()
+                .get()
+                .getAllocateProducerIds()
+                .getFirstProducerId();
+    }
+
+    private static AllocateProducerIdsRequest allocation(TestCluster cluster) {
+        return AllocateProducerIdsRequest.newBuilder()
+                .setBrokerId(1)
+                .setBrokerEpoch(cluster.epoch(1))
+                .build();
     }
 
     @Test

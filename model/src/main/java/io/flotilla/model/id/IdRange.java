@@ -18,10 +18,15 @@ public final class IdRange {
     /**
      * Advances a shared id to this cluster's start, and keeps its parity. Returns any other id unchanged.
      *
-     * @param historyId is random, unlike a cluster id, which a rebuilt cluster may have again
+     * @param seed is random, as a history id is. A cluster id is not: a rebuilt cluster may have it again
      */
-    public static long own(long id, String historyId) {
-        long start = START_MIN + 2 * Math.floorMod(historyId.hashCode(), START_MIN / 2);
-        return isShared(id) ? (id & ~COUNTER_MASK) + start + (id & 1) : id;
+    public static long own(long id, String seed) {
+        long start = START_MIN + 2 * Math.floorMod(seed.hashCode(), START_MIN / 2);
+        return isShared(id) ? shared(id) + start : id;
+    }
+
+    /** The lowest id with the same high bits and parity. */
+    public static long shared(long id) {
+        return (id & ~COUNTER_MASK) + (id & 1);
     }
 }

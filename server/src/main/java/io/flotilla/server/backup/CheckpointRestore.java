@@ -102,6 +102,7 @@ public final class CheckpointRestore {
                 if (!complete) {
                     restore(plan, saved, image, restored);
                 }
+                GenerationFile.beside(file.path()).raiseTo(plan.generation()); // for a later offline restore
                 return plan.generation();
             }
             TimeUnit.NANOSECONDS.sleep(backoff.nextNanos());

@@ -1,6 +1,5 @@
 package io.flotilla.server.backup;
 
-import com.google.common.primitives.Longs;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.quorum.raft.config.Voter;
 import io.flotilla.quorum.raft.storage.DurableFiles;
@@ -20,6 +19,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 
 /**
  * Fills the empty directories of one stopped node from a backup. Every refusal precedes the first change. After an
@@ -36,9 +36,16 @@ public final class NodeRestore {
     private final NodeDirectories directories;
     private final Path backup;
     private final Path folder;
+    private final GenerationFile inBackup;
+    private final GenerationFile onHost;
 
-    public NodeRestore(NodeConfig config, Path backup) {
+    /** @param notes for the operator */
+    public record Result(int generation, List<String> notes) {}
+
+    public NodeRestore(NodeConfig config, Path configFile, Path backup) {
         this.config = config;
+        this.inBackup = GenerationFile.inBackup(backup, config.nodeId());
+        this.onHost = GenerationFile.beside(configFile);
         this.directories = new NodeDirectories(config);
         this.backup = backup;
         this.folder = ClusterBackup.folder(backup, config.nodeId());
@@ -66,7 +73,7 @@ public final class NodeRestore {
                     + config.nodeId()
                     + ", replace controller.quorum.voters in its file with a RAFT listener, and repeat"
                     + " this command (docs/operate/offline-backup.md). If it is the only voter,"
-                    + " restore the whole cluster with --generation");
+                    + " restore it with --whole-cluster");
         }
         begin(directories.logs, "");
         extractLogs(manifest);
@@ -77,14 +84,13 @@ public final class NodeRestore {
      * Restores this node's part of a whole cluster. A node that is not in the backup gets no logs, and a controller
      * that is not a voter gets no metadata.
      *
-     * @param generation the same on every node, and above any that the cluster has had
+     * @param requested the generation; if empty, the lowest one that neither the host nor the backup records as used
      * @param keepVoters whether the voters are those of the backup, instead of controller.quorum.voters
-     * @return notes for the operator
      */
-    public List<String> withCluster(int generation, boolean keepVoters) throws IOException {
+    public Result withCluster(OptionalInt requested, boolean keepVoters) throws IOException {
         try (ClusterBackup cluster = ClusterBackup.open(backup)) {
             checkCluster(cluster.clusterId());
-            checkGeneration(generation, cluster.generation());
+            int generation = chooseGeneration(requested, cluster);
             Manifest manifest = cluster.nodes().get(config.nodeId());
             if (manifest != null) {
                 checkLogDirs(manifest);
@@ -108,26 +114,34 @@ public final class NodeRestore {
             if (own.isPresent()) {
                 cluster.formatVoter(directories.metadata.orElseThrow(), config.nodeId(), voters, generation);
             }
-            if (Files.isWritable(folder)) {
-                DurableFiles.replace(usedGenerationFile(), generation + "\n");
+            List<String> notes = describe(cluster, voters);
+            boolean recorded = onHost.raiseTo(generation);
+            if (inBackup.raiseTo(generation)) {
                 DurableFiles.replace(
                         folder.resolve(USED_VOTERS), own.isPresent() ? usedVoters(generation, voters) : "");
+            } else if (!recorded) {
+                notes.add("Neither " + onHost.path() + " nor " + inBackup.path() + " can be written, so a later restore"
+                        + " may take generation " + generation + " again.");
             }
             NodeDirectories.finishRestore(directories.all());
-            List<String> notes = new ArrayList<>();
-            Instant created = Collections.min(
-                    cluster.nodes().values().stream().map(Manifest::created).toList());
-            notes.add("All writes since the nodes were stopped for the backup of "
-                    + created.truncatedTo(ChronoUnit.SECONDS) + " are lost.");
-            if (manifest == null && config.broker()) {
-                notes.add("The backup has no folder for this node, so it starts without logs.");
-            }
-            if (config.controller() && !voters.equals(cluster.voters())) {
-                notes.add("The backup has the voters " + cluster.voters() + ", but controller.quorum.voters is "
-                        + voters + ". To use the former, restore every node with --keep-voters.");
-            }
-            return notes;
+            return new Result(generation, notes);
         }
+    }
+
+    private List<String> describe(ClusterBackup cluster, List<Voter> voters) {
+        List<String> notes = new ArrayList<>();
+        Instant created = Collections.min(
+                cluster.nodes().values().stream().map(Manifest::created).toList());
+        notes.add("All writes since the nodes were stopped for the backup of " + created.truncatedTo(ChronoUnit.SECONDS)
+                + " are lost.");
+        if (!cluster.nodes().containsKey(config.nodeId()) && config.broker()) {
+            notes.add("The backup has no folder for this node, so it starts without logs.");
+        }
+        if (config.controller() && !voters.equals(cluster.voters())) {
+            notes.add("The backup has the voters " + cluster.voters() + ", but controller.quorum.voters is " + voters
+                    + ". To use the former, restore every node with --keep-voters.");
+        }
+        return notes;
     }
 
     static List<Voter> configuredVoters(NodeConfig config) {
@@ -171,10 +185,6 @@ public final class NodeRestore {
         return generation + " " + voters.stream().map(Voter::id).sorted().toList() + "\n";
     }
 
-    private Path usedGenerationFile() {
-        return folder.resolve("restored-generation");
-    }
-
     private void checkCluster(String clusterId) throws IOException {
         if (!clusterId.equals(config.clusterId())) {
             throw new IOException(backup + " is a backup of cluster " + clusterId + ", but cluster.id is "
@@ -190,27 +200,34 @@ public final class NodeRestore {
         }
     }
 
-    /** A generation that is used twice allocates the same producer ids and epochs twice. */
-    private void checkGeneration(int generation, long ofBackup) throws IOException {
-        long used = ofBackup;
-        boolean interrupted = false;
+    /**
+     * A generation that is used twice repeats leader epochs and fencing tokens. Another node's record may be of this
+     * very restore, so its generation can be joined.
+     */
+    private int chooseGeneration(OptionalInt requested, ClusterBackup cluster) throws IOException {
+        int recorded = Math.max(onHost.read(), inBackup.read());
+        int lowest = Math.max((int) cluster.generation() + 1, wasInterrupted(recorded) ? recorded : recorded + 1);
+        for (int other : cluster.nodes().keySet()) {
+            lowest = Math.max(lowest, GenerationFile.inBackup(backup, other).read());
+        }
+        int generation = requested.orElse(lowest);
+        if (generation < lowest || generation > GENERATION_MAX) {
+            throw new IOException("the generation is " + generation + ", but the cluster has had generation "
+                    + (lowest - 1) + "; restore every node with --whole-cluster, or with the same --generation from "
+                    + lowest + " to " + GENERATION_MAX);
+        }
+        return generation;
+    }
+
+    private boolean wasInterrupted(int generation) throws IOException {
         for (Path directory : directories.all()) {
-            interrupted |= NodeDirectories.isMarked(directory)
+            if (NodeDirectories.isMarked(directory)
                     && Files.readString(directory.resolve(NodeDirectories.RESTORE_MARKER))
-                            .equals(Integer.toString(generation));
-        }
-        if (Files.exists(usedGenerationFile())) {
-            Long restored =
-                    Longs.tryParse(Files.readString(usedGenerationFile()).strip());
-            if (restored == null) {
-                throw new IOException(usedGenerationFile() + " is corrupt; delete it");
+                            .equals(Integer.toString(generation))) {
+                return true;
             }
-            used = interrupted && restored == generation ? used : Math.max(used, restored);
         }
-        if (generation <= used || generation > GENERATION_MAX) {
-            throw new IOException("--generation is " + generation + ", but the cluster has had generation " + used
-                    + "; restore every node with the same number from " + (used + 1) + " to " + GENERATION_MAX);
-        }
+        return false;
     }
 
     /** Running voters would find the restored quorum, and stop in its favour. */

@@ -5,6 +5,7 @@ import io.flotilla.model.delta.MetadataRecord.ClusterIdSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.ProducerIdsReserved;
 import io.flotilla.model.delta.Replay;
+import io.flotilla.model.id.IdRange;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -38,9 +39,15 @@ public final class NewHistory {
                 }
             }
         }
-        next = Replay.one(next, new ProducerIdsReserved(image.nextProducerId() + REVISIONS_SKIPPED));
+        next = Replay.one(next, new ProducerIdsReserved(nextProducerId(image)));
         // The lost changes may have tiered a topic, whose objects would now look like orphans.
         return next.withRemote(image.remote().retired()).withRevision(image.revision() + REVISIONS_SKIPPED);
+    }
+
+    /** Another history may continue from the same image, so the first allocation of each chooses a new start. */
+    private static long nextProducerId(MetadataImage image) {
+        long next = image.nextProducerId() + REVISIONS_SKIPPED;
+        return image.featureLevel() >= FeatureRange.BOUND_QUEUES ? IdRange.shared(next) : next;
     }
 
     /**

@@ -27,7 +27,7 @@ public final class AllocateProducerIds {
         }
         long first = Math.max(image.nextProducerId(), image.mayUseProducerIdZero() ? 0 : 1);
         if (image.featureLevel() >= FeatureRange.DISTINCT_IDS) {
-            first = IdRange.own(first, image.historyId());
+            first = IdRange.own(first, seed(image, request.getBrokerId()));
         }
         Draft draft = new Draft(image);
         draft.add(new ProducerIdsReserved(first + BLOCK_SIZE));
@@ -36,5 +36,17 @@ public final class AllocateProducerIds {
                         .setFirstProducerId(first)
                         .setCount(BLOCK_SIZE))
                 .build());
+    }
+
+    /**
+     * Two restores of one backup into one generation have the same history id, since every voter computes it. A
+     * broker's incarnation id is random.
+     */
+    private static String seed(MetadataImage image, int brokerId) {
+        if (image.featureLevel() < FeatureRange.BOUND_QUEUES || MetadataImage.recoveriesBefore(image.revision()) == 0) {
+            return image.historyId();
+        }
+        return image.historyId()
+                + image.brokers().broker(brokerId).orElseThrow().incarnation();
     }
 }

@@ -395,7 +395,7 @@ class BackupRestoreTest {
         stopAll();
         for (int id : cluster.layout().ids()) {
             tool.loseDisk(id);
-            succeeds(tool.restore(id, backup, "--generation=" + generation));
+            assertThat(succeeds(tool.restore(id, backup, "--whole-cluster"))).contains("in generation " + generation);
         }
         cluster.start().awaitFullIsr();
     }
