@@ -115,7 +115,7 @@ export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> 
   }
 
   protected decode(response: ReadResponse): ConsumedRecord[] {
-    const { records, nextOffsets, topicId, filtered, skippedRecords, unreadableRecords } = response;
+    const { records, nextOffsets, epochs, topicId, filtered, skippedRecords, unreadableRecords } = response;
     if (this.#mustConfirmFilter && !filtered) {
       throw new FlotillaError("UNSUPPORTED_VERSION", "the broker ignored the filter; upgrade it to version 1.1");
     }
@@ -132,6 +132,7 @@ export class Reader extends Resuming<ReadRequest, ReadResponse, ConsumedRecord> 
       // The original start would skip the first records of a new partition.
       this.#start = { offsets: Object.assign(this.#start.offsets ?? {}, nextOffsets) };
     }
+    this.#request.epochs = Object.assign(this.#request.epochs ?? {}, epochs);
     return records.map((record) => new ConsumedRecord(record));
   }
 }

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { afterEach, beforeEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { Server, ServerCredentials } from "@grpc/grpc-js";
+import { Server, ServerCredentials, status } from "@grpc/grpc-js";
 import { connect } from "flotilla-client";
 
 const servers = process.env.FLOTILLA_SERVERS;
@@ -104,17 +104,35 @@ test("a filter reports the records that it cannot read", async (t) => {
   match(warnings.join(), /cannot read offset 1 of .*-0: \$value is not a time/);
 });
 
-test("a read fails if the broker ignores its filter", async (t) => {
+async function connectToFake(t, read) {
   const broker = new Server();
   t.after(() => broker.forceShutdown());
-  const read = (call) => call.write(Buffer.alloc(0));
   const describe = (call, respond) => respond(null, Buffer.alloc(0));
   broker.register("/flotilla.v1.MetadataService/Describe", describe, Buffer.from, Buffer.from, "unary");
   broker.register("/flotilla.v1.StreamService/Read", read, Buffer.from, Buffer.from, "serverStream");
   const port = await promisify(broker.bindAsync).call(broker, "127.0.0.1:0", ServerCredentials.createInsecure());
-  const old = await connect(`127.0.0.1:${port}`);
-  t.after(() => old.close());
+  const fake = await connect(`127.0.0.1:${port}`, { logger: { warn() {} } });
+  t.after(() => fake.close());
+  return fake;
+}
+
+test("a read fails if the broker ignores its filter", async (t) => {
+  const old = await connectToFake(t, (call) => call.write(Buffer.alloc(0)));
   await rejects(take(old.read(name, { filter: "a = 1" })), { reason: "UNSUPPORTED_VERSION", message: /ignored/ });
+});
+
+test("a read resumes with the epochs that it was given", async (t) => {
+  // Entries of next_offsets and epochs: offset 5 in epoch 3 of partition 0, and offset 2 in epoch 1 of partition 1.
+  const offsets = ["0408001005", "0408011002"];
+  const epochs = ["080800120408051003", "080801120408021001"];
+  const requests = [];
+  const fake = await connectToFake(t, (call) => {
+    if (requests.push(call.request.toString("hex")) > 1) return call.end();
+    [0, 1].forEach((index) => call.write(Buffer.from(`12${offsets[index]}3a${epochs[index]}`, "hex")));
+    call.emit("error", { code: status.UNAVAILABLE });
+  });
+  await take(fake.read(name));
+  match(requests[1], new RegExp(`72${epochs[0]}72${epochs[1]}`));
 });
 
 test("a read is not truncated in silence", async () => {

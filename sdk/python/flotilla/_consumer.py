@@ -107,6 +107,8 @@ class Reader(Source[Record]):
         if response.next_offsets:
             self._request.ClearField("start")  # It would skip the first records of a new partition.
             self._request.offsets.update(response.next_offsets)
+        for partition, position in response.epochs.items():
+            self._request.epochs[partition].CopyFrom(position)
         return list(map(Record, response.records))
 
 

@@ -9,7 +9,7 @@ import threading
 import time
 import unittest
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from itertools import islice
@@ -23,7 +23,7 @@ from flotilla.v1.queues_pb2 import DescribeQueueRequest
 from flotilla.v1.queues_pb2_grpc import QueuesServiceStub
 from flotilla.v1.share_groups_pb2 import DescribeShareGroupRequest
 from flotilla.v1.share_groups_pb2_grpc import ShareGroupsServiceStub
-from flotilla.v1.stream_pb2 import ReadResponse
+from flotilla.v1.stream_pb2 import OffsetAndEpoch, ReadRequest, ReadResponse
 
 SERVERS = os.environ["FLOTILLA_SERVERS"]
 
@@ -141,6 +141,27 @@ class ClientTest(unittest.TestCase):
         def read(request: bytes, context: object) -> Iterator[bytes]:
             yield ReadResponse(next_offsets={0: 0}).SerializeToString()
 
+        with self.connect_to_fake(read) as client, self.fails("UNSUPPORTED_VERSION: the broker ignored"):
+            list(client.read(self.name, filter="a = 1"))
+
+    def test_read_resumes_with_the_epochs_that_it_was_given(self) -> None:
+        requests: list[ReadRequest] = []
+
+        def read(request: bytes, context: grpc.ServicerContext) -> Iterator[bytes]:
+            requests.append(ReadRequest.FromString(request))
+            if len(requests) == 1:
+                for partition, offset, epoch in (0, 5, 3), (1, 2, 1), (0, 6, 0):
+                    epochs = {partition: OffsetAndEpoch(offset=offset, leader_epoch=epoch)}
+                    yield ReadResponse(next_offsets={partition: offset}, epochs=epochs).SerializeToString()
+                context.abort(grpc.StatusCode.UNAVAILABLE, "the broker stops")
+
+        with self.connect_to_fake(read) as client:
+            list(client.read(self.name))
+        self.assertEqual(
+            dict(requests[1].epochs), {0: OffsetAndEpoch(offset=6), 1: OffsetAndEpoch(offset=2, leader_epoch=1)}
+        )
+
+    def connect_to_fake(self, read: Callable[..., Iterator[bytes]]) -> flotilla.Client:
         broker = grpc.server(ThreadPoolExecutor(1))
         for service, methods in (
             ("MetadataService", {"Describe": grpc.unary_unary_rpc_method_handler(lambda request, context: b"")}),
@@ -150,8 +171,7 @@ class ClientTest(unittest.TestCase):
         port = broker.add_insecure_port("127.0.0.1:0")
         broker.start()
         self.addCleanup(broker.stop, 0)
-        with flotilla.connect(f"127.0.0.1:{port}") as client, self.fails("UNSUPPORTED_VERSION: the broker ignored"):
-            list(client.read(self.name, filter="a = 1"))
+        return flotilla.connect(f"127.0.0.1:{port}")
 
     def test_stop_does_not_truncate_a_read(self) -> None:
         self.fill(3)

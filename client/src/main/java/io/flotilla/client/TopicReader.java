@@ -67,7 +67,8 @@ public final class TopicReader implements AutoCloseable {
      * Returns the next records. There may be none even before the timeout, for example if the filter has skipped some.
      *
      * @throws FlotillaException if a retry cannot help, or none has for {@code default.api.timeout.ms}. The code is
-     *     UNSUPPORTED_VERSION if the broker is too old to filter
+     *     UNSUPPORTED_VERSION if the broker is too old to filter, and OFFSET_OUT_OF_RANGE if the log has lost records
+     *     that were read
      */
     public List<ConsumedRecord> poll(Duration timeout) {
         long waitNanos = Math.min(TimeUnit.NANOSECONDS.convert(timeout), SILENCE_NANOS);
@@ -105,7 +106,7 @@ public final class TopicReader implements AutoCloseable {
             // The original start would skip the first records of a new partition.
             request.setTopicId(response.getTopicId()).clearStart();
         }
-        request.putAllOffsets(response.getNextOffsetsMap());
+        request.putAllOffsets(response.getNextOffsetsMap()).putAllEpochs(response.getEpochsMap());
         skippedRecords += response.getSkippedRecords();
         response.getUnreadableRecordsList().forEach(this::report);
         if (request.getMaxRecords() > 0) {
@@ -173,7 +174,15 @@ public final class TopicReader implements AutoCloseable {
         unreadableListener = listener;
     }
 
-    /** By partition, the offsets at which a later read continues this one. */
+    /**
+     * A request that continues this read, and can be stored. Unlike {@link #nextOffsets} alone, it fails if the topic
+     * has been recreated or truncated since.
+     */
+    public ReadRequest nextRequest() {
+        return request.build();
+    }
+
+    /** By partition, the offsets after the records that were read. */
     public Map<Integer, Long> nextOffsets() {
         return Map.copyOf(request.getOffsetsMap());
     }

@@ -38,6 +38,11 @@ public final class TopicResolver {
         this.awaitRevision = awaitRevision;
     }
 
+    /** The cluster's feature level, as this broker knows it. */
+    public int featureLevel() {
+        return image.get().featureLevel();
+    }
+
     /**
      * Completes immediately if this broker knows the topic, and otherwise on any thread.
      *

@@ -13,8 +13,11 @@ final class PartitionPosition {
     /** The next offset to deliver. */
     long offset = UNKNOWN;
 
-    /** The leader epoch of the record before {@link #offset}. */
+    /** The leader epoch of the record before {@link #offset}, or a later one in which the position was validated. */
     int epoch = UNKNOWN;
+
+    /** The leader epoch in which the start offset was validated. */
+    int validatedEpoch = UNKNOWN;
 
     /** Delivery stops before this offset. */
     long endOffset = Long.MAX_VALUE;

@@ -1,5 +1,8 @@
 package io.flotilla.gateway.consume;
 
+import com.google.common.collect.ImmutableMap;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Maps;
 import com.google.protobuf.ByteString;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.client.internal.fetch.FetchSettings.ResetPolicy;
@@ -22,6 +25,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.RegionBytes;
+import io.flotilla.proto.v1.OffsetAndEpoch;
 import io.flotilla.proto.v1.Position;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
@@ -33,7 +37,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +49,9 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
 
     private static final int PROGRESS_BYTES = 1 << 20;
 
+    /** The size of one entry of epochs. */
+    private static final int EPOCH_BYTES_MAX = 24;
+
     private final ReadRequest request;
     private final JsonContext json;
     private final LeaderCheck leaders;
@@ -55,7 +61,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
     private final Set<PartitionPosition> atEarliest = new LinkedHashSet<>();
 
     /** Start offsets that the client has yet to be sent. */
-    private final Map<Integer, Long> startOffsets = new TreeMap<>();
+    private final Map<Integer, OffsetAndEpoch> startOffsets = new TreeMap<>();
 
     /** The next offsets and the skipped records that the client has yet to be sent. */
     private final ReadResponse.Builder progress = ReadResponse.newBuilder();
@@ -118,6 +124,10 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             }
             highest = Math.max(highest, partition);
         }
+        request.getEpochsMap().forEach((partition, position) -> {
+            Limits.requireNotNegative("epochs[" + partition + "].offset", position.getOffset());
+            Limits.requireNotNegative("epochs[" + partition + "].leader_epoch", position.getLeaderEpoch());
+        });
         requireTopic(request.getTopic(), highest, this::open);
     }
 
@@ -159,56 +169,93 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         }
     }
 
-    private void findStart(PartitionPosition partition, long end) {
+    private void findStart(PartitionPosition partition, FoundOffset latest) {
+        long end = latest.offset();
         if (request.getStopAtEnd()) {
             partition.endOffset = Math.min(partition.endOffset, end);
         }
         int number = partition.name.partition();
         if (request.containsOffsets(number) || request.hasOffset()) {
             long offset = request.getOffsetsOrDefault(number, request.getOffset());
-            if (endOffsets != null) {
-                find(
-                        partition,
-                        OffsetSpec.EARLIEST,
-                        first -> startAt(partition, Math.max(first, Math.min(offset, end))));
-            } else if (offset > end
-                    && readCommitted) { // an offset behind an open transaction is valid, and waits for it
-                find(
-                        Objects.requireNonNull(feed).uncommittedLookup(),
-                        partition,
-                        OffsetSpec.LATEST,
-                        highWatermark -> startInRange(partition, offset, highWatermark));
+            if (endOffsets == null && offset > end && readCommitted) {
+                // An offset behind an open transaction is valid, and waits for it.
+                Objects.requireNonNull(feed)
+                        .uncommittedLookup()
+                        .find(
+                                partition.name,
+                                new OffsetQuestion(OffsetSpec.LATEST, 0),
+                                Limits.TIMEOUT_MS,
+                                awaiting(highWatermark -> resume(partition, offset, highWatermark)));
             } else {
-                startInRange(partition, offset, end);
+                resume(partition, offset, latest);
             }
         } else if (request.hasTimestampMs()) {
-            find(partition, OffsetSpec.TIMESTAMP, offset -> startAt(partition, offset < 0 ? end : offset));
+            find(partition, OffsetSpec.TIMESTAMP, found -> startAt(partition, found.offset() < 0 ? latest : found));
         } else if (request.getPosition() == Position.POSITION_LATEST) {
-            startAt(partition, end);
+            startAt(partition, latest);
         } else {
             startAtEarliest(partition);
         }
     }
 
-    private void startInRange(PartitionPosition partition, long offset, long end) {
-        find(partition, OffsetSpec.EARLIEST, earliest -> {
-            if (offset < earliest || offset > end) {
+    /**
+     * Checks that the log still has the records that the client has read (KIP-320). The fetcher would do that only
+     * after the first response, and not at all for a read that is already at its end.
+     */
+    private void resume(PartitionPosition partition, long offset, FoundOffset latest) {
+        OffsetAndEpoch seen = request.getEpochsMap().get(partition.name.partition());
+        long readTo = seen == null ? 0 : Math.min(offset, seen.getOffset());
+        if (seen == null || readTo == 0 || seen.getLeaderEpoch() == latest.leaderEpoch()) {
+            startInRange(partition, offset, latest);
+            return;
+        }
+        // Without a topic id, the epoch may be that of a mirror's source.
+        if (seen.getLeaderEpoch() > latest.leaderEpoch()
+                && !request.getTopicId().isEmpty()) {
+            throw Limits.error(
+                    ErrorCode.UNKNOWN_LEADER_EPOCH,
+                    partition.name + " was read in leader epoch " + seen.getLeaderEpoch()
+                            + ", but its leader has epoch " + latest.leaderEpoch()
+                            + "; retry, or start again if the cluster was restored");
+        }
+        OffsetListener check = awaiting(epochEnd -> {
+            if (epochEnd.offset() >= 0 && epochEnd.offset() < readTo) {
                 throw Limits.error(
                         ErrorCode.OFFSET_OUT_OF_RANGE,
-                        "offset " + offset + " of " + partition.name + " is out of range; use " + earliest + " to "
-                                + end);
+                        partition.name + " was truncated to offset " + epochEnd.offset() + " after it was read up to "
+                                + readTo + ", as by a restore or an unclean election; read from offset "
+                                + epochEnd.offset() + " to get the records that replace the lost ones");
             }
-            startAt(partition, offset);
+            startInRange(partition, offset, latest);
+        });
+        lookup().findEndOfEpoch(partition.name, seen.getLeaderEpoch(), Limits.TIMEOUT_MS, check);
+    }
+
+    private void startInRange(PartitionPosition partition, long offset, FoundOffset latest) {
+        find(partition, OffsetSpec.EARLIEST, earliest -> {
+            long nearest = Math.max(earliest.offset(), Math.min(offset, latest.offset()));
+            if (endOffsets == null && (offset < earliest.offset() || offset > latest.offset())) {
+                throw Limits.error(
+                        ErrorCode.OFFSET_OUT_OF_RANGE,
+                        "offset " + offset + " of " + partition.name + " is out of range; use " + earliest.offset()
+                                + " to " + latest.offset());
+            }
+            startAt(
+                    partition,
+                    nearest > latest.offset() ? earliest : new FoundOffset(nearest, -1, latest.leaderEpoch()));
         });
     }
 
     private void startAtEarliest(PartitionPosition partition) {
         atEarliest.add(partition);
-        find(partition, OffsetSpec.EARLIEST, offset -> startAt(partition, offset));
+        find(partition, OffsetSpec.EARLIEST, found -> startAt(partition, found));
     }
 
-    private void startAt(PartitionPosition partition, long offset) {
-        partition.offset = offset;
+    /** The epoch of the leader that has the offset stands in for that of the preceding record, which is no higher. */
+    private void startAt(PartitionPosition partition, FoundOffset start) {
+        partition.offset = start.offset();
+        partition.epoch = start.leaderEpoch();
+        partition.validatedEpoch = start.leaderEpoch();
         onReset(partition);
         if (partition.isAtEnd()) {
             unfinished.remove(partition);
@@ -217,25 +264,30 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         }
     }
 
-    private void find(PartitionPosition partition, OffsetSpec spec, LongConsumer then) {
-        find(Objects.requireNonNull(feed).lookup(), partition, spec, then);
+    private OffsetLookup lookup() {
+        return Objects.requireNonNull(feed).lookup();
     }
 
-    private void find(OffsetLookup lookup, PartitionPosition partition, OffsetSpec spec, LongConsumer then) {
-        pendingLookups++;
+    private void find(PartitionPosition partition, OffsetSpec spec, Consumer<FoundOffset> then) {
         OffsetQuestion query = new OffsetQuestion(spec, request.getTimestampMs());
-        lookup.find(partition.name, query, Limits.TIMEOUT_MS, new OffsetListener() {
+        lookup().find(partition.name, query, Limits.TIMEOUT_MS, awaiting(then));
+    }
+
+    /** A listener for one lookup, which holds back the first response. */
+    private OffsetListener awaiting(Consumer<FoundOffset> then) {
+        pendingLookups++;
+        return new OffsetListener() {
             @Override
             public void found(FoundOffset found) {
                 pendingLookups--;
-                then.accept(found.offset());
+                then.accept(found);
             }
 
             @Override
             public void failed(FlotillaError error) {
                 throw error.exception();
             }
-        });
+        };
     }
 
     @Override
@@ -296,7 +348,23 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             ReadResponse response = progress.build();
             progress.clear();
             skippedBytes = 0;
-            send(response, records);
+            if (response.getSerializedSize() + records.sizeBytes() <= messageBytesMax) {
+                send(response, records);
+            } else {
+                sendEpochs(response.getEpochsMap()); // first, because a client may stop at its last record
+                send(response.toBuilder().clearEpochs().build(), records);
+            }
+        }
+    }
+
+    /** Sends the epochs that a response has no room for. */
+    private void sendEpochs(Map<Integer, OffsetAndEpoch> epochs) {
+        for (var entries : Iterables.partition(epochs.entrySet(), messageBytesMax / EPOCH_BYTES_MAX)) {
+            send(
+                    ReadResponse.newBuilder()
+                            .putAllEpochs(ImmutableMap.copyOf(entries))
+                            .build(),
+                    RegionBytes.NONE);
         }
     }
 
@@ -326,7 +394,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
 
     private void sendStartOffsets() {
         ReadResponse response = ReadResponse.newBuilder()
-                .putAllNextOffsets(startOffsets)
+                .putAllNextOffsets(Maps.transformValues(startOffsets, OffsetAndEpoch::getOffset))
                 .setTopicId(topicId)
                 .setFiltered(filter != null)
                 .build();
@@ -336,8 +404,14 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
                     response.getSerializedSize(),
                     messageBytesMax);
         }
+        ReadResponse whole = response.toBuilder().putAllEpochs(startOffsets).build();
         startOffsets.clear();
-        send(response, RegionBytes.NONE);
+        if (whole.getSerializedSize() <= messageBytesMax) {
+            send(whole, RegionBytes.NONE);
+        } else {
+            send(response, RegionBytes.NONE);
+            sendEpochs(whole.getEpochsMap());
+        }
     }
 
     private void deliver(Delivery delivery) {
@@ -360,7 +434,8 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
                 continue; // a compacted partition has a range per gap
             }
             partition = range.partition;
-            progress.putNextOffsets(partition.name.partition(), partition.offset);
+            progress.putNextOffsets(partition.name.partition(), partition.offset)
+                    .putEpochs(partition.name.partition(), positionOf(partition));
             atEarliest.remove(partition);
             if (partition.isAtEnd()) {
                 unfinished.remove(partition);
@@ -377,8 +452,15 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
 
     @Override
     public void onReset(PartitionPosition partition) {
-        progress.removeNextOffsets(partition.name.partition());
-        startOffsets.put(partition.name.partition(), partition.offset);
+        progress.removeNextOffsets(partition.name.partition()).removeEpochs(partition.name.partition());
+        startOffsets.put(partition.name.partition(), positionOf(partition));
+    }
+
+    private static OffsetAndEpoch positionOf(PartitionPosition partition) {
+        return OffsetAndEpoch.newBuilder()
+                .setOffset(partition.offset)
+                .setLeaderEpoch(partition.epoch)
+                .build();
     }
 
     @Override

@@ -171,6 +171,7 @@ final class RecordFeed {
         assigned.put(partition.name, new Assigned(partition, ++generation));
         fetcher.await(partition.name, generation, partition.topic);
         fetcher.place(partition.name, generation, partition.offset, partition.epoch);
+        fetcher.markValidated(partition.name, partition.validatedEpoch);
     }
 
     /** Stops fetching the partition and drops its buffered records. */

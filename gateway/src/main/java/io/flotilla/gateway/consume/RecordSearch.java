@@ -57,7 +57,7 @@ public final class RecordSearch {
         } else {
             onScanned(response.getSerializedSize());
         }
-        ReadResponse.Builder matches = ReadResponse.newBuilder();
+        ReadResponse.Builder matches = ReadResponse.newBuilder().putAllEpochs(response.getEpochsMap());
         for (ConsumedRecord record : response.getRecordsList()) {
             if (matches.getRecordsCount() == matchesMax) {
                 return withUnreadable(matches, response);

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
 /** The leader of two partitions. Each fetch returns one batch. */
 final class FakeLeader {
     long logStart;
+    int epoch;
+    long earlierEpochsEnd = Long.MAX_VALUE;
     int openStreams;
     int unreleasedResponses;
     boolean frozen;
@@ -94,7 +96,7 @@ final class FakeLeader {
     }
 
     private long end(int partition) {
-        return logs.get(partition).isEmpty() ? 0 : logs.get(partition).lastKey();
+        return logs.get(partition).isEmpty() ? logStart : logs.get(partition).lastKey();
     }
 
     private FetchResult read(FetchCommand fetch) {
@@ -136,16 +138,16 @@ final class FakeLeader {
                     long offset = query.query().spec() == OffsetSpec.LATEST
                             ? end(query.where().partition())
                             : logStart;
-                    loop.execute(() -> query.listener().found(new FoundOffset(offset, -1, 0)));
+                    loop.execute(() -> query.listener().found(new FoundOffset(offset, -1, epoch)));
                 }
             }
 
             @Override
-            public void endOfEpoch(Location where, int epoch, long timeoutMs, EpochListener listener) {
+            public void endOfEpoch(Location where, int requested, long timeoutMs, EpochListener listener) {
                 if (where.leader().endpoint().equals(partitioned)) {
                     timeOut(timeoutMs, listener::failed);
                 } else {
-                    loop.execute(() -> listener.ended(end(where.partition())));
+                    loop.execute(() -> listener.ended(Math.min(earlierEpochsEnd, end(where.partition()))));
                 }
             }
 

@@ -12,8 +12,10 @@ import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.payload.RecordBatchBuilder;
+import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.Header;
+import io.flotilla.proto.v1.OffsetAndEpoch;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import java.nio.ByteBuffer;
@@ -21,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -105,6 +108,48 @@ class ReadSessionTest {
         assertThat(sink.status)
                 .startsWith("MESSAGE_TOO_LARGE")
                 .contains("offset 100 of orders-0", "max_message_bytes is 1024");
+    }
+
+    @Test
+    void epochsThatDoNotFitBesideARecordComeBeforeIt() {
+        leader.logStart = 1L << 50;
+        leader.append(0, 1, 973);
+        leader.append(0, 1, 973);
+        var sink = gateway.read(toEnd().setMaxMessageBytes(1_024), ALWAYS_READY);
+        Map<Integer, OffsetAndEpoch> epochs = new TreeMap<>();
+        for (ReadResponse response : sink.responses) {
+            epochs.putAll(response.getEpochsMap());
+            assertThat(response.getSerializedSize()).isLessThanOrEqualTo(1_024);
+            response.getNextOffsetsMap()
+                    .forEach((partition, next) ->
+                            assertThat(epochs.get(partition).getOffset()).isEqualTo(next));
+        }
+        assertThat(offsets(sink)).hasSize(2);
+        assertThat(sink.last().getEpochsMap()).isEmpty();
+    }
+
+    @Test
+    void resumedReadIsCheckedOnlyUpToTheOffsetOfItsEpoch() {
+        leader.append(0, 6, 10);
+        leader.epoch = 2;
+        leader.earlierEpochsEnd = 3;
+
+        assertThat(offsets(resume(5, 3, 1))).as("an older broker has read on").containsExactly(5L);
+        assertThat(offsets(resume(3, 5, 1))).as("the client has gone back").containsExactly(3L, 4L, 5L);
+        assertThat(resume(6, 6, 1).status).startsWith("OFFSET_OUT_OF_RANGE: orders-0 was truncated to offset 3");
+        assertThat(resume(9, 9, 1).status).startsWith("OFFSET_OUT_OF_RANGE: orders-0 was truncated to offset 3");
+        assertThat(resume(6, 6, 2).status).isEqualTo("OK");
+        assertThat(resume(6, 6, 3).status).startsWith("UNKNOWN_LEADER_EPOCH");
+        assertThat(resume(6, 6, -1).status).startsWith("INVALID_REQUEST");
+    }
+
+    private Sink<ReadResponse> resume(long offset, long epochOffset, int epoch) {
+        var seen = OffsetAndEpoch.newBuilder().setOffset(epochOffset).setLeaderEpoch(epoch);
+        return gateway.read(
+                toEnd().setTopicId(Ids.bytes(ConsumeFixture.TOPIC_ID))
+                        .putOffsets(0, offset)
+                        .putEpochs(0, seen.build()),
+                ALWAYS_READY);
     }
 
     @Test

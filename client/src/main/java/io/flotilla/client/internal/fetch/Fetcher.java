@@ -136,6 +136,11 @@ public final class Fetcher implements FetchLinks.Listener {
         }
     }
 
+    /** Skips the check for truncation until the partition has a later leader epoch than this. */
+    public void markValidated(PartitionName partition, int leaderEpoch) {
+        cursor(partition).checkedEpoch = leaderEpoch;
+    }
+
     /** Fails an awaited partition whose position could not be determined, unless it has been restarted since. */
     public void fail(PartitionName partition, long generation, FlotillaError error) {
         Cursor cursor = cursors.get(partition);

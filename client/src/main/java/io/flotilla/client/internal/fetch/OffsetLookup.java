@@ -54,10 +54,15 @@ public final class OffsetLookup {
         this.variation = random.nextLong();
     }
 
+    /** Sends one attempt of a lookup. */
+    private interface Sender {
+        void send(Location where, FetchTransport.OffsetListener attempt);
+    }
+
     /** One lookup, across its retries. */
     private final class Request implements FetchTransport.OffsetListener {
         private final PartitionName partition;
-        private final OffsetQuestion query;
+        private final Sender sender;
         private final FetchTransport.OffsetListener listener;
         /** Its times count from {@link #startedNanos}. */
         private final RetryState retry;
@@ -68,9 +73,9 @@ public final class OffsetLookup {
         private boolean overdue;
         private int failedAttempts;
 
-        Request(PartitionName partition, OffsetQuestion query, long timeoutMs, FetchTransport.OffsetListener listener) {
+        Request(PartitionName partition, Sender sender, long timeoutMs, FetchTransport.OffsetListener listener) {
             this.partition = partition;
-            this.query = query;
+            this.sender = sender;
             this.retry = new RetryState(
                     new Backoff(pauses, new SplittableRandom(variation)::nextDouble),
                     TimeUnit.MILLISECONDS.toNanos(timeoutMs));
@@ -108,7 +113,31 @@ public final class OffsetLookup {
     public void find(
             PartitionName partition, OffsetQuestion query, long timeoutMs, FetchTransport.OffsetListener listener) {
         metadata.follow(partition.topic());
-        open.add(new Request(partition, query, timeoutMs, listener));
+        Sender batching =
+                (where, attempt) -> due.computeIfAbsent(where.leader().endpoint(), leader -> new ArrayList<>())
+                        .add(new FetchTransport.OffsetCall(where, query, attempt));
+        open.add(new Request(partition, batching, timeoutMs, listener));
+    }
+
+    /** As {@link #find}, for the offset at which a leader epoch ends; see {@link FetchTransport.EpochListener}. */
+    public void findEndOfEpoch(
+            PartitionName partition, int epoch, long timeoutMs, FetchTransport.OffsetListener listener) {
+        metadata.follow(partition.topic());
+        open.add(new Request(partition, (where, attempt) -> requestEnd(where, epoch, attempt), timeoutMs, listener));
+    }
+
+    private void requestEnd(Location where, int epoch, FetchTransport.OffsetListener attempt) {
+        transport.endOfEpoch(where, epoch, ATTEMPT_TIMEOUT_MS, new FetchTransport.EpochListener() {
+            @Override
+            public void ended(long endOffset) {
+                attempt.found(new FoundOffset(endOffset, -1, where.leaderEpoch()));
+            }
+
+            @Override
+            public void failed(FlotillaError error) {
+                attempt.failed(error);
+            }
+        });
     }
 
     /** Runs all due work. Returns nanoseconds until the next timer. */
@@ -172,8 +201,7 @@ public final class OffsetLookup {
         }
         request.where = where;
         request.retry.onSend();
-        due.computeIfAbsent(where.leader().endpoint(), leader -> new ArrayList<>())
-                .add(new FetchTransport.OffsetCall(where, request.query, request));
+        request.sender.send(where, request);
         return left;
     }
 }

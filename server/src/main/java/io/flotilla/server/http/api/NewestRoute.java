@@ -81,8 +81,8 @@ final class NewestRoute {
             return;
         }
         call.then(read(request.clone().setPosition(Position.POSITION_LATEST), null, bytes -> false), latest -> {
-            Cursor end = ReadRoute.newCursor(request, topic);
-            end.advance(latest.startOffsets);
+            Cursor end = ReadRoute.newCursor(call, request, topic);
+            end.advance(latest.start);
             selectBefore(end);
         });
     }
@@ -116,7 +116,7 @@ final class NewestRoute {
                     .forEach((partition, range) -> newest.add(
                             partition,
                             range,
-                            scan.startOffsets.getOrDefault(partition, range.start()),
+                            scan.start.getNextOffsetsOrDefault(partition, range.start()),
                             scan.entries.getOrDefault(partition, List.of())));
             Selection next = newest.select();
             progress = new Result(next, end);
@@ -144,8 +144,11 @@ final class NewestRoute {
     /** Keeps the position and size of each record of a read. Confined to the read's loop until it is done. */
     private final class Scan implements ResponseSink<ReadResponse> {
         final CompletableFuture<Scan> done = new CompletableFuture<>();
-        final Map<Integer, Long> startOffsets = new TreeMap<>();
         final Map<Integer, List<Entry>> entries = new TreeMap<>();
+
+        /** The first response, which has the start offsets. */
+        ReadResponse start = ReadResponse.getDefaultInstance();
+
         boolean cancelled;
         private final LongPredicate isTooLarge;
         private long bytesRead;
@@ -164,7 +167,9 @@ final class NewestRoute {
             if (cancelled) {
                 return;
             }
-            response.getNextOffsetsMap().forEach(startOffsets::putIfAbsent);
+            if (start.getNextOffsetsCount() == 0) {
+                start = response;
+            }
             response.getRecordsList().forEach(record -> add(record, record.getSerializedSize()));
             EncodedRecord.in(response).ifPresent(record -> add(record.fields(), record.sizeBytes()));
             call.recordQuota(QuotaKey.Type.CONSUMER_BYTE_RATE, response.getSerializedSize());

@@ -45,7 +45,7 @@ final class ReadRoute {
     private static final long PAGE_TIMEOUT_MS = 5_000;
     private static final long KEEP_ALIVE_MS = 10_000;
 
-    private static final int CURSOR_BYTES_PER_PARTITION = 80;
+    private static final int CURSOR_BYTES_PER_PARTITION = 160;
     private static final Pattern ACCEPTS_EVENTS =
             Pattern.compile("(?i)text/event-stream(?!\\s*;\\s*q=0(\\.0*)?\\s*(,|$))");
 
@@ -172,26 +172,27 @@ final class ReadRoute {
         String lastEventId = call.exchange().headers().get("Last-Event-ID", "");
         String text = lastEventId.isEmpty() ? call.parameters().get("cursor") : lastEventId;
         if (text == null) {
-            return newCursor(request, topic);
+            return newCursor(call, request, topic);
         }
-        Cursor cursor = decode(text, request, topic);
+        Cursor cursor = decode(call, text, request, topic);
         // Partitions that were added since the cursor was issued are read from their start.
-        request.setPosition(Position.POSITION_EARLIEST).putAllOffsets(cursor.offsets());
+        cursor.applyTo(request.setPosition(Position.POSITION_EARLIEST));
         return cursor;
     }
 
-    static Cursor newCursor(ReadRequest.Builder request, TopicId topic) {
-        return new Cursor(topic, request.hasPartition() ? request.getPartition() : Cursor.ALL_PARTITIONS);
+    static Cursor newCursor(ApiCall call, ReadRequest.Builder request, TopicId topic) {
+        int partition = request.hasPartition() ? request.getPartition() : Cursor.ALL_PARTITIONS;
+        return new Cursor(topic, partition, call.backend().topics().featureLevel());
     }
 
     static @Nullable Cursor endCursor(ApiCall call, ReadRequest.Builder request, TopicId topic) {
         String text = call.parameters().get("end_cursor");
-        return text == null ? null : decode(text, request, topic);
+        return text == null ? null : decode(call, text, request, topic);
     }
 
     /** Limits the request to the cursor's partition, if it has one. */
-    private static Cursor decode(String text, ReadRequest.Builder request, TopicId topic) {
-        Cursor cursor = Cursor.decode(text, topic);
+    private static Cursor decode(ApiCall call, String text, ReadRequest.Builder request, TopicId topic) {
+        Cursor cursor = Cursor.decode(text, topic, call.backend().topics().featureLevel());
         if (request.hasPartition() && request.getPartition() != cursor.partition()) {
             throw HttpException.invalid(
                     400,

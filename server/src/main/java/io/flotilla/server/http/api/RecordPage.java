@@ -59,7 +59,7 @@ final class RecordPage implements ResponseSink<ReadResponse> {
             return;
         }
         ReadResponse response = search == null ? read : search.filter(read, remainingRecords);
-        cursor.advance(response.getNextOffsetsMap());
+        cursor.advance(response);
         Optional<LargeRecordJson> large = LargeRecordJson.of(response, base64);
         if (large.isPresent()) {
             respondEndingWith(large.get());

@@ -46,7 +46,7 @@ final class RecordTail implements ResponseSink<ReadResponse> {
 
     @Override
     public void send(ReadResponse response) {
-        cursor.advance(response.getNextOffsetsMap());
+        cursor.advance(response);
         Optional<LargeRecordJson> large = LargeRecordJson.of(response, base64);
         String leftOut =
                 filtered ? RecordJson.leftOut(response.getSkippedRecords(), response.getUnreadableRecordsList()) : "";
