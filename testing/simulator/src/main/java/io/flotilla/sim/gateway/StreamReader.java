@@ -5,6 +5,7 @@ import io.flotilla.model.error.ErrorKind;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.proto.v1.ConsumedRecord;
+import io.flotilla.proto.v1.OffsetAndEpoch;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
@@ -34,6 +35,7 @@ final class StreamReader {
     private final StubClient client;
     private final String topic;
     private final Map<Integer, Long> nextOffsets = new TreeMap<>();
+    private final Map<Integer, OffsetAndEpoch> epochs = new TreeMap<>();
 
     /** Partitions in which the call has a position. In the others it starts at "earliest", after deleted records. */
     private final Set<Integer> positioned = new TreeSet<>();
@@ -67,6 +69,7 @@ final class StreamReader {
         positioned.clear();
         positioned.addAll(nextOffsets.keySet());
         ReadRequest.Builder request = ReadRequest.newBuilder().setTopic(topic).putAllOffsets(nextOffsets);
+        request.putAllEpochs(epochs);
         if (!finishing) {
             request.setMaxRecords(random.nextBoolean() ? 0 : 1 + random.nextInt(100))
                     .setStopAtEnd(random.nextInt(4) == 0);
@@ -103,6 +106,7 @@ final class StreamReader {
                             context.checks().observer().served(id, -1, record.getOffset(), value, Long.MAX_VALUE));
         }
         nextOffsets.putAll(response.getNextOffsetsMap());
+        epochs.putAll(response.getEpochsMap());
         nextOffsets.forEach((partition, next) -> checkAdvance(partition, expected.getOrDefault(partition, 0L), next));
     }
 
