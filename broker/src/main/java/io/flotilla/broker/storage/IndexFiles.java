@@ -167,6 +167,7 @@ final class IndexFiles {
 
     /** Durably writes one producer snapshot. */
     static void writeSnapshot(LogStorage storage, long offset, ProducerState producers) {
+        storage.logFolder().create();
         ChecksummedFile.replace(
                 storage.disk(), storage.path(LogFileNames.name(offset, LogFileNames.PRODUCERS)), producers.encode());
         storage.disk().syncDirectory(storage.folder());

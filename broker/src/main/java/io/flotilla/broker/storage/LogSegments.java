@@ -1,5 +1,6 @@
 package io.flotilla.broker.storage;
 
+import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.broker.storage.segment.LogSegment;
 import io.flotilla.broker.storage.segment.SegmentList;
 import io.flotilla.model.disk.DiskException;
@@ -117,15 +118,23 @@ public final class LogSegments {
         }
     }
 
-    /** Durably replaces all segments with an empty one. */
+    /** Durably replaces all segments with an empty one. On a full disk, the first append creates its file. */
     void restartAt(long baseOffset) {
         for (int i = segments.size() - 1; i >= 0; i--) {
             segments.get(i).delete();
         }
         segments.clear();
-        storage.logFolder().create();
+        if (!DirectoryHealth.runIfSpace(storage.logFolder()::create)) {
+            add(LogSegment.planned(
+                    storage.disk(),
+                    storage.folder(),
+                    baseOffset,
+                    storage.config().indexIntervalBytes()));
+            return;
+        }
         storage.disk().syncDirectory(storage.folder());
-        roll(baseOffset);
+        rollDeferred(baseOffset);
+        active().createDeferredFile();
         storage.syncFolder();
     }
 

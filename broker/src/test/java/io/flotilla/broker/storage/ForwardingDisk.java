@@ -3,6 +3,7 @@ package io.flotilla.broker.storage;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.disk.DiskLock;
+import io.flotilla.model.disk.Inodes;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -72,6 +73,11 @@ public class ForwardingDisk implements Disk {
     @Override
     public long usedBytes() {
         return disk.usedBytes();
+    }
+
+    @Override
+    public Inodes inodes() {
+        return disk.inodes();
     }
 
     @Override

@@ -1,23 +1,26 @@
 package io.flotilla.quorum.raft;
 
+import io.flotilla.model.disk.Inodes;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Random;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks free space in the metadata directory. A write to a full disk fails Ratis's log until the process restarts, and
- * the restart needs space too, so deferrable writes must stop earlier. One thread at a time refreshes it; any thread
- * reads it.
+ * Tracks the free bytes and inodes of the metadata directory. A write to a full disk fails Ratis's log until the
+ * process restarts, and the restart needs space too, so deferrable writes must stop earlier. One thread at a time
+ * refreshes it; any thread reads it.
  */
 final class FreeSpace {
 
     private static final Logger LOG = LoggerFactory.getLogger(FreeSpace.class);
+    private static final String SPARE_FOLDER = "metadata-ballast-inodes";
     private static final long MIB = 1 << 20;
     private static final long ENOUGH = -1;
 
@@ -29,8 +32,18 @@ final class FreeSpace {
     /** Ratis preallocates 4 MiB for each new segment, and every election starts one. */
     private static final int BALLAST_MIB = 6;
 
+    /** An election takes a file for the vote and one for the segment; a snapshot takes two. */
+    private static final int INODES_NEEDED = 8;
+
+    /** Empty files that reserve inodes. Only a start may free the first half, since others can take what is freed. */
+    private static final int SPARE_FILES = 4 * INODES_NEEDED;
+
     private final Path directory;
     private final long bytesMin;
+    private final Function<Path, Inodes> inodes;
+
+    /** Free inodes at the last check if only the essential ones were left, otherwise ENOUGH. */
+    private volatile long shortInodes = ENOUGH;
 
     /** Free bytes at the last check if they were below the minimum, otherwise ENOUGH. */
     private volatile long shortBytes = ENOUGH;
@@ -40,8 +53,14 @@ final class FreeSpace {
     /** Looked up once, because the lookup needs a file descriptor to read the mount table. */
     private @Nullable FileStore store;
 
-    /** @param bytesMin the low-space threshold; 0 disables it */
+    /** Without a count of inodes. */
     FreeSpace(Path directory, long bytesMin) {
+        this(directory, bytesMin, any -> Inodes.UNLIMITED);
+    }
+
+    /** @param bytesMin the low-space threshold; 0 disables it, and the reserve of inodes */
+    FreeSpace(Path directory, long bytesMin, Function<Path, Inodes> inodes) {
+        this.inodes = inodes;
         this.directory = directory;
         this.bytesMin = bytesMin;
     }
@@ -54,6 +73,7 @@ final class FreeSpace {
             }
             long usableBytes = store.getUsableSpace();
             update(usableBytes);
+            checkInodes();
             adjustBallast(usableBytes);
             if (checkFailed) {
                 checkFailed = false;
@@ -73,7 +93,9 @@ final class FreeSpace {
         long bytes = BALLAST_MIB * MIB;
         if (bytesMin == 0 || usableBytes < bytes) {
             Files.deleteIfExists(ballast);
-        } else if (usableBytes - 2 * bytes >= bytesMin && ballast.toFile().length() < bytes) {
+        } else if (usableBytes - 2 * bytes >= bytesMin
+                && shortInodes == ENOUGH
+                && ballast.toFile().length() < bytes) {
             byte[] block = new byte[1 << 17];
             new Random(0).nextBytes(block); // so that the file system cannot compress it
             try (var out = Files.newOutputStream(ballast)) {
@@ -82,6 +104,47 @@ final class FreeSpace {
                 }
             }
         }
+    }
+
+    private void checkInodes() throws IOException {
+        Inodes now = inodes.apply(directory);
+        boolean was = shortInodes != ENOUGH;
+        shortInodes = bytesMin > 0 && now.areExhausted() ? now.free() : ENOUGH;
+        if (shortInodes != ENOUGH) {
+            if (!was) {
+                LOG.error(
+                        "{} As the active controller, this node rejects creation requests. If none is left for its"
+                                + " next file, the log fails and this node shuts down.",
+                        inodeShortageMessage(now.free()));
+            }
+            releaseInodes(SPARE_FILES / 2);
+            return;
+        }
+        if (was) {
+            LOG.info("The metadata log has enough free inodes again: {} in {}", now.free(), directory);
+        }
+        boolean fits = now.isLimited() && now.free() > Inodes.ESSENTIAL + SPARE_FILES + 1;
+        if (bytesMin > 0 && fits && !Files.exists(spareFile(SPARE_FILES - 1))) {
+            Files.createDirectories(directory.resolve(SPARE_FOLDER));
+            for (int i = 0; i < SPARE_FILES; i++) {
+                Files.write(spareFile(i), new byte[0]);
+            }
+        }
+    }
+
+    /** Call before the storage is opened. */
+    void releaseInodesForStart() throws IOException {
+        releaseInodes(0);
+    }
+
+    private void releaseInodes(int filesKept) throws IOException {
+        for (int i = SPARE_FILES - 1; i >= filesKept && inodes.apply(directory).free() < INODES_NEEDED; i--) {
+            Files.deleteIfExists(spareFile(i));
+        }
+    }
+
+    private Path spareFile(int number) {
+        return directory.resolve(SPARE_FOLDER).resolve(Integer.toString(number));
     }
 
     /** Hysteresis: the shortage ends only when free space exceeds the minimum by an eighth. */
@@ -125,7 +188,17 @@ final class FreeSpace {
     /** Returns a message for operators if space is low. */
     Optional<String> shortage() {
         long found = shortBytes;
-        return found == ENOUGH ? Optional.empty() : Optional.of(shortageMessage(found));
+        long foundInodes = shortInodes;
+        if (found != ENOUGH) {
+            return Optional.of(shortageMessage(found));
+        }
+        return foundInodes == ENOUGH ? Optional.empty() : Optional.of(inodeShortageMessage(foundInodes));
+    }
+
+    private String inodeShortageMessage(long free) {
+        return "Only %d inodes are free for the metadata log in %s, which needs more than %d. Delete topics, or other"
+                        .formatted(free, directory, Inodes.ESSENTIAL)
+                + " files of that file system.";
     }
 
     private String shortageMessage(long usableBytes) {

@@ -63,7 +63,7 @@ public final class MetadataRaft implements CommandLog, AutoCloseable {
     public static MetadataRaft start(RaftConfig config, ReplicatedCore core, RaftRuntime runtime, JoinGate joinGate)
             throws IOException {
         Submissions submissions = new Submissions(runtime.pool());
-        FreeSpace space = new FreeSpace(config.directory(), config.tuning().freeBytesMin());
+        FreeSpace space = new FreeSpace(config.directory(), config.tuning().freeBytesMin(), runtime.inodes());
         RaftNode node = new RaftStart(config, space, submissions, runtime, joinGate).start(core);
         MetadataRaft raft = new MetadataRaft(node, space, submissions, runtime, config);
         raft.watchdog.start();

@@ -49,6 +49,7 @@ final class RaftStart {
         PeerNameResolverProvider.install();
         DirectoryLock lock = DirectoryLock.take(config.directory());
         try {
+            space.releaseInodesForStart();
             StoragePreflight preflight = new StoragePreflight(config);
             return start(core, preflight, lock);
         } catch (IOException | RuntimeException e) {
@@ -126,7 +127,9 @@ final class RaftStart {
             }
         }
         return new IOException(
-                "The metadata quorum could not start in " + config.raftDirectory() + ": " + deepestMessage(e), e);
+                "The metadata quorum could not start in " + config.raftDirectory() + ": " + deepestMessage(e)
+                        + space.shortage().map(". "::concat).orElse(""),
+                e);
     }
 
     private static String deepestMessage(Throwable e) {

@@ -118,7 +118,11 @@ final class Watchdog implements AutoCloseable {
             if (wasVoter && node.wasRemoved()) {
                 runtime.fatal().removed(REMOVED);
             } else {
-                runtime.fatal().stop(CLOSED_ITSELF, new IllegalStateException("division " + state));
+                runtime.fatal()
+                        .stop(
+                                CLOSED_ITSELF
+                                        + space.shortage().map(" "::concat).orElse(""),
+                                new IllegalStateException("division " + state));
             }
         }
     }

@@ -6,6 +6,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.flotilla.model.disk.Inodes;
 import io.flotilla.quorum.raft.config.RaftTuning;
 import io.flotilla.quorum.raft.config.RaftTuning.ElectionTiming;
 import io.flotilla.quorum.raft.config.RaftTuning.SnapshotPolicy;
@@ -14,6 +15,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
@@ -59,6 +61,31 @@ class FreeSpaceTest {
 
         assertThat(enough.isShort()).isFalse();
         assertThat(tooLittle.isShort()).isTrue();
+    }
+
+    @Test
+    void spareInodesAreFreedOnDemandAndHalfOfThemOnlyForAStart() throws Exception {
+        long[] takenByOthers = {0};
+        Path spare = directory.resolve("metadata-ballast-inodes");
+        LongSupplier held = () -> Files.exists(spare) ? spare.toFile().list().length : 0;
+        FreeSpace space =
+                new FreeSpace(directory, 1, any -> new Inodes(200, 200 - takenByOthers[0] - held.getAsLong()));
+        space.refresh();
+        assertThat(space.shortage()).isEmpty();
+
+        for (int expected : new int[] {24, 16, 16}) {
+            takenByOthers[0] = 200 - held.getAsLong();
+            space.refresh();
+            assertThat(held.getAsLong()).isEqualTo(expected);
+        }
+        assertThat(space.shortage().orElseThrow()).contains("Only 0 inodes are free", directory.toString());
+        space.releaseInodesForStart();
+        assertThat(held.getAsLong()).isEqualTo(8);
+
+        takenByOthers[0] = 0;
+        space.refresh();
+        assertThat(space.shortage()).isEmpty();
+        assertThat(held.getAsLong()).isEqualTo(32);
     }
 
     @Test

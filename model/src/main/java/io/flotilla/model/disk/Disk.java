@@ -72,6 +72,11 @@ public interface Disk {
     /** Bytes in use on its file system, by any owner. */
     long usedBytes();
 
+    /** The inodes of its file system. Never throws. */
+    default Inodes inodes() {
+        return Inodes.UNLIMITED;
+    }
+
     /** The limit on open file descriptors. Above it, some files are fsynced, closed, and reopened on their next use. */
     default int openFilesMax() {
         return Integer.MAX_VALUE;

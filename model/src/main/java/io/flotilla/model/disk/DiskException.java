@@ -10,7 +10,7 @@ public final class DiskException extends RuntimeException {
     public enum Kind {
         NOT_FOUND,
         ALREADY_EXISTS,
-        /** No space, or a quota is used up. */
+        /** No space or no inode is left, or a quota is used up. */
         FULL,
         /** This or another process already holds the lock. */
         LOCKED,

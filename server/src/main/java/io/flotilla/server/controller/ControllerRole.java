@@ -1,5 +1,6 @@
 package io.flotilla.server.controller;
 
+import io.flotilla.broker.storage.disk.Statvfs;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.MetadataImage;
@@ -170,7 +171,7 @@ public final class ControllerRole implements AutoCloseable {
         MetadataRaft member = MetadataRaft.start(
                 rejoin.prepare(raftConfig(config)),
                 new ControllerState(metadata, threads.latestOnly("metadata-digest")::execute),
-                new RaftRuntime(pool, timer, faultHandler, leadership).withTls(security.raft()),
+                new RaftRuntime(pool, timer, faultHandler, leadership, Statvfs::inodesOf).withTls(security.raft()),
                 joinGate);
         raft.set(member);
         active.whenBrokerIsAhead(broker -> staleCheck.onBrokerAhead(member, metadata, discovery, broker));

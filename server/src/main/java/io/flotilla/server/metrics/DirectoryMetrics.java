@@ -6,6 +6,7 @@ import io.flotilla.broker.storage.file.ScrubReport;
 import io.flotilla.broker.storage.trash.DeletionCause;
 import io.flotilla.broker.storage.trash.Trash;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.disk.Inodes;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -35,6 +36,13 @@ public final class DirectoryMetrics implements MetricGroup {
         readings.gauge("log_directory_bytes", "Total size of the logs in the directory.", labels, usage.bytes());
         readings.gauge("log_directory_logs", "Logs in the directory.", labels, usage.logs());
         readings.gauge("log_directory_damaged_logs", "Corrupt logs in the directory.", labels, usage.damaged());
+        Inodes inodes = directory.space().inodes();
+        if (inodes.isLimited()) {
+            readings.gauge(
+                    "log_directory_inodes", "Inodes of the directory's file system.", labels, (double) inodes.total());
+            readings.gauge("log_directory_free_inodes", "Free inodes on the directory's file system.", labels, (double)
+                    inodes.free());
+        }
         try {
             readings.gauge(
                     "log_directory_free_bytes",

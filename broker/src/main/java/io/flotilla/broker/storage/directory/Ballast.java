@@ -1,6 +1,7 @@
 package io.flotilla.broker.storage.directory;
 
 import io.flotilla.broker.storage.file.DirectoryHealth;
+import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import java.nio.ByteBuffer;
@@ -8,7 +9,8 @@ import java.util.Random;
 
 /**
  * Reserves disk space so that a full disk does not take the directory offline. The ballast file is deleted when there
- * is no space to replace a required metadata file, and recreated afterwards. Thread-safe.
+ * is no space to replace a required metadata file, and recreated afterwards. Empty files reserve inodes in the same
+ * way, if the file system limits them. Thread-safe.
  */
 final class Ballast {
     static final String FILE = "ballast";
@@ -19,6 +21,9 @@ final class Ballast {
     /** One byte more than the LZ4 window, so a file system cannot compress the repeated block. */
     private static final int BLOCK_BYTES = 1 << 16;
 
+    /** More than the directory's files that can be written at once, since each may take an inode that is freed. */
+    private static final int SPARE_INODES = 8;
+
     private final Disk disk;
     private final long freeBytesMin;
 
@@ -27,6 +32,9 @@ final class Ballast {
 
     /** Whether the file has its full size. This and the file are guarded by this. */
     private boolean isAllocated;
+
+    /** Whether all the empty files exist. Guarded by this. */
+    private boolean holdsInodes;
 
     /** @param freeBytesMin {@code log.free.bytes.min}; 0 disables the ballast */
     Ballast(Disk disk, long freeBytesMin) {
@@ -67,9 +75,15 @@ final class Ballast {
     }
 
     private synchronized void releaseAndRun(Runnable step) {
-        isAllocated = false;
-        disk.deleteIfExists(FILE);
         try {
+            for (int i = 0; i < SPARE_INODES && disk.inodes().areExhausted(); i++) {
+                holdsInodes = false;
+                if (disk.deleteIfExists(spareFile(i)) && DirectoryHealth.runIfSpace(step)) {
+                    return;
+                }
+            }
+            isAllocated = false;
+            disk.deleteIfExists(FILE);
             step.run();
         } finally {
             fill(); // before other writers use the space
@@ -81,6 +95,22 @@ final class Ballast {
         if (!isAllocated && bytes > 0) {
             isAllocated = DirectoryHealth.runIfSpace(this::append);
         }
+        if (!holdsInodes && bytes > 0) {
+            holdsInodes = !disk.inodes().isLimited() || DirectoryHealth.runIfSpace(this::createSpareFiles);
+        }
+    }
+
+    private void createSpareFiles() {
+        for (int i = 0; i < SPARE_INODES; i++) {
+            if (!disk.exists(spareFile(i))) {
+                disk.create(spareFile(i)).close();
+            }
+        }
+    }
+
+    /** The suffix lets a directory be formatted although it has them. */
+    private static String spareFile(int number) {
+        return FILE + "-" + number + LogFileNames.TEMPORARY;
     }
 
     private void append() {

@@ -256,7 +256,7 @@ public final class CommitJournal implements FlushJournal {
             disk.rename(SPARE, fileName(lastFile + 1));
             disk.syncDirectory("");
         } else {
-            createFile(disk, lastFile + 1);
+            ballast.runWithReserve(() -> createFile(disk, lastFile + 1));
         }
         return state(firstFile, lastFile + 1);
     }

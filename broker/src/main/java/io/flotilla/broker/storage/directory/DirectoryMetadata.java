@@ -36,7 +36,8 @@ record DirectoryMetadata(
         RecoveredMovesFile recoveredMoves,
         MetadataPositionFile metadataPosition,
         StoreVersionFile storeVersion,
-        CleanShutdownFile cleanShutdown) {
+        CleanShutdownFile cleanShutdown,
+        Ballast ballast) {
     static final String LOCK = ".lock";
 
     private static final String SET_ASIDE = ".unknown-";
@@ -72,7 +73,8 @@ record DirectoryMetadata(
                 new RecoveredMovesFile(new DirectoryFile(disk, RecoveredMovesFile.FILE, ballast), logs),
                 new MetadataPositionFile(disk),
                 new StoreVersionFile(disk),
-                CleanShutdownFile.consume(disk, runs));
+                CleanShutdownFile.consume(disk, runs),
+                ballast);
         content.findFolders(disk);
         return content;
     }

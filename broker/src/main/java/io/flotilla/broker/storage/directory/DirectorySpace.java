@@ -3,6 +3,7 @@ package io.flotilla.broker.storage.directory;
 import com.google.common.math.LongMath;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.disk.Inodes;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -10,14 +11,16 @@ import org.slf4j.LoggerFactory;
 /**
  * Tracks the free space of a log directory. Leaders stop appending below {@code log.free.bytes.min}, followers below
  * half of it. The rest is reserved for each {@link SpaceUse}, and for truncations, recovery points, checkpoints and
- * deletions. {@link #refresh} polls the disk about once a second, off the loops; appends are subtracted in between.
- * Thread-safe.
+ * deletions. {@link Inodes#reserve} is divided likewise. {@link #refresh} polls the disk about once a second, off the
+ * loops; appends are subtracted in between. Thread-safe.
  */
 public final class DirectorySpace {
     private static final Logger LOG = LoggerFactory.getLogger(DirectorySpace.class);
 
     private static final String HELP =
             "Free space on its file system, or delete records (retention.bytes, retention.ms," + " delete-records).";
+
+    static final String INODES_HELP = "Delete topics, or other files of that file system; df -i shows its inodes.";
 
     /** The disk is also queried between polls, after appends of the free space divided by this. */
     private static final int RECHECK_DIVISOR = 32;
@@ -39,6 +42,12 @@ public final class DirectorySpace {
 
     /** Too little space for follower appends. */
     private volatile boolean veryLow;
+
+    /** At the last refresh. */
+    private volatile Inodes inodes = Inodes.UNLIMITED;
+
+    /** Too few inodes for leader appends. */
+    private volatile boolean lowOnInodes;
 
     /** Guarded by this: the last query failed. */
     private boolean unknown;
@@ -84,15 +93,14 @@ public final class DirectorySpace {
         }
         unknown = false;
         freeWithoutAppends = free > Long.MAX_VALUE - before ? Long.MAX_VALUE : free + before;
-        boolean wasLow = low;
-        low = isBelow(freeBytesMin, wasLow, free);
+        boolean wasLow = isLow();
+        inodes = disk.inodes();
+        lowOnInodes = isBelow(inodes.reserve(), lowOnInodes, inodes.free());
+        low = isBelow(freeBytesMin, low, free);
         veryLow = isBelow(freeBytesMin / 2, veryLow, free);
-        if (low && !wasLow) {
-            LOG.warn(
-                    "{} Reads continue; writes resume automatically once {} bytes are free",
-                    lowSpaceMessage(),
-                    enough());
-        } else if (wasLow && !low) {
+        if (isLow() && !wasLow) {
+            LOG.warn("{} Reads continue; writes resume automatically once {} are free", lowSpaceMessage(), enough());
+        } else if (wasLow && !isLow()) {
             LOG.info("Log directory {} has {} bytes free and accepts writes again", disk.name(), free);
         }
     }
@@ -102,8 +110,23 @@ public final class DirectorySpace {
         return free < (was ? limit + limit / 8 : limit);
     }
 
-    private long enough() {
-        return freeBytesMin + freeBytesMin / 8;
+    private boolean isLow() {
+        return low || lowOnInodes;
+    }
+
+    /** A file system that allocates inodes on demand lacks both when it is full, and then bytes are the cause. */
+    private boolean lacksOnlyInodes() {
+        return lowOnInodes && !low;
+    }
+
+    private String enough() {
+        long reserve = inodes.reserve();
+        return lacksOnlyInodes() ? (reserve + reserve / 8) + " inodes" : (freeBytesMin + freeBytesMin / 8) + " bytes";
+    }
+
+    private boolean hasInodes(int divisor) {
+        Inodes now = inodes;
+        return !now.areExhausted() && now.free() >= now.reserve() / divisor;
     }
 
     private long freeAsOfNow() {
@@ -113,6 +136,11 @@ public final class DirectorySpace {
     /** Queries the file system. */
     public long freeBytes() {
         return disk.freeBytes();
+    }
+
+    /** Queries the file system. */
+    public Inodes inodes() {
+        return disk.inodes();
     }
 
     /** Queries the file system. Leaves out the blocks that it reserves for root. */
@@ -151,17 +179,17 @@ public final class DirectorySpace {
     }
 
     public boolean acceptsLeaderAppends() {
-        return !low && freeAsOfNow() >= freeBytesMin;
+        return !isLow() && freeAsOfNow() >= freeBytesMin;
     }
 
     /** Whether a file of this size fits without using the reserve. */
     public boolean hasRoomFor(long bytes) {
-        return !low && freeAsOfNow() - bytes >= freeBytesMin;
+        return !isLow() && freeAsOfNow() - bytes >= freeBytesMin;
     }
 
     /** Whether this many bytes fit in the part of the reserve that is open to this use. */
     public boolean hasRoomFor(SpaceUse use, long bytes) {
-        return freeAsOfNow() - bytes >= freeBytesMin / use.divisor;
+        return freeAsOfNow() - bytes >= freeBytesMin / use.divisor && hasInodes(use.divisor);
     }
 
     /** Accounts for a deleted file that was counted as appended. */
@@ -170,11 +198,16 @@ public final class DirectorySpace {
     }
 
     public boolean acceptsFollowerAppends() {
-        return !veryLow && freeAsOfNow() >= freeBytesMin / 2;
+        return !veryLow && freeAsOfNow() >= freeBytesMin / 2 && hasInodes(2);
     }
 
     /** The cause and remedy of rejected appends, for clients and operators. */
     public String lowSpaceMessage() {
+        if (lacksOnlyInodes()) {
+            Inodes now = inodes;
+            return "log directory " + disk.name() + " has " + now.free()
+                    + " inodes free, too few to accept writes with a reserve of " + now.reserve() + ". " + INODES_HELP;
+        }
         return "log directory " + disk.name() + " has " + Math.max(0, freeAsOfNow())
                 + " bytes free, too few to accept writes with log.free.bytes.min " + freeBytesMin
                 + ". " + HELP;
@@ -182,6 +215,9 @@ public final class DirectorySpace {
 
     /** The cause and remedy of stalled compaction, for operators. */
     public String noRoomToCleanMessage() {
+        if (lacksOnlyInodes()) {
+            return lowSpaceMessage();
+        }
         String free = freeBytesMin == 0
                 ? " has no room for a second copy of a segment. "
                 : " has " + Math.max(0, freeAsOfNow())

@@ -101,12 +101,13 @@ public final class LogDirectory {
      * @param recovery fsyncs the segments of a journal replay in parallel
      */
     public static LogDirectory open(
-            Disk disk,
+            Disk plain,
             DirectorySettings settings,
             Executor flushing,
             Executor segmentSyncs,
             Executor recovery,
             Consumer<DiskException> onFailure) {
+        Disk disk = settings.freeBytesMin() > 0 ? new InodeGuard(plain) : plain;
         var lock = disk.lock(DirectoryMetadata.LOCK);
         boolean opened = false;
         try {
@@ -180,7 +181,7 @@ public final class LogDirectory {
 
     /** Makes later starts fail until an operator intervenes; see {@link DuplicateNodeIdFile}. Best effort. */
     public void markDuplicateNodeId() {
-        health.tryRun(() -> DuplicateNodeIdFile.write(disk));
+        health.tryRun(() -> content.ballast().runWithReserve(() -> DuplicateNodeIdFile.write(disk)));
     }
 
     /** The newest metadata that the broker has applied to this directory's logs. */
@@ -551,7 +552,7 @@ public final class LogDirectory {
         checkpoint();
         if (!health.isOffline()) {
             DirectoryHealth.runIfSpace(() -> content.offsets().trimJournal(() -> false, false));
-            content.cleanShutdown().write();
+            content.ballast().runWithReserve(content.cleanShutdown()::write);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.broker.storage.directory;
 
+import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.broker.storage.file.LogFolder;
 import io.flotilla.broker.storage.file.UnsyncedFolders;
 import io.flotilla.model.disk.Disk;
@@ -43,11 +44,14 @@ final class LogFolders {
         folders.put(partition, LogFolder.planned(newFolders, name));
     }
 
-    /** Creates a folder now; durable on return. */
+    /** Creates a folder now, or on a full disk with the log's first file. The directory is durable on return. */
     void create(PartitionId partition, String name) {
         var folder = LogFolder.planned(newFolders, name);
-        folder.create();
-        folder.syncParent();
+        if (DirectoryHealth.runIfSpace(folder::create)) {
+            folder.syncParent();
+        } else {
+            disk.syncDirectory("");
+        }
         folders.put(partition, folder);
     }
 

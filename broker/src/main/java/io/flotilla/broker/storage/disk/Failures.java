@@ -55,8 +55,17 @@ final class Failures {
         return Errno.ENOSPC.matches(cause) || Errno.EDQUOT.matches(cause) ? Kind.FULL : Kind.IO;
     }
 
+    private static boolean lacksInodes(FileSystemException failure) {
+        Path folder =
+                failure.getFile() == null ? null : Path.of(failure.getFile()).getParent();
+        return folder != null && Statvfs.inodesOf(folder).free() == 0;
+    }
+
     private static String describe(IOException cause) {
         String message = cause.getMessage();
+        if (Errno.ENOSPC.matches(cause) && cause instanceof FileSystemException failure && lacksInodes(failure)) {
+            return message + "; the file system is out of inodes, see df -i";
+        }
         if (cause instanceof FileSystemException failure && failure.getReason() == null) {
             // The JDK's message is only the path.
             return switch (kindOf(cause)) {

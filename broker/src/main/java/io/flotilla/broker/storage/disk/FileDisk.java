@@ -5,6 +5,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskException.Kind;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.disk.DiskLock;
+import io.flotilla.model.disk.Inodes;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
@@ -245,6 +246,11 @@ public final class FileDisk implements Disk {
         } catch (IOException e) {
             throw Failures.of("cannot get the used space of " + root, e);
         }
+    }
+
+    @Override
+    public Inodes inodes() {
+        return Statvfs.inodesOf(root);
     }
 
     private FileStore store() throws IOException {

@@ -33,7 +33,7 @@ public final class ChecksummedFile {
             file.sync();
         } catch (DiskException e) {
             if (e.isFull()) {
-                disk.delete(temporary); // free the space for other writers
+                disk.deleteIfExists(temporary); // frees its space; without an inode, it was never created
             }
             throw e;
         }

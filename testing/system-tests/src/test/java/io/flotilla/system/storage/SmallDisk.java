@@ -94,6 +94,24 @@ final class SmallDisk implements BeforeAllCallback, AfterAllCallback {
         run("mount", "-o", "remount,size=" + toMib + "m", path().toString());
     }
 
+    /** Only for a tmpfs, on which a hard link also takes an inode. */
+    void limitInodes(int inodes) {
+        run("mount", "-o", "remount,nr_inodes=" + inodes, path().toString());
+    }
+
+    /** Creates empty files in the folder until the file system has no inode left. */
+    void takeInodes(Path folder) throws IOException {
+        try {
+            while (true) {
+                Files.createTempFile(folder, null, null);
+            }
+        } catch (IOException full) {
+            if (!String.valueOf(full.getMessage()).contains("No space left")) {
+                throw full;
+            }
+        }
+    }
+
     /** Fills the file system with one file and returns it. Deleting the file frees the space. */
     Path fill() {
         Path filler = path().resolve("filler");

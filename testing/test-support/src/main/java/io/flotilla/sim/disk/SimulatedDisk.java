@@ -5,6 +5,7 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskException.Kind;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.disk.DiskLock;
+import io.flotilla.model.disk.Inodes;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Random;
@@ -27,6 +28,7 @@ public final class SimulatedDisk implements Disk {
     private final Set<SimulatedFile> linked = new LinkedHashSet<>();
 
     private long filesCreated;
+    private long inodesMax = Long.MAX_VALUE;
 
     public SimulatedDisk(String name) {
         this.name = name;
@@ -89,6 +91,37 @@ public final class SimulatedDisk implements Disk {
      */
     public void limitFreeBytes(long bytes) {
         power.limitFreeBytes(bytes);
+    }
+
+    /** Fails the creation of files and directories beyond this many more. Deleting one frees its inode. */
+    public void limitFreeInodes(long inodes) {
+        inodesMax = usedInodes() + inodes;
+    }
+
+    private long usedInodes() {
+        return files().size() + directoriesIn(root);
+    }
+
+    private static long directoriesIn(@Nullable SimulatedNode node) {
+        return node instanceof SimulatedDirectory directory
+                ? 1
+                        + directory.names().stream()
+                                .mapToLong(entry -> directoriesIn(directory.get(entry)))
+                                .sum()
+                : 0;
+    }
+
+    @Override
+    public Inodes inodes() {
+        return inodesMax == Long.MAX_VALUE
+                ? Inodes.UNLIMITED
+                : new Inodes(inodesMax, Math.max(0, inodesMax - usedInodes()));
+    }
+
+    private void requireInode(String path) {
+        if (inodes().free() == 0) {
+            throw new DiskException(Kind.FULL, "no inode left for " + describe(path));
+        }
     }
 
     /** Flips one bit of a file, in both its visible and its durable content. */
@@ -163,6 +196,7 @@ public final class SimulatedDisk implements Disk {
         power.operation("creating " + describe(path));
         if (!isDirectory(path)) {
             refuseExisting(path);
+            requireInode(path);
             parent(path).put(leafOf(path), new SimulatedDirectory(power));
         }
     }
@@ -176,6 +210,7 @@ public final class SimulatedDisk implements Disk {
     public DiskFile create(String path) {
         power.operation("creating " + describe(path));
         refuseExisting(path);
+        requireInode(path);
         var directory = parent(path);
         var file = new SimulatedFile(directory, ++filesCreated);
         directory.put(leafOf(path), file);
