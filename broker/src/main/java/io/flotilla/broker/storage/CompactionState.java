@@ -389,6 +389,16 @@ public final class CompactionState {
         takeRetired(nowNanos, dueNanos).forEach(LogSegment::release); // can be slow for large files
     }
 
+    /** As {@link #release}, without the delay. A reader of an older view starts again. */
+    public void releaseNow() {
+        List<Retired> all;
+        synchronized (retired) {
+            all = List.copyOf(retired);
+            retired.clear();
+        }
+        all.forEach(each -> each.segment().release());
+    }
+
     private List<LogSegment> takeRetired(long nowNanos, long dueNanos) {
         var due = new ArrayList<LogSegment>();
         synchronized (retired) {
@@ -403,9 +413,6 @@ public final class CompactionState {
     synchronized void close(LogSegments segments) {
         closed = true;
         installInto(segments);
-        synchronized (retired) {
-            retired.forEach(each -> each.segment().release());
-            retired.clear();
-        }
+        releaseNow();
     }
 }

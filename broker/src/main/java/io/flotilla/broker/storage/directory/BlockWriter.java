@@ -72,6 +72,15 @@ final class BlockWriter {
         return new BlockWriter(next, buffer.clear(), 0);
     }
 
+    /** Durably zeroes a file behind the block in which its entries end. The rest of that block is zero already. */
+    static void zeroAfter(DiskFile file, long size) {
+        long end = roundUp(file.size());
+        for (long at = roundUp(size); at < end; at += GROWTH_BYTES_MAX) {
+            file.overwrite(at, ZEROS.slice(0, (int) Math.min(end - at, GROWTH_BYTES_MAX)));
+        }
+        file.sync();
+    }
+
     private static ByteBuffer allocate(int bytes) {
         return ByteBuffer.allocateDirect(bytes + BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
     }

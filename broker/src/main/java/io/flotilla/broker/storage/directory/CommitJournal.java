@@ -77,7 +77,11 @@ public final class CommitJournal implements FlushJournal {
     }
 
     private long fileSize(long number) {
-        try (var file = disk.open(fileName(number))) {
+        return sizeOf(disk, fileName(number));
+    }
+
+    private static long sizeOf(Disk disk, String name) {
+        try (var file = disk.open(name)) {
             return file.size();
         }
     }
@@ -124,16 +128,26 @@ public final class CommitJournal implements FlushJournal {
         }
     }
 
+    /** Whether any file, listed or not, has content. */
+    static boolean hasContent(Disk disk) {
+        return disk.list("").stream()
+                .filter(name -> name.equals(SPARE)
+                        || LogFileNames.parseOffset(name, SUFFIX).isPresent())
+                .anyMatch(name -> sizeOf(disk, name) > 0);
+    }
+
     /**
      * Keeps a trimmed file as the spare. It shrinks to twice the bytes that were used, so disk usage follows the load.
-     * Needs no lock.
+     * What it still has from its use before is zeroed, or a slow writer would never overwrite those records. Needs no
+     * lock.
      */
     static void recycle(Disk disk, long number, long usedBytes) {
-        try (var file = disk.open(fileName(number))) {
+        try (var file = disk.openDirect(fileName(number))) {
             long keptBytes = (2 * usedBytes / Disk.BLOCK_BYTES + 1) * Disk.BLOCK_BYTES;
             if (file.size() > keptBytes) {
                 file.truncate(keptBytes);
             }
+            BlockWriter.zeroAfter(file, usedBytes);
         }
         disk.rename(fileName(number), SPARE);
     }
@@ -207,9 +221,9 @@ public final class CommitJournal implements FlushJournal {
         return rolledBytes + active.size();
     }
 
-    /** Whether any disk space is allocated to the active file, even if it has no entries. */
+    /** Whether any disk space is allocated to the listed files, even if they have no entries. */
     boolean holdsSpace() {
-        return active.allocatedBytes() > 0;
+        return active.allocatedBytes() > 0 || firstFile < lastFile;
     }
 
     /** Makes logs fsync in place from now on, so that the next trim leaves no data in the journal. */

@@ -234,6 +234,22 @@ public final class LogDirectory {
         open.all().values().forEach(log -> log.trash().flush());
     }
 
+    /**
+     * Durably deletes the other files that have a topic's removed records: the segments below each log's start, without
+     * their delay, and the commit journal. Call it after a purge of the trash. Blocks.
+     *
+     * @param topic empty for all topics
+     * @return false if a log has yet to release such a segment, or the broker is stopping; call it again
+     * @throws DiskException also if a file that was set aside may have such records
+     */
+    public boolean eraseRemovedRecords(String topic) {
+        var folders = new RecordErasure(this, disk, topic);
+        boolean[] erased = {folders.deleteRemovedSegments()};
+        health.runOrFailUnlessFull(() -> erased[0] &= content.offsets().eraseJournal(this::abortsTrim));
+        folders.refuseCopiesSetAside();
+        return erased[0];
+    }
+
     /** The config that a log of this directory has under the topic's settings. */
     public LogConfig configOf(LogSettings topic) {
         return config.with(topic);
@@ -386,7 +402,10 @@ public final class LogDirectory {
         });
     }
 
-    /** Durably deletes logs, open or not. Open slices stay readable. */
+    /**
+     * Durably deletes logs, open or not. Open slices stay readable. The next {@link #checkpoint} erases their records
+     * from the commit journal, once for any number of deletions.
+     */
     public void delete(Collection<PartitionId> partitions) {
         List<PartitionId> held;
         synchronized (this) {
@@ -465,7 +484,11 @@ public final class LogDirectory {
         var offsets = content.offsets();
         DirectoryHealth.runIfSpace(() -> offsets.upgradeJournal(this::abortsTrim));
         checkpointsSinceTrim++;
-        if (checkpointsSinceTrim >= TRIM_CHECKPOINTS
+        if (offsets.isErasureDue()) {
+            if (DirectoryHealth.runIfSpace(() -> offsets.eraseJournal(this::abortsTrim))) {
+                checkpointsSinceTrim = 0;
+            }
+        } else if (checkpointsSinceTrim >= TRIM_CHECKPOINTS
                 || offsets.commitJournalBytes() >= TRIM_BYTES
                 || !space.acceptsLeaderAppends()) {
             trimJournal();

@@ -8,6 +8,7 @@ import io.flotilla.model.id.PartitionId;
 import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,8 @@ import org.jspecify.annotations.Nullable;
  * its own folder, and that deletion needs no lock. Any thread may read.
  */
 final class LogFolders {
+    private static final Pattern RENAMED = Pattern.compile("(.+)\\.[a-z]+-\\d+");
+
     private final Disk disk;
     private final UnsyncedFolders newFolders;
     private final Map<PartitionId, LogFolder> folders = new ConcurrentHashMap<>();
@@ -75,6 +78,12 @@ final class LogFolders {
         }
         disk.rename(name, name + suffix + number);
         return name + suffix + number;
+    }
+
+    /** The name from before {@link #renameWithSuffix}; null for any other name. */
+    static @Nullable String originalName(String name) {
+        var renamed = RENAMED.matcher(name);
+        return renamed.matches() ? renamed.group(1) : null;
     }
 
     /** Durably deletes those of the folders that exist. */

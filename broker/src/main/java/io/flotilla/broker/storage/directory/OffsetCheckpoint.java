@@ -41,6 +41,15 @@ public final class OffsetCheckpoint {
     /** Held while the file is replaced. Taken before this object's monitor, which every commit needs. */
     private final Object fileLock = new Object();
 
+    /** Held while the journal is trimmed or replaced. Taken before {@code fileLock}. */
+    private final Object trimLock = new Object();
+
+    /** Guarded by {@code trimLock}. */
+    private boolean closed;
+
+    /** The journal's files may have records of a deleted log. */
+    private volatile boolean erasureDue;
+
     /** Guarded by this: the handles of open logs. Any other handle writes nothing. */
     private final Map<PartitionId, LogCheckpoint> openCheckpoints = new HashMap<>();
 
@@ -91,6 +100,7 @@ public final class OffsetCheckpoint {
                 state == null
                         ? RecoveryPointJournal.replay(disk, recovered.checkpoint())
                         : new CommitJournal(disk, file.ballast(), state));
+        checkpoint.erasureDue = CommitJournal.hasContent(disk); // a crash may have interrupted an erasure
         if (recovered.replayFailure() == null) {
             DirectoryHealth.runIfSpace(() -> checkpoint.update(Map.of()));
             if (state != null) {
@@ -402,6 +412,7 @@ public final class OffsetCheckpoint {
         }
         if (!removed.isEmpty()) {
             write(removed, journalStateWithout(new TreeSet<>(partitions)));
+            erasureDue = true;
         }
     }
 
@@ -415,8 +426,14 @@ public final class OffsetCheckpoint {
         firstJournalFile = CommitJournal.firstPreallocatedNumber(seed);
     }
 
-    /** Replaces the journal with the newest kind that is enabled. Same caller as {@link #trimJournal}. */
+    /** Replaces the journal with the newest kind that is enabled. */
     void upgradeJournal(BooleanSupplier aborted) {
+        synchronized (trimLock) {
+            upgrade(aborted);
+        }
+    }
+
+    private void upgrade(BooleanSupplier aborted) {
         long number = firstJournalFile;
         if (journalSpace == null) {
             return;
@@ -453,21 +470,63 @@ public final class OffsetCheckpoint {
         return journal instanceof CommitJournal commits ? commits.sizeBytes() : 0;
     }
 
+    boolean isErasureDue() {
+        return erasureDue;
+    }
+
     /**
-     * Fsyncs the journaled segments while commits continue, and deletes their entries. One caller at a time.
+     * Durably deletes every file of the journal that has records from before this call, while commits continue.
+     *
+     * @return false if it was aborted
+     */
+    boolean eraseJournal(BooleanSupplier aborted) {
+        synchronized (trimLock) {
+            erasureDue = false; // first: a log that is deleted meanwhile may have records in the next file
+            boolean erased = false;
+            try {
+                if (!closed && trim(aborted, false)) {
+                    deleteLeftovers();
+                    erased = true;
+                }
+                return erased;
+            } finally {
+                if (!erased) {
+                    erasureDue = true;
+                }
+            }
+        }
+    }
+
+    private void deleteLeftovers() {
+        JournalState state = getExclusively(() -> journalStateWithout(Set.of()));
+        if (state != null) {
+            CommitJournal.deleteUnlistedFiles(file.disk(), state);
+            file.disk().syncDirectory("");
+        }
+    }
+
+    /**
+     * Fsyncs the journaled segments while commits continue, and deletes their entries.
      *
      * @param keepSpace whether a preallocated journal that is in use keeps its files for reuse
      */
     void trimJournal(BooleanSupplier aborted, boolean keepSpace) {
+        synchronized (trimLock) {
+            trim(aborted, keepSpace);
+        }
+    }
+
+    /** Returns false if it was aborted. */
+    private boolean trim(BooleanSupplier aborted, boolean keepSpace) {
         if (!(journal instanceof CommitJournal commits)) {
-            return;
+            return true;
         }
         boolean empty = commitJournalBytes() == 0;
         if (empty || !keepSpace) {
             file.disk().deleteIfExists(CommitJournal.SPARE);
         }
         if (empty && !commits.holdsSpace()) {
-            return;
+            return true;
         }
         List<LogSegment> segments = new ArrayList<>();
         JournalState rolled = getExclusively(() -> {
@@ -479,7 +538,7 @@ public final class OffsetCheckpoint {
         try {
             for (var dirty : segments) {
                 if (aborted.getAsBoolean()) {
-                    return;
+                    return false;
                 }
                 dirty.sync();
             }
@@ -493,9 +552,11 @@ public final class OffsetCheckpoint {
         });
         long retired = trimmed.firstFile() - 1;
         if (keepSpace && !empty && CommitJournal.isPreallocated(retired)) {
-            CommitJournal.recycle(file.disk(), retired, rolled.syncedBytesOf(retired));
+            DirectoryHealth.runIfSpace(
+                    () -> CommitJournal.recycle(file.disk(), retired, rolled.syncedBytesOf(retired)));
         }
         CommitJournal.deleteUnlistedFiles(file.disk(), trimmed);
+        return true;
     }
 
     private @Nullable JournalState journalStateWithout(Set<PartitionId> logs) {
@@ -520,6 +581,9 @@ public final class OffsetCheckpoint {
     }
 
     void close() {
-        runExclusively(() -> journal.close());
+        synchronized (trimLock) {
+            closed = true;
+            runExclusively(() -> journal.close());
+        }
     }
 }

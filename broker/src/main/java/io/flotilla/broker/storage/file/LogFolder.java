@@ -67,10 +67,9 @@ public final class LogFolder {
     }
 
     public static String name(PartitionId partition, String topic) {
-        String readable = topic.substring(0, Math.min(topic.length(), TOPIC_CHARACTERS_MAX));
         var id = partition.topic().value();
         var hex = HexFormat.of();
-        return readable + "-" + partition.partition() + "." + hex.toHexDigits(id.getMostSignificantBits())
+        return readable(topic) + "-" + partition.partition() + "." + hex.toHexDigits(id.getMostSignificantBits())
                 + hex.toHexDigits(id.getLeastSignificantBits());
     }
 
@@ -88,6 +87,15 @@ public final class LogFolder {
     /** The name of the topic, up to its first 200 characters. */
     public static String topicOf(String folder) {
         return folder.substring(0, Math.max(0, folder.lastIndexOf('-')));
+    }
+
+    /** Whether the folder may be of this topic, whose name it has only in part. */
+    public static boolean mayBeOf(String folder, String topic) {
+        return topicOf(folder).equals(readable(topic));
+    }
+
+    private static String readable(String topic) {
+        return topic.substring(0, Math.min(topic.length(), TOPIC_CHARACTERS_MAX));
     }
 
     /** Parses a folder name; null if it is not a log folder. */

@@ -13,7 +13,11 @@ import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.record.Codec;
+import io.flotilla.model.record.payload.RecordBatchBuilder;
+import io.flotilla.sim.disk.PowerLostError;
 import io.flotilla.sim.disk.SimulatedDisk;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,12 +30,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Specific scenarios; {@link LogDirectoryModelTest} covers crashes at random steps. */
 class CommitJournalTest {
     static final PartitionId PARTITION = new PartitionId(new TopicId(new UUID(5, 6)), 0);
     static final int BATCH_BYTES = Batches.at(1).remaining();
+    private static final PartitionId SECRET = new PartitionId(new TopicId(new UUID(6, 6)), 0);
+    private static final String SECRET_TEXT = "a card number";
     private static final int ENTRY_BYTES = JournalEntry.HEADER_BYTES + BATCH_BYTES;
 
     private final List<DiskException> failures = new ArrayList<>();
@@ -256,6 +263,165 @@ class CommitJournalTest {
         assertThat(disk.exists(journal())).isFalse();
         assertThat(disk.contentOf(CommitJournal.fileName(firstFile() + 1))).isEmpty();
         assertThat(disk.stored().size(segment(log))).isEqualTo(2 * BATCH_BYTES);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false", "1, false", "2, false", "0, true", "1, true", "2, true"})
+    void recordsOfADeletedLogLeaveTheJournalAtTheNextCheckpoint(int trimsBefore, boolean restart) {
+        commitSecrets();
+        for (int i = 0; i < trimsBefore; i++) {
+            commit(log);
+            directory.trimJournal();
+        }
+
+        directory.delete(List.of(SECRET));
+        if (restart) {
+            restart();
+        }
+        directory.checkpoint();
+
+        assertThat(filesWithSecrets("")).isEmpty();
+        disk.crash(new Random(1));
+        assertThat(filesWithSecrets("")).isEmpty();
+    }
+
+    @Test
+    void recordsLeaveTheJournalWithinThreeTrimsBesideASlowWriter() {
+        commitSecrets();
+
+        for (int i = 0; i < 3; i++) {
+            IntStream.range(0, Disk.BLOCK_BYTES / ENTRY_BYTES).forEach(entry -> commit(log));
+            directory.trimJournal();
+        }
+
+        assertThat(filesWithSecrets("")).singleElement().asString().endsWith(LogFileNames.SEGMENT);
+    }
+
+    @Test
+    void aPowerLossAtAnyStepOfAnErasureLosesNoOtherRecordAndTheNextStartFinishesIt() {
+        boolean finished = false;
+        for (int operations = 0; !finished; operations++) {
+            for (int seed = 0; seed < 4; seed++) {
+                enableJournal();
+                commitSecrets();
+                directory.trimJournal();
+                commit(directory.openLogs().get(SECRET), log);
+                long acknowledged = log.durableEnd();
+
+                disk.failPowerAfter(operations, () -> {});
+                finished = !losesPower(() -> {
+                    directory.delete(List.of(SECRET));
+                    directory.checkpoint();
+                });
+                disk.crash(new Random(seed));
+                restart();
+                directory.delete(List.of(SECRET)); // no effect if the deletion was recorded
+                directory.checkpoint();
+
+                assertThat(log.logEnd())
+                        .as("step %d, seed %d", operations, seed)
+                        .isEqualTo(acknowledged);
+                assertThat(isTrusted()).as("step %d, seed %d", operations, seed).isTrue();
+                assertThat(filesWithSecrets(""))
+                        .as("step %d, seed %d", operations, seed)
+                        .isEmpty();
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "orders"})
+    void aPurgeErasesDeletedRecordsAtOnceAndKeepsTheOthers(String topic) {
+        var secrets = commitSecrets();
+        commit(log);
+        secrets.advanceLogStart(secrets.logEnd());
+
+        assertThat(directory.eraseRemovedRecords(topic)).isTrue();
+
+        assertThat(filesWithSecrets("")).isEmpty();
+        for (int seed = 0; seed < 5; seed++) {
+            disk.crash(new Random(seed));
+            assertThat(filesWithSecrets("")).isEmpty();
+        }
+        restart();
+        assertThat(log.logEnd()).isEqualTo(2);
+        assertThat(open(SECRET).corruption()).isNull();
+    }
+
+    @Test
+    void aPurgeIsIncompleteWhileADeletedSegmentAwaitsItsFlush() {
+        var secrets = commitSecrets();
+        secrets.appendAsLeader(Batches.at(1), 0, 10);
+        secrets.advanceLogStart(secrets.logEnd());
+        assertThat(directory.eraseRemovedRecords("orders")).isFalse();
+
+        commit(secrets);
+
+        assertThat(directory.eraseRemovedRecords("orders")).isTrue();
+        assertThat(filesWithSecrets("")).isEmpty();
+    }
+
+    @Test
+    void aPurgeIsIncompleteIfAShutdownAbortsIt() {
+        commitSecrets();
+        commit(log);
+        directory.delete(List.of(SECRET));
+        directory.beginShutdown();
+
+        assertThat(directory.eraseRemovedRecords("")).isFalse();
+
+        directory.close();
+        assertThat(filesWithSecrets("")).isEmpty();
+    }
+
+    @Test
+    void aPurgeNamesTheCopiesThatWereSetAside() {
+        commitSecrets();
+        String copy = directory.replaceLost(SECRET, "orders").orElseThrow();
+        directory.delete(List.of(SECRET));
+
+        assertThat(directory.eraseRemovedRecords("order")).isTrue();
+        assertThatThrownBy(() -> directory.eraseRemovedRecords("orders")).hasMessageContaining(copy);
+
+        disk.create(journal() + ".damaged-1").close();
+        assertThatThrownBy(() -> directory.eraseRemovedRecords("order")).hasMessageContaining(".journal.damaged-1");
+    }
+
+    /** Commits more than a block of records with {@link #SECRET_TEXT} to a log of their own. */
+    private PartitionLog commitSecrets() {
+        var secrets = open(SECRET);
+        for (int i = 0; i < 40; i++) {
+            var batch =
+                    new RecordBatchBuilder(Codec.NONE, 0).add(1, null, SECRET_TEXT.getBytes(StandardCharsets.UTF_8));
+            secrets.appendAsLeader(batch.build(), 0, 10);
+            commit(secrets);
+        }
+        assertThat(filesWithSecrets("")).anyMatch(name -> name.endsWith(CommitJournal.SUFFIX));
+        return secrets;
+    }
+
+    private List<String> filesWithSecrets(String folder) {
+        var found = new ArrayList<String>();
+        for (String name : disk.list(folder)) {
+            String path = folder.isEmpty() ? name : folder + "/" + name;
+            if (disk.isDirectory(path)) {
+                found.addAll(filesWithSecrets(path));
+            } else if (new String(disk.contentOf(path), StandardCharsets.ISO_8859_1).contains(SECRET_TEXT)) {
+                found.add(path);
+            }
+        }
+        return found;
+    }
+
+    boolean losesPower(Runnable work) {
+        try {
+            work.run();
+            return false;
+        } catch (PowerLostError e) {
+            return true;
+        } finally {
+            disk.restorePower();
+        }
     }
 
     boolean isTrusted() {

@@ -15,7 +15,6 @@ import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.PartitionId;
-import io.flotilla.sim.disk.PowerLostError;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -363,16 +362,5 @@ class PreallocatedJournalTest extends CommitJournalTest {
 
     private List<String> journalFiles() {
         return disk.list("").stream().filter(name -> name.contains("journal")).toList();
-    }
-
-    private boolean losesPower(Runnable work) {
-        try {
-            work.run();
-            return false;
-        } catch (PowerLostError e) {
-            return true;
-        } finally {
-            disk.restorePower();
-        }
     }
 }
