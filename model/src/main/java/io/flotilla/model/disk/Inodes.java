@@ -30,9 +30,14 @@ public record Inodes(long total, long free) {
         return Math.clamp(total / RESERVE_DIVISOR, 2 * ESSENTIAL, RESERVE_MAX);
     }
 
-    /** Whether files that are kept only for convenience must go: 70 % are used, or under twice the reserve is free. */
+    /** Whether less than twice the reserve is free. */
+    public boolean areNearReserve() {
+        return free < 2 * reserve();
+    }
+
+    /** Whether files that are kept only for convenience must go: 70 % are used, or the reserve is near. */
     public boolean areScarce() {
-        return free < 2 * reserve() || (double) (total - free) >= USED_SHARE_MAX * (double) total;
+        return areNearReserve() || (double) (total - free) >= USED_SHARE_MAX * (double) total;
     }
 
     /** Whether only the essential ones are left. */
