@@ -117,7 +117,7 @@ final class FreeSpace {
                                 + " next file, the log fails and this node shuts down.",
                         inodeShortageMessage(now.free()));
             }
-            releaseInodes(SPARE_FILES / 2);
+            releaseInodes(INODES_NEEDED, SPARE_FILES / 2);
             return;
         }
         if (was) {
@@ -132,13 +132,18 @@ final class FreeSpace {
         }
     }
 
-    /** Call before the storage is opened. */
-    void releaseInodesForStart() throws IOException {
-        releaseInodes(0);
+    /** Call before the storage is checked, which may replace a file. */
+    void releaseInodeForRepair() throws IOException {
+        releaseInodes(1, 0);
     }
 
-    private void releaseInodes(int filesKept) throws IOException {
-        for (int i = SPARE_FILES - 1; i >= filesKept && inodes.apply(directory).free() < INODES_NEEDED; i--) {
+    /** Call just before Ratis opens the storage. */
+    void releaseInodesForStart() throws IOException {
+        releaseInodes(INODES_NEEDED, 0);
+    }
+
+    private void releaseInodes(int wanted, int filesKept) throws IOException {
+        for (int i = SPARE_FILES - 1; i >= filesKept && inodes.apply(directory).free() < wanted; i--) {
             Files.deleteIfExists(spareFile(i));
         }
     }

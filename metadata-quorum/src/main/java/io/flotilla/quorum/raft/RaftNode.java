@@ -536,6 +536,11 @@ final class RaftNode {
                 traffic.totals());
     }
 
+    /** Whether this node is a candidate in a quorum of one. */
+    boolean isSoleCandidate() {
+        return division.getInfo().isCandidate() && !membership.hasOthers();
+    }
+
     private String state() {
         DivisionInfo info = division.getInfo();
         if (info.isLeader()) {

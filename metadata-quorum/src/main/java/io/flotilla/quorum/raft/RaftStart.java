@@ -49,7 +49,7 @@ final class RaftStart {
         PeerNameResolverProvider.install();
         DirectoryLock lock = DirectoryLock.take(config.directory());
         try {
-            space.releaseInodesForStart();
+            space.releaseInodeForRepair();
             StoragePreflight preflight = new StoragePreflight(config);
             return start(core, preflight, lock);
         } catch (IOException | RuntimeException e) {
@@ -91,6 +91,7 @@ final class RaftStart {
             ElectionTimeouts timeouts = ElectionTimeouts.install(division);
             joinGate.await();
             probePort();
+            space.releaseInodesForStart(); // as late as possible, since others can take them
             server.start();
             RaftNode.Parts parts =
                     new RaftNode.Parts(server, division, machine, snapshots, leadership, lock, timeouts, traffic);

@@ -25,6 +25,9 @@ final class Watchdog implements AutoCloseable {
             "This node was removed from the metadata quorum. Remove controller from process.roles"
                     + " before restarting it. To add it again, empty its metadata directory and start it"
                     + " without controller.quorum.voters.";
+    private static final String CANNOT_VOTE =
+            "This node is the only voter, and cannot store its vote. Free space in metadata.log.dir, then restart it. ";
+    private static final int CANDIDATE_CHECKS_MAX = 20;
     private static final long PERIOD_MS = 250;
     private static final int DEAD_CHECKS_MAX = 2;
     private static final Duration NO_OP_TIMEOUT = Duration.ofSeconds(5);
@@ -58,6 +61,11 @@ final class Watchdog implements AutoCloseable {
     private int shortChecks;
 
     private int connectionChecks;
+
+    /** Number of checks that found the only voter a candidate, and the last shortage during them. Timer only. */
+    private int candidateChecks;
+
+    private String candidateShortage = "";
 
     Watchdog(
             RaftNode node,
@@ -99,6 +107,7 @@ final class Watchdog implements AutoCloseable {
                 appendNoOpForReturnedFollowers();
                 checkConnections();
             }
+            stopIfElectionFailed();
             saveSpace();
             if (node.hasPreparedSnapshot()) { // Ratis drops a request that arrives while it handles the previous one
                 requestSnapshot(node::requestSnapshot);
@@ -161,6 +170,19 @@ final class Watchdog implements AutoCloseable {
                         || member.lastContactMs() > tuning.election().timeoutMsMax();
                 reconnects.check(member.voter(), silent);
             }
+        }
+    }
+
+    /** Ratis never repeats an election whose vote it could not write, and only another voter would end that. */
+    private void stopIfElectionFailed() {
+        if (!node.isSoleCandidate() || disk.stalledMs() > 0) {
+            candidateChecks = 0;
+            candidateShortage = "";
+            return;
+        }
+        candidateShortage = space.shortage().orElse(candidateShortage);
+        if (!candidateShortage.isEmpty() && ++candidateChecks == CANDIDATE_CHECKS_MAX) {
+            runtime.fatal().stop(CANNOT_VOTE + candidateShortage, new IllegalStateException("the election failed"));
         }
     }
 

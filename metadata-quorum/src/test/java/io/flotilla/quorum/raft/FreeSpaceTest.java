@@ -7,11 +7,13 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.flotilla.model.disk.Inodes;
+import io.flotilla.quorum.raft.config.RaftConfig;
 import io.flotilla.quorum.raft.config.RaftTuning;
 import io.flotilla.quorum.raft.config.RaftTuning.ElectionTiming;
 import io.flotilla.quorum.raft.config.RaftTuning.SnapshotPolicy;
 import io.flotilla.testsupport.Await;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -150,6 +152,32 @@ class FreeSpaceTest {
             Await.until("the first segment is gone", () -> firstLogIndex(quorum) > 0);
             assertThat(member.apply("one more")).isEqualTo("21");
             assertThat(member.stops()).isEmpty();
+        }
+    }
+
+    @Test
+    void soleVoterThatCannotStoreItsVoteStopsAndNamesTheShortage() throws Exception {
+        RaftConfig stopped;
+        try (Quorum quorum = Quorum.of(1, directory)) {
+            quorum.leader().apply("in the final snapshot");
+            stopped = quorum.config(1);
+        }
+        RaftTuning low =
+                new RaftTuning(stopped.tuning().election(), stopped.tuning().snapshots(), NEVER_ENOUGH);
+        JournalCore core = new JournalCore() {
+            @Override
+            public void load(InputStream in) throws IOException { // after Ratis has deleted its temporary files
+                super.load(in);
+                Files.createDirectories(stopped.groupDirectory().resolve("current/raft-meta.tmp/obstacle"));
+            }
+        };
+
+        try (TestRuntime runtime = new TestRuntime();
+                MetadataRaft raft = MetadataRaft.start(
+                        Quorum.configOf(1, stopped.voters(), stopped.directory(), low), core, runtime.get())) {
+            Await.until("the node stops", () -> !runtime.stops().isEmpty());
+            assertThat(runtime.stops().get(0)).contains("cannot store its vote", "metadata.log.free.bytes.min");
+            assertThat(raft.isLeader()).isFalse();
         }
     }
 

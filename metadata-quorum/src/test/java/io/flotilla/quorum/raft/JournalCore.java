@@ -13,7 +13,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 
 /** A state machine that records every command and replies with their count. The command {@code boom} throws. */
-public final class JournalCore implements ReplicatedCore {
+public class JournalCore implements ReplicatedCore {
 
     static final String BOOM = "boom";
 
