@@ -11,6 +11,8 @@ import io.flotilla.proto.v1.ListTrashResponse;
 import io.flotilla.proto.v1.PurgeTrashRequest;
 import io.flotilla.proto.v1.ReadTrashRequest;
 import io.flotilla.proto.v1.ReadTrashResponse;
+import io.flotilla.proto.v1.ReleaseTrashRequest;
+import io.flotilla.proto.v1.ReleaseTrashResponse;
 import io.flotilla.proto.v1.TrashEntry;
 import io.flotilla.proto.v1.TrashServiceGrpc;
 import java.util.ArrayList;
@@ -81,6 +83,27 @@ public final class TrashAdmin {
     /** The response holds the error of the broker that has the entry. */
     public ReadTrashResponse read(ReadTrashRequest request) {
         return calls.call(TrashServiceGrpc.getReadTrashMethod(), request);
+    }
+
+    /** The room in the broker's log directories. The response holds that broker's error. */
+    public ListTrashResponse rooms(int brokerId) {
+        return calls.call(
+                TrashServiceGrpc.getListTrashMethod(),
+                ListTrashRequest.newBuilder()
+                        .setBrokerId(brokerId)
+                        .setRooms(true)
+                        .build(),
+                Optional.empty(),
+                response -> overloaded(response.getError()));
+    }
+
+    /** The response holds the error of the broker that has the entry. */
+    public ReleaseTrashResponse release(ReleaseTrashRequest request) {
+        return calls.call(
+                TrashServiceGrpc.getReleaseTrashMethod(),
+                request,
+                Optional.empty(),
+                response -> overloaded(response.getError()));
     }
 
     private SortedMap<Integer, String> onEveryBroker(Function<Integer, Error> action) {

@@ -3,6 +3,7 @@ package io.flotilla.cli.common;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import io.flotilla.broker.storage.trash.TrashEntries;
 import io.flotilla.client.Admin;
 import io.flotilla.client.TrashAdmin;
 import io.flotilla.model.error.ErrorCode;
@@ -37,7 +38,8 @@ public final class TrashLoss {
         entries.flatMap(found -> found.entry().getLogsList().stream())
                 .forEach(log -> byPartition
                         .computeIfAbsent(log.getPartition(), first -> TreeRangeSet.create())
-                        .add(Range.closedOpen(log.getStartOffset(), log.getEndOffset())));
+                        .add(Range.closedOpen(
+                                Math.min(TrashEntries.firstUnmoved(log), log.getEndOffset()), log.getEndOffset())));
         return byPartition.values().stream()
                 .flatMap(ranges -> ranges.asRanges().stream())
                 .mapToLong(range -> range.upperEndpoint() - range.lowerEndpoint())

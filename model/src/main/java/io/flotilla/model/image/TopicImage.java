@@ -57,6 +57,10 @@ public record TopicImage(
         if (isMirrored()) {
             return TopicSettings.ofMirrored(effectiveConfigs());
         }
+        if (TrashRules.isMoving(this)) { // the trash deletes what the topic has committed
+            return TopicSettings.of(
+                    effectiveConfigs().plus(TopicConfigKey.DURABILITY.key(), Durability.SYNCED.configValue()));
+        }
         // A queue's finished jobs count against the limit until its restore has given back their state.
         return TopicSettings.of(
                 isRestoring()
@@ -197,7 +201,7 @@ public record TopicImage(
 
     /** The error for any other write while it is read-only. Clients do not retry it. */
     public Optional<FlotillaError> readOnlyError() {
-        if (isRestoring() && restore.orElseThrow().checkpoint().startsWith(TrashRules.SOURCE_PREFIX)) {
+        if (TrashRules.isRestoring(this)) {
             return Optional.of(FlotillaError.notApplied(
                     ErrorCode.POLICY_VIOLATION,
                     "topic '" + name + "' is read-only until its restore from the trash is complete; wait for"

@@ -14,11 +14,23 @@ public final class TrashRules {
     /** Begins the {@link TopicRestore#checkpoint} of a topic that comes from the trash. */
     public static final String SOURCE_PREFIX = "trash-";
 
+    /** The same, if the trash gives up the records that the topic has committed. */
+    public static final String MOVE_PREFIX = SOURCE_PREFIX + "move-";
+
     private TrashRules() {}
 
-    /** An incomplete restore has no record that its source lacks. */
+    /** An incomplete restore has no record that its source lacks, unless it moves them. */
     public static boolean covers(TopicImage topic) {
-        return InternalTopic.named(topic.name()).isEmpty() && !topic.isRestoring();
+        return InternalTopic.named(topic.name()).isEmpty() && (!topic.isRestoring() || isMoving(topic));
+    }
+
+    /** Whether the topic's restore from the trash is incomplete. */
+    public static boolean isRestoring(TopicImage topic) {
+        return topic.isRestoring() && topic.restore().orElseThrow().checkpoint().startsWith(SOURCE_PREFIX);
+    }
+
+    public static boolean isMoving(TopicImage topic) {
+        return topic.isRestoring() && topic.restore().orElseThrow().checkpoint().startsWith(MOVE_PREFIX);
     }
 
     /** @param lastConfigs the topic's own configs, in case it no longer exists */

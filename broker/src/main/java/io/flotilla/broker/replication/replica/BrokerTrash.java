@@ -1,5 +1,6 @@
 package io.flotilla.broker.replication.replica;
 
+import com.google.common.base.Suppliers;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -14,6 +15,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -21,6 +23,7 @@ import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TrashRules;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Errors;
+import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.StoredLimits;
 import io.flotilla.proto.internal.v1.StoredTrashTopic;
 import io.flotilla.proto.v1.ListTrashRequest;
@@ -29,8 +32,11 @@ import io.flotilla.proto.v1.PurgeTrashRequest;
 import io.flotilla.proto.v1.PurgeTrashResponse;
 import io.flotilla.proto.v1.ReadTrashRequest;
 import io.flotilla.proto.v1.ReadTrashResponse;
+import io.flotilla.proto.v1.ReleaseTrashRequest;
+import io.flotilla.proto.v1.ReleaseTrashResponse;
 import io.flotilla.proto.v1.TrashCause;
 import io.flotilla.proto.v1.TrashEntry;
+import io.flotilla.proto.v1.TrashMove;
 import io.flotilla.proto.v1.TrashedLog;
 import io.flotilla.proto.v1.TrashedTopic;
 import java.util.ArrayList;
@@ -43,6 +49,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The trash of all of this broker's log directories. Every directory knows every topic, so that a log can move.
@@ -60,9 +70,10 @@ public final class BrokerTrash {
     private volatile long revision = -1;
 
     /** At least as new as {@code revision}. */
-    private volatile Applied applied = new Applied(MetadataImage.EMPTY, -1);
+    private volatile Applied applied = new Applied(MetadataImage.EMPTY, -1, List::of);
 
-    private record Applied(MetadataImage image, int brokerId) {}
+    /** @param restoring the topics whose restore from the trash is incomplete */
+    private record Applied(MetadataImage image, int brokerId, Supplier<List<TopicImage>> restoring) {}
 
     /** @param kept whether the topic had the trash on */
     private record Deleted(TrashedTopic topic, boolean kept, boolean inSync) {}
@@ -72,11 +83,22 @@ public final class BrokerTrash {
     }
 
     void setPolicy(MetadataImage image, int brokerId, Clock clock) {
-        applied = new Applied(image, brokerId);
+        Supplier<List<TopicImage>> restoring = Suppliers.memoize(() -> image.topics().byName().values().stream()
+                .filter(TrashRules::isRestoring)
+                .toList()); // not on the metadata loop
+        applied = new Applied(image, brokerId, restoring);
         var policy = new Trash.Policy(
                 clock,
-                topic -> TrashRules.retentionMs(image, brokerId, TrashTopics.idOf(topic), topic.getConfigsMap()));
+                topic -> TrashRules.retentionMs(image, brokerId, TrashTopics.idOf(topic), topic.getConfigsMap()),
+                Trash.ENTRIES_MAX,
+                Suppliers.memoize(() ->
+                        restoring.get().stream().map(BrokerTrash::sourceOf).collect(Collectors.toSet())),
+                image.featureLevel() >= FeatureRange.BOUND_QUEUES);
         directories.forEach(directory -> directory.trash().setPolicy(policy));
+    }
+
+    private static TopicId sourceOf(TopicImage restored) {
+        return restored.restore().orElseThrow().sourceId();
     }
 
     void onApplied(long appliedRevision) {
@@ -85,6 +107,9 @@ public final class BrokerTrash {
 
     /** Call before the topic's logs get these settings. */
     void configure(TopicImage topic, LogSettings settings, long nowMs) {
+        if (TrashRules.isRestoring(topic)) {
+            directories.forEach(directory -> directory.trash().spareEntries()); // it may end before the next poll
+        }
         if (settings.trashRetentionMs() == 0 || !TrashRules.covers(topic)) {
             forget(topic.id());
             return;
@@ -117,6 +142,7 @@ public final class BrokerTrash {
                 .setReplicationFactor(topic.partitions().get(0).replicationFactor())
                 .putAllConfigs(topic.configs())
                 .setTiered(topic.tiering().isEnabled())
+                .setMoving(TrashRules.isMoving(topic))
                 .build();
     }
 
@@ -252,6 +278,9 @@ public final class BrokerTrash {
         checkCaughtUp(request.getMinRevision())
                 .or(this::checkOnline)
                 .ifPresent(error -> response.setError(Errors.toMessage(error)));
+        if (request.getRooms()) {
+            return addRooms(response).build();
+        }
         NavigableMap<String, TrashEntry> found = new TreeMap<>();
         for (LogDirectory directory : directories) {
             directory.trash().entries().forEach((number, entry) -> {
@@ -276,6 +305,67 @@ public final class BrokerTrash {
         return response.build();
     }
 
+    private ListTrashResponse.Builder addRooms(ListTrashResponse.Builder response) {
+        Applied now = applied;
+        try {
+            for (LogDirectory directory : directories) {
+                boolean restoring = now.restoring().get().stream()
+                        .anyMatch(topic -> IntStream.range(0, topic.partitions().size())
+                                .anyMatch(number -> directory.holds(new PartitionId(topic.id(), number))));
+                response.addRooms(directory.trash().room().setRestoring(restoring));
+            }
+        } catch (DiskException e) {
+            response.setError(Errors.toMessage(storageError(String.valueOf(e.getMessage()))));
+        }
+        return response.setCanRelease(now.image().featureLevel() >= FeatureRange.BOUND_QUEUES);
+    }
+
+    public ReleaseTrashResponse release(ReleaseTrashRequest request) {
+        Optional<FlotillaError> error = checkCaughtUp(request.getMinRevision());
+        for (LogDirectory directory : directories) {
+            Long number = numberOf(directory, request.getEntryId());
+            TrashEntry entry =
+                    number == null ? null : directory.trash().entries().get(number);
+            if (number != null && entry != null && error.isEmpty()) {
+                error = checkMoves(entry, request.getMovesMap().values());
+                try {
+                    if (error.isEmpty()) {
+                        directory.trash().release(number, request.getMovesMap());
+                    }
+                } catch (DiskException e) {
+                    error = Optional.of(storageError(String.valueOf(e.getMessage())));
+                }
+            }
+        }
+        var response = ReleaseTrashResponse.newBuilder();
+        error.map(Errors::toMessage).ifPresent(response::setError);
+        return response.build();
+    }
+
+    /** A second restore would miss the segments. */
+    private Optional<FlotillaError> checkMoves(TrashEntry entry, Collection<TrashMove> moves) {
+        List<TopicImage> readers = applied.restoring().get().stream()
+                .filter(topic -> sourceOf(topic).equals(TrashTopics.idOf(entry.getTopic())))
+                .toList();
+        boolean allowed = readers.size() == 1
+                && TrashRules.isMoving(readers.getFirst())
+                && moves.stream()
+                        .allMatch(move -> move.getTopicId()
+                                .equals(Ids.bytes(readers.getFirst().id())));
+        return allowed
+                ? Optional.empty()
+                : Optional.of(FlotillaError.notApplied(
+                        ErrorCode.POLICY_VIOLATION,
+                        "the trash moves records only to the one topic that is being restored from them, but there"
+                                + " are " + readers.size() + " such topics; complete or delete any other"));
+    }
+
+    private static @Nullable Long numberOf(LogDirectory directory, String entryId) {
+        return entryId.startsWith(prefix(directory))
+                ? Longs.tryParse(entryId.substring(prefix(directory).length()))
+                : null;
+    }
+
     public ReadTrashResponse read(ReadTrashRequest request) {
         var response = ReadTrashResponse.newBuilder();
         try {
@@ -293,10 +383,7 @@ public final class BrokerTrash {
     }
 
     private static Optional<ByteString> read(LogDirectory directory, ReadTrashRequest request) {
-        String id = request.getEntryId();
-        Long number = id.startsWith(prefix(directory))
-                ? Longs.tryParse(id.substring(prefix(directory).length()))
-                : null;
+        Long number = numberOf(directory, request.getEntryId());
         TrashEntry entry = number == null ? null : directory.trash().entries().get(number);
         if (number == null
                 || entry == null

@@ -4,9 +4,12 @@ import com.google.common.primitives.Longs;
 import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.TrashCause;
 import io.flotilla.proto.v1.TrashEntry;
+import io.flotilla.proto.v1.TrashMove;
+import io.flotilla.proto.v1.TrashRoom;
 import io.flotilla.proto.v1.TrashedLog;
 import io.flotilla.proto.v1.TrashedSegment;
 import io.flotilla.proto.v1.TrashedTopic;
@@ -18,10 +21,12 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,8 +40,17 @@ import org.slf4j.LoggerFactory;
 public final class Trash {
     public static final String FOLDER = "trash";
 
-    /** Above this, the oldest entries are evicted. Their notes stay, up to twice this number of entries in all. */
-    private static final int ENTRIES_MAX = 20_000;
+    /** Above this, entries are evicted. Their notes stay, up to twice this number of entries in all. */
+    public static final int ENTRIES_MAX = 20_000;
+
+    /** The limit of logs and segments in all entries, as a multiple of that of entries. */
+    private static final int PARTS_PER_ENTRY = 10;
+
+    /** The limit of entries is divided by this for those of empty topics. */
+    private static final int EMPTY_ENTRIES_DIVISOR = 20;
+
+    /** An entry with this many segments is not extended, since each extension rewrites their list. */
+    private static final int SHARED_SEGMENTS_MAX = 1_000;
 
     private static final Logger LOG = LoggerFactory.getLogger(Trash.class);
     private static final double USED_SHARE_MAX = 0.7;
@@ -64,12 +78,30 @@ public final class Trash {
     /** Null until the broker has its metadata; nothing is kept or expires before. */
     private volatile @Nullable Policy policy;
 
-    private long lastNumber;
+    /** Written under this. */
+    private volatile long lastNumber;
+
+    /** The sum of {@link TrashEntries#parts}. */
+    private long parts;
+
     private boolean hasDurableFolder;
     private long nextCrowdedWarningMs;
 
-    /** @param retentionMs how long a topic's entries stay, by the current settings */
-    public record Policy(Clock clock, ToLongFunction<TrashedTopic> retentionMs, int entriesMax) {
+    /**
+     * @param retentionMs how long a topic's entries stay, by the current settings
+     * @param restoring the topics whose entries an incomplete restore reads
+     * @param foldsEmptyLogs whether the feature level allows the bitmaps of empty logs
+     */
+    public record Policy(
+            Clock clock,
+            ToLongFunction<TrashedTopic> retentionMs,
+            int entriesMax,
+            Supplier<Set<TopicId>> restoring,
+            boolean foldsEmptyLogs) {
+        public Policy(Clock clock, ToLongFunction<TrashedTopic> retentionMs, int entriesMax) {
+            this(clock, retentionMs, entriesMax, Set::of, true);
+        }
+
         public Policy(Clock clock, ToLongFunction<TrashedTopic> retentionMs) {
             this(clock, retentionMs, ENTRIES_MAX);
         }
@@ -95,6 +127,7 @@ public final class Trash {
         if (disk.exists(FOLDER)) {
             trash.attempt("read", () -> {
                 trash.topics.load(disk);
+                trash.lastNumber = trash.topics.sparedNumber();
                 disk.list(FOLDER).forEach(trash::loadEntry);
             });
         }
@@ -110,10 +143,21 @@ public final class Trash {
                 LOG.warn("Deleting {}/{}/{}, which is incomplete or corrupt", disk.name(), FOLDER, name);
                 files(number).delete();
             } else {
-                entries.put(number, entry);
+                put(number, entry);
                 stored.add(number);
             }
         }
+    }
+
+    private @Nullable TrashEntry put(long number, TrashEntry entry) {
+        TrashEntry before = entries.put(number, entry);
+        parts += TrashEntries.parts(entry) - (before == null ? 0 : TrashEntries.parts(before));
+        return before;
+    }
+
+    private void remove(long number) {
+        TrashEntry before = entries.remove(number);
+        parts -= before == null ? 0 : TrashEntries.parts(before);
     }
 
     private TrashFiles files(long number) {
@@ -156,88 +200,138 @@ public final class Trash {
         return deletedRecords.get(cause.ordinal());
     }
 
-    /** Keeps the ranges, durably on return. Without space, it only records that they are gone. */
-    public synchronized void keep(TrashedTopic topic, TrashCause cause, List<Source> sources) {
+    /** Keeps the ranges, durably on return. Without space, or for a routine purge, it only notes that they are gone. */
+    public synchronized void keep(TrashedTopic topic, TrashCause cause, List<Source> ranges) {
         Policy now = policy;
         long retentionMs = now == null ? 0 : now.retentionMs().applyAsLong(topic);
         if (now == null || retentionMs == 0 || health.isOffline()) {
             return;
         }
+        makeRoom(); // what has filled the disk since the last poll may matter less
         long nowMs = now.clock().wallMs();
         var entry = TrashEntry.newBuilder().setTopic(topic).setCause(cause).setRemovedMs(nowMs);
+        boolean deletion = cause == TrashCause.TRASH_CAUSE_TOPIC_DELETION;
+        List<Source> sources = deletion && now.foldsEmptyLogs() ? TrashEntries.foldEmptyLogs(entry, ranges) : ranges;
         sources.forEach(source -> entry.addLogs(source.range()));
-        boolean hasRoom = hasRoom();
-        boolean crowded = entries.size() >= now.entriesMax() / 2;
-        long sharedMs = retentionMs / (crowded ? ENTRIES_PER_LIFE_CROWDED : ENTRIES_PER_LIFE);
-        if (crowded && nowMs >= nextCrowdedWarningMs) {
-            nextCrowdedWarningMs = nowMs + Duration.ofHours(1).toMillis();
+        boolean hasRoom = hasRoom(topic.getMoving() || !now.restoring().get().isEmpty());
+        Long shared = deletion ? null : continueEarlier(entry, sources.getFirst(), hasRoom, now);
+        long number = shared != null ? shared : Math.max(lastNumber + 1, nowMs);
+        lastNumber = Math.max(lastNumber, number);
+        if (TrashEntries.isRoutinePurge(entry)) {
+            put(number, noteOf(entry.build()));
+            if (hasRoom) {
+                attempt("write to", () -> write(number, noteOf(entry.build())));
+            }
+        } else if (!hasRoom || !attempt("write to", () -> store(number, entry, sources))) {
+            evict(number, entry.build(), NEEDS_ROOM);
+        }
+        enforceLimits(now.entriesMax());
+    }
+
+    /**
+     * Counts the removal, and merges the partition's last entry into it if they can be one.
+     *
+     * @return the number of that entry, or null
+     */
+    private @Nullable Long continueEarlier(TrashEntry.Builder next, Source source, boolean hasRoom, Policy now) {
+        Map.Entry<Long, TrashEntry> last = null;
+        boolean overtaken = false;
+        int others = 0;
+        for (var known : entries.entrySet()) {
+            TrashEntry entry = known.getValue();
+            others += entry.getCause() == TrashCause.TRASH_CAUSE_DELETE_RECORDS ? 0 : 1;
+            if (entry.getCause() != TrashCause.TRASH_CAUSE_TOPIC_DELETION
+                    && entry.getLogs(0).getPartition() == source.range().getPartition()
+                    && entry.getTopic().getId().equals(next.getTopic().getId())) {
+                overtaken = entry.getCause() != next.getCause();
+                last = overtaken ? last : known;
+            }
+        }
+        if (next.getCause() != TrashCause.TRASH_CAUSE_COMPACTION_CHANGE) {
+            next.setRemovals(1 + (last == null ? 0 : last.getValue().getRemovals()));
+        }
+        if (last == null || TrashEntries.isRoutine(last.getValue()) != TrashEntries.isRoutine(next)) {
+            return null;
+        }
+        TrashEntry open = last.getValue();
+        TrashedLog before = open.getLogs(0);
+        boolean continues = TrashEntries.isRoutinePurge(next)
+                ? before.getEndOffset() <= source.range().getStartOffset()
+                : !overtaken
+                        && open.getEvicted() != hasRoom
+                        && before.getEndOffset() == source.range().getStartOffset()
+                        && before.getSegmentsCount() < SHARED_SEGMENTS_MAX
+                        && !before.hasMoved()
+                        && open.getRemovedMs() > next.getRemovedMs() - sharedMs(next, others, now)
+                        && files(last.getKey()).canExtend(before, source);
+        if (!continues) {
+            return null;
+        }
+        next.setRemovedMs(open.getRemovedMs())
+                .getLogsBuilder(0)
+                .setStartOffset(before.getStartOffset())
+                .addAllSegments(before.getSegmentsList());
+        return last.getKey();
+    }
+
+    /** @param count of the entries, without those of delete-records, which must not shorten another's stay */
+    private long sharedMs(TrashEntry.Builder next, int count, Policy now) {
+        boolean crowded = count >= now.entriesMax() / 2;
+        if (crowded && next.getRemovedMs() >= nextCrowdedWarningMs) {
+            nextCrowdedWarningMs = next.getRemovedMs() + Duration.ofHours(1).toMillis();
             LOG.warn(
                     "The trash of {} has {} of at most {} entries: repeated removals from a partition may now stay for"
                             + " only half of trash.retention.ms. Set that to 0 for topics that need no trash",
                     disk.name(),
-                    entries.size(),
+                    count,
                     now.entriesMax());
         }
-        var open = cause == TrashCause.TRASH_CAUSE_TOPIC_DELETION
-                ? null
-                : extensible(entry.setEvicted(!hasRoom).build(), nowMs - sharedMs);
-        if (open != null && !files(open.getKey()).canExtend(open.getValue().getLogs(0), sources.get(0))) {
-            open = null;
-        }
-        long number = open != null ? open.getKey() : Math.max(lastNumber + 1, nowMs);
-        lastNumber = Math.max(lastNumber, number);
-        if (open != null) {
-            TrashedLog before = open.getValue().getLogs(0);
-            entry.setRemovedMs(open.getValue().getRemovedMs())
-                    .getLogsBuilder(0)
-                    .setStartOffset(before.getStartOffset())
-                    .addAllSegments(before.getSegmentsList());
-        }
-        if (!hasRoom || !attempt("write to", () -> store(number, entry, sources))) {
-            evict(number, entry.build(), NEEDS_ROOM);
-        }
-        if (open == null && entries.size() > now.entriesMax()) {
-            enforceLimit(now.entriesMax());
-        }
+        return now.retentionMs().applyAsLong(next.getTopic()) / (crowded ? ENTRIES_PER_LIFE_CROWDED : ENTRIES_PER_LIFE);
     }
 
-    private void enforceLimit(int entriesMax) {
-        entries.descendingMap().entrySet().stream()
-                .filter(entry -> !entry.getValue().getEvicted())
-                .skip(entriesMax)
-                .forEach(entry ->
-                        evict(entry.getKey(), entry.getValue(), "it is limited to " + entriesMax + " entries"));
-        for (var entry : List.copyOf(entries.entrySet())) {
-            if (entries.size() <= 2 * entriesMax) {
-                return;
-            } else if (entry.getValue().getEvicted()) {
+    private void enforceLimits(int entriesMax) {
+        int emptyMax = Math.max(1, entriesMax / EMPTY_ENTRIES_DIVISOR);
+        if (entries.size() > emptyMax) {
+            entries.descendingMap().entrySet().stream()
+                    .filter(entry -> TrashEntries.isEmpty(entry.getValue()) && !isHeld(entry.getValue()))
+                    .skip(emptyMax)
+                    .forEach(entry -> drop(entry.getKey()));
+        }
+        long partsMax = (long) PARTS_PER_ENTRY * entriesMax;
+        int count = entries.size();
+        long excess = count <= entriesMax
+                ? 0
+                : entries.values().stream().filter(TrashEntries::hasSegments).count() - entriesMax;
+        if (excess <= 0 && count <= 2 * entriesMax && parts <= partsMax) {
+            return;
+        }
+        String limit = "it is limited to " + entriesMax + " entries, with " + partsMax + " logs and segments";
+        for (var found : new EvictionOrder(entries).firstToLast()) {
+            TrashEntry entry = found.getValue();
+            if (isHeld(entry)) {
+                continue;
+            }
+            boolean isNote = !TrashEntries.hasSegments(entry);
+            if (!isNote && (excess > 0 || parts > partsMax)) {
+                evict(found.getKey(), entry, limit);
+                excess--;
+                isNote = true;
+            }
+            if (isNote && (count > 2 * entriesMax || parts > partsMax)) {
                 LOG.warn(
                         "The trash of {} has too many notes of evictions, and drops one of topic {}: a restore may not"
                                 + " report those records as missing",
                         disk.name(),
-                        entry.getValue().getTopic().getName());
-                entries.remove(entry.getKey());
-                attempt("delete from", () -> deleteFiles(entry.getKey()));
+                        entry.getTopic().getName());
+                drop(found.getKey());
+                count--;
             }
         }
     }
 
-    /** The partition's last entry, if the new one continues it and it was made after that time. */
-    private Map.@Nullable Entry<Long, TrashEntry> extensible(TrashEntry next, long sinceMs) {
-        TrashedLog range = next.getLogs(0);
-        for (var known : entries.descendingMap().entrySet()) {
-            TrashEntry entry = known.getValue();
-            if (entry.getRemovedMs() <= sinceMs) {
-                break;
-            } else if (entry.getTopic().getId().equals(next.getTopic().getId())
-                    && entry.getLogs(0).getPartition() == range.getPartition()) {
-                boolean continues = entry.getCause() == next.getCause()
-                        && entry.getEvicted() == next.getEvicted()
-                        && entry.getLogs(0).getEndOffset() == range.getStartOffset();
-                return continues ? known : null;
-            }
-        }
-        return null;
+    private void drop(long number) {
+        remove(number);
+        attempt("delete from", () -> deleteFiles(number));
     }
 
     private void store(long number, TrashEntry.Builder entry, List<Source> sources) {
@@ -247,7 +341,7 @@ public final class Trash {
             entry.setLogs(i, files(number).link(entry.getLogs(i), sources.get(i)));
         }
         files(number).write(entry.build());
-        entries.put(number, entry.build());
+        put(number, entry.build());
     }
 
     private void createFolder() {
@@ -258,12 +352,23 @@ public final class Trash {
         }
     }
 
-    /** Drops the segments. The entry stays, so that a restore can say what it lacks. */
-    private void evict(long number, TrashEntry entry, String reason) {
+    private void write(long number, TrashEntry entry) {
+        createFolder();
+        stored.add(number);
+        files(number).write(entry);
+    }
+
+    private static TrashEntry noteOf(TrashEntry entry) {
         var note = entry.toBuilder().setEvicted(true);
         note.getLogsBuilderList().forEach(log -> log.clearSegments().clearAborts());
-        TrashEntry before = entries.put(number, note.build());
-        if (before == null || !before.getEvicted()) {
+        return note.build();
+    }
+
+    /** Drops the segments. The entry stays, so that a restore can say what it lacks. */
+    private void evict(long number, TrashEntry entry, String reason) {
+        TrashEntry note = noteOf(entry);
+        TrashEntry before = put(number, note);
+        if ((before == null || !before.getEvicted()) && !TrashEntries.isEmpty(entry)) {
             LOG.warn(
                     "The trash of {} cannot keep deleted records of topic {}: {}",
                     disk.name(),
@@ -275,9 +380,7 @@ public final class Trash {
             if (isNearlyFull()) {
                 deleteFiles(number);
             } else {
-                createFolder();
-                stored.add(number);
-                files(number).write(note.build());
+                write(number, note);
             }
         });
     }
@@ -298,30 +401,109 @@ public final class Trash {
         }
     }
 
+    /** @param spared whether only a nearly full disk has none */
+    private boolean hasRoom(boolean spared) {
+        try {
+            return spared ? !isNearlyFull() : hasRoom();
+        } catch (DiskException e) {
+            return false;
+        }
+    }
+
     private boolean isNearlyFull() {
         return disk.freeBytes() / 2 < freeBytesMin;
     }
 
-    /** Evicts the oldest entries until the disk has room. Returns at once if it has. */
+    /** Whether an incomplete restore reads the entry, so that it is neither evicted nor expires. */
+    private boolean isHeld(TrashEntry entry) {
+        Policy now = policy;
+        return now != null && now.restoring().get().contains(TrashTopics.idOf(entry.getTopic()));
+    }
+
+    /** Lets the present entries stay until the disk is nearly full, since a restore is filling it. Does not block. */
+    public void spareEntries() {
+        topics.spareUpTo(lastNumber);
+    }
+
+    /** Evicts entries until the disk has room. Returns at once if it has. */
     public void makeRoom() {
-        if (stored.isEmpty() || health.isOffline() || hasRoom()) {
+        Policy now = policy;
+        if (now != null && !stored.isEmpty() && !now.restoring().get().isEmpty()) {
+            spareEntries();
+        }
+        if (stored.isEmpty() || health.isOffline() || hasRoom(now == null)) {
             return;
         }
         synchronized (this) {
-            for (long number : stored) {
-                TrashEntry entry = entries.get(number);
-                if (entry != null && !entry.getEvicted()) {
-                    if (hasRoom()) {
-                        return;
-                    }
-                    evict(number, entry, NEEDS_ROOM);
-                }
+            if (!hasRoom(now == null)) { // another thread may have made it
+                evictForSpace(now != null);
             }
             attempt("delete from", () -> {
-                while (!stored.isEmpty() && isNearlyFull()) {
-                    deleteFiles(stored.first());
+                for (long number : stored) {
+                    TrashEntry entry = entries.get(number);
+                    if (!isNearlyFull()) {
+                        return;
+                    } else if (entry == null || entry.getEvicted()) {
+                        deleteFiles(number);
+                    }
                 }
             });
+        }
+    }
+
+    /** @param informed false until the metadata tells which of the spared entries a restore still reads */
+    private void evictForSpace(boolean informed) {
+        var order = new EvictionOrder(entries);
+        boolean nearlyFull = !hasRoom(true);
+        for (var found : order.firstToLast()) {
+            long number = found.getKey();
+            TrashEntry entry = found.getValue();
+            boolean spared = number <= topics.sparedNumber() || entry.getTopic().getMoving();
+            if (!stored.contains(number) || (informed ? isHeld(entry) : spared)) {
+                continue;
+            } else if (order.isOfRoutinePurges(entry) || (nearlyFull && TrashEntries.isEmpty(entry))) {
+                put(number, noteOf(entry));
+                attempt("delete from", () -> deleteFiles(number)); // even a note takes inodes
+            } else if (TrashEntries.hasSegments(entry) && (nearlyFull || !spared)) {
+                evict(number, entry, NEEDS_ROOM);
+            } else {
+                continue;
+            }
+            if (hasRoom(!informed)) {
+                return;
+            }
+            nearlyFull = !hasRoom(true);
+        }
+    }
+
+    /** Queries the disk. Throws DiskException. */
+    public TrashRoom.Builder room() {
+        long free = disk.freeBytes();
+        double used = (double) disk.usedBytes();
+        boolean mayEvict =
+                entries.values().stream().anyMatch(entry -> TrashEntries.hasSegments(entry) && !isHeld(entry));
+        long spare = (long) (USED_SHARE_MAX * (used + (double) free) - used);
+        return TrashRoom.newBuilder()
+                .setSpareBytes(Math.max(0, Math.min(spare, free - 2 * freeBytesMin)))
+                .setMaxBytes(Math.max(0, free - (mayEvict ? 2 : 1) * freeBytesMin));
+    }
+
+    /**
+     * Deletes the segments that a restore has moved to its topic. The entry is durable first, so that a repeated
+     * restore does not miss them. Throws DiskException.
+     *
+     * @param moves by partition
+     */
+    public synchronized void release(long number, Map<Integer, TrashMove> moves) {
+        health.checkOnline();
+        TrashEntry entry = entries.get(number);
+        if (entry != null && !entry.getEvicted()) {
+            TrashEntry next = TrashEntries.afterMoves(entry, moves);
+            if (!next.equals(entry)) {
+                health.runOrFailUnlessFull(() -> write(number, next));
+                put(number, next);
+            }
+            files(number).deleteSegmentsExcept(next.getLogsList());
         }
     }
 
@@ -360,7 +542,7 @@ public final class Trash {
                     "delete from",
                     () -> purge(entry -> {
                         long expiresMs = expiresMs(entry);
-                        return expiresMs <= nowMs || expiresMs == entry.getRemovedMs();
+                        return (expiresMs <= nowMs && !isHeld(entry)) || expiresMs == entry.getRemovedMs();
                     }));
         }
     }
@@ -369,12 +551,11 @@ public final class Trash {
     public synchronized int purge(Predicate<TrashEntry> chosen) {
         health.checkOnline();
         int purged = 0;
-        for (var all = entries.entrySet().iterator(); all.hasNext(); ) {
-            var entry = all.next();
+        for (var entry : entries.entrySet()) {
             if (chosen.test(entry.getValue())) {
                 files(entry.getKey()).delete();
                 stored.remove(entry.getKey());
-                all.remove();
+                remove(entry.getKey());
                 purged++;
             }
         }

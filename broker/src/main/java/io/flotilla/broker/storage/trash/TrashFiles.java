@@ -9,8 +9,13 @@ import io.flotilla.proto.v1.TrashEntry;
 import io.flotilla.proto.v1.TrashedLog;
 import io.flotilla.proto.v1.TrashedSegment;
 import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,28 +44,34 @@ record TrashFiles(Disk disk, long number) {
         }
     }
 
-    /** Links the segments that hold the range, unless it has them, and makes their data durable. */
+    /** Links the segments that hold the source's range, unless it has them, and makes their data durable. */
     TrashedLog link(TrashedLog range, Trash.Source source) {
         disk.createDirectory(folder());
-        NavigableSet<Long> linked = new TreeSet<>();
-        range.getSegmentsList().forEach(segment -> linked.add(segment.getBaseOffset()));
+        NavigableMap<Long, TrashedSegment> linked = new TreeMap<>();
+        range.getSegmentsList().forEach(segment -> linked.put(segment.getBaseOffset(), segment));
+        NavigableSet<Long> needed;
         synchronized (source.swapLock()) {
-            for (long base : segmentsOf(source)) {
+            needed = segmentsOf(source);
+            for (long base : needed) {
                 String link = segment(range.getPartition(), base);
-                if (linked.add(base)) {
+                if (!linked.containsKey(base)) {
                     disk.deleteIfExists(link); // a crash may have interrupted an extension of this entry
                     disk.link(source.folder() + "/" + LogFileNames.name(base, LogFileNames.SEGMENT), link);
                 }
             }
         }
-        var log = range.toBuilder().clearSegments();
-        for (long base : linked) {
+        for (long base : needed) {
             try (var file = disk.open(segment(range.getPartition(), base))) {
                 file.sync(); // its tail may be only in the commit journal, which forgets a deleted log
-                log.addSegments(TrashedSegment.newBuilder().setBaseOffset(base).setSizeBytes(file.size()));
+                linked.put(
+                        base,
+                        TrashedSegment.newBuilder()
+                                .setBaseOffset(base)
+                                .setSizeBytes(file.size())
+                                .build());
             }
         }
-        return log.build();
+        return range.toBuilder().clearSegments().addAllSegments(linked.values()).build();
     }
 
     /**
@@ -110,10 +121,20 @@ record TrashFiles(Disk disk, long number) {
     }
 
     void deleteSegments() {
+        deleteSegmentsExcept(List.of());
+    }
+
+    void deleteSegmentsExcept(List<TrashedLog> kept) {
+        Set<String> paths = kept.stream()
+                .flatMap(log -> log.getSegmentsList().stream()
+                        .map(segment -> segment(log.getPartition(), segment.getBaseOffset())))
+                .collect(Collectors.toSet());
         if (disk.exists(folder())) {
             disk.list(folder()).stream()
                     .filter(name -> !name.equals(ENTRY))
-                    .forEach(name -> disk.deleteIfExists(folder() + "/" + name));
+                    .map(name -> folder() + "/" + name)
+                    .filter(path -> !paths.contains(path))
+                    .forEach(disk::deleteIfExists);
         }
     }
 

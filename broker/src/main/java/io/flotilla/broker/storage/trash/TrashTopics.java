@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,6 +30,7 @@ public final class TrashTopics {
     private static final long UNLIMITED = -1;
 
     private final Map<TopicId, StoredTrashTopic> topics = new ConcurrentSkipListMap<>();
+    private final AtomicLong sparedNumber = new AtomicLong();
     private volatile boolean changed;
 
     void load(Disk disk) {
@@ -37,9 +39,9 @@ public final class TrashTopics {
         String defect = content.corruption();
         try {
             if (bytes != null) {
-                StoredTrashTopics.parseFrom(bytes)
-                        .getTopicsList()
-                        .forEach(stored -> topics.put(idOf(stored.getTopic()), stored));
+                var all = StoredTrashTopics.parseFrom(bytes);
+                all.getTopicsList().forEach(stored -> topics.put(idOf(stored.getTopic()), stored));
+                sparedNumber.set(all.getSparedNumber());
             }
         } catch (InvalidProtocolBufferException e) {
             defect = ChecksummedFile.wrongFormatMessage(PATH);
@@ -108,6 +110,18 @@ public final class TrashTopics {
         topics.keySet().stream().filter(wanted.negate()).forEach(this::forget);
     }
 
+    /** The entries up to this number existed during a restore. */
+    long sparedNumber() {
+        return sparedNumber.get();
+    }
+
+    /** Any thread. */
+    void spareUpTo(long number) {
+        if (sparedNumber.getAndAccumulate(number, Math::max) < number) {
+            changed = true;
+        }
+    }
+
     boolean isChanged() {
         return changed;
     }
@@ -117,7 +131,8 @@ public final class TrashTopics {
         changed = false; // first, so that a concurrent change is written next time
         boolean written = false;
         try {
-            var all = StoredTrashTopics.newBuilder().addAllTopics(topics.values());
+            var all =
+                    StoredTrashTopics.newBuilder().addAllTopics(topics.values()).setSparedNumber(sparedNumber());
             ChecksummedFile.replace(disk, PATH, ByteBuffer.wrap(all.build().toByteArray()));
             disk.syncDirectory(Trash.FOLDER);
             written = true;

@@ -1,6 +1,9 @@
 package io.flotilla.broker.storage.directory;
 
+import static io.flotilla.proto.v1.TrashCause.TRASH_CAUSE_COMPACTION_CHANGE;
 import static io.flotilla.proto.v1.TrashCause.TRASH_CAUSE_DELETE_RECORDS;
+import static io.flotilla.proto.v1.TrashCause.TRASH_CAUSE_RETENTION_CHANGE;
+import static io.flotilla.proto.v1.TrashCause.TRASH_CAUSE_TOPIC_DELETION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -15,25 +18,33 @@ import io.flotilla.broker.storage.trash.Trash;
 import io.flotilla.broker.storage.trash.TrashMark;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.id.DirectoryId;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.BatchRegion;
 import io.flotilla.proto.internal.v1.StoredLimits;
+import io.flotilla.proto.v1.TrashCause;
 import io.flotilla.proto.v1.TrashEntry;
+import io.flotilla.proto.v1.TrashMove;
 import io.flotilla.proto.v1.TrashedLog;
 import io.flotilla.proto.v1.TrashedTopic;
 import io.flotilla.sim.disk.PowerLostError;
 import io.flotilla.sim.disk.SimulatedDisk;
 import io.flotilla.testsupport.ManualClock;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The trash of a log directory under time, lack of space, and power loss. */
 class DirectoryTrashTest {
@@ -94,16 +105,58 @@ class DirectoryTrashTest {
     }
 
     private void deleteBelow(long offset) {
-        log.trashBelow(new TrashMark(offset, TRASH_CAUSE_DELETE_RECORDS));
+        removeBelow(offset, TRASH_CAUSE_DELETE_RECORDS);
+    }
+
+    private void removeBelow(long offset, TrashCause cause) {
+        log.trashBelow(new TrashMark(offset, cause));
         directory.checkpoint(); // may come at any time
         log.pendingDeletion().markDeleted(0);
         log.pendingDeletion().deleteMarked(0, true);
     }
 
-    /** The offsets that can be read from the trash. */
+    /** Deletes another topic, whose partitions have that many records each. */
+    private void deleteTopic(String name, int partitions, int records) {
+        var id = new TopicId(UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)));
+        var topic = TrashedTopic.newBuilder().setName(name).setId(ByteString.copyFrom(id.bytes()));
+        String segment = name + "/" + LogFileNames.name(0, LogFileNames.SEGMENT);
+        disk.createDirectory(name);
+        ChecksummedFile.replace(disk, segment, ByteBuffer.allocate(600 * records));
+        List<Trash.Source> sources = IntStream.range(0, partitions)
+                .mapToObj(partition -> TrashedLog.newBuilder()
+                        .setPartition(partition)
+                        .setEndOffset(records)
+                        .setLogEndOffset(records)
+                        .setLastEpoch(records == 0 ? -1 : 0)
+                        .setInSync(true))
+                .map(range -> new Trash.Source(name, range.build(), this))
+                .toList();
+        directory.trash().keep(topic.build(), TRASH_CAUSE_TOPIC_DELETION, sources);
+        disk.delete(segment);
+        disk.delete(name);
+    }
+
+    private List<String> keptTopics() {
+        return directory.trash().entries().values().stream()
+                .filter(entry -> entry.getLogsList().stream().anyMatch(range -> range.getSegmentsCount() > 0))
+                .map(entry -> entry.getTopic().getName())
+                .toList();
+    }
+
+    private long trashFiles() {
+        return disk.list(Trash.FOLDER).stream()
+                .map(name -> Trash.FOLDER + "/" + name)
+                .mapToLong(path -> disk.isDirectory(path) ? 1 + disk.list(path).size() : 1)
+                .sum();
+    }
+
+    /** The offsets of the log that can be read from the trash. */
     private List<Long> kept() {
         List<Long> offsets = new ArrayList<>();
         directory.trash().entries().forEach((number, entry) -> {
+            if (!entry.getTopic().equals(TOPIC)) {
+                return;
+            }
             var range = entry.getLogs(0);
             for (var segment : range.getSegmentsList()) {
                 var bytes = directory.trash().read(number, 0, segment.getBaseOffset(), 0, 1 << 20);
@@ -179,9 +232,9 @@ class DirectoryTrashTest {
     @Test
     void oldestEntryGoesFirstAtSeventyPercentAndLeavesANote() {
         append(120);
-        deleteBelow(60);
+        removeBelow(60, TRASH_CAUSE_RETENTION_CHANGE);
         clock.passMs(2 * HOUR_MS);
-        deleteBelow(120);
+        removeBelow(120, TRASH_CAUSE_RETENTION_CHANGE);
 
         disk.limitFreeBytes(disk.usedBytes() * 31 / 69);
         directory.space().refresh();
@@ -201,7 +254,7 @@ class DirectoryTrashTest {
         directory.trash().setPolicy(new Trash.Policy(clock, topic -> retentionMs, 10));
         for (int hour = 0; hour < 24; hour++) {
             append(3);
-            deleteBelow(log.logEnd());
+            removeBelow(log.logEnd(), TRASH_CAUSE_RETENTION_CHANGE);
             clock.passMs(HOUR_MS);
         }
         assertThat(kept()).isEqualTo(offsets(0, 72));
@@ -221,7 +274,7 @@ class DirectoryTrashTest {
         append(30);
         for (int start = 0; start < 30; start += 6) {
             log.advanceLogStart(start); // the gap prevents sharing
-            deleteBelow(start + 3);
+            removeBelow(start + 3, TRASH_CAUSE_COMPACTION_CHANGE);
         }
         assertThat(directory.trash().entries()).hasSize(4);
         crashAndReopen(1);
@@ -231,6 +284,228 @@ class DirectoryTrashTest {
                 .filteredOn(TrashEntry::getEvicted)
                 .extracting(note -> note.getLogs(0).getStartOffset())
                 .endsWith(6L, 12L);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"TRASH_CAUSE_DELETE_RECORDS", "TRASH_CAUSE_RETENTION_CHANGE"})
+    void repeatedRemovalsDisplaceNoDeletedTopic(TrashCause cause) {
+        deleteTopic("mistake", 1, 3);
+        disk.limitFreeBytes(300_000);
+
+        for (int round = 0; round < 30; round++) {
+            append(30);
+            directory.space().refresh();
+            removeBelow(log.logEnd(), cause);
+        }
+
+        assertThat(keptTopics()).contains("mistake");
+    }
+
+    @Test
+    void purgesGoBeforeAnOlderDeletedTopicAndRoutineOnesFirst() {
+        deleteTopic("mistake", 1, 3);
+        for (int round = 0; round < 4; round++) {
+            append(30);
+            deleteBelow(log.logEnd());
+        }
+        var once = TrashedLog.newBuilder().setEndOffset(123).setLogEndOffset(123);
+        append(3);
+        directory
+                .trash()
+                .keep(
+                        TOPIC.toBuilder()
+                                .setName("once")
+                                .setId(ByteString.copyFrom(new byte[16]))
+                                .build(),
+                        TRASH_CAUSE_DELETE_RECORDS,
+                        List.of(log.trash().source(once.build())));
+
+        disk.limitFreeBytes(disk.usedBytes() * 29 / 71);
+        directory.space().refresh();
+
+        assertThat(keptTopics()).containsExactly("mistake", "once");
+    }
+
+    @Test
+    void purgesDisplaceNoDeletedTopicByTheirNumber() {
+        directory.trash().setPolicy(new Trash.Policy(clock, topic -> retentionMs, 2));
+        deleteTopic("mistake", 1, 3);
+        append(60);
+
+        for (int start = 0; start < 60; start += 6) {
+            log.advanceLogStart(start); // the gap prevents sharing
+            deleteBelow(start + 3);
+        }
+
+        assertThat(keptTopics()).contains("mistake");
+    }
+
+    @Test
+    void routinePurgesAddNoFilesAndLeaveANote() {
+        for (int round = 0; round < 100; round++) {
+            append(1);
+            deleteBelow(log.logEnd());
+            clock.passMs(HOUR_MS / 10);
+        }
+        crashAndReopen(1);
+
+        assertThat(trashFiles()).isLessThan(10);
+        assertThat(kept()).isEqualTo(offsets(0, 3));
+        TrashEntry note = directory.trash().entries().lastEntry().getValue();
+        assertThat(note.getEvicted()).isTrue();
+        assertThat(note.getLogs(0))
+                .extracting(TrashedLog::getStartOffset, TrashedLog::getEndOffset)
+                .containsExactly(3L, 100L);
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"TRASH_CAUSE_DELETE_RECORDS", "TRASH_CAUSE_RETENTION_CHANGE"})
+    void removalOpensNoSegmentOfEarlierRemovals(TrashCause cause) {
+        List<String> opened = new ArrayList<>();
+        directory.close();
+        directory = open(new ForwardingDisk(disk) {
+            @Override
+            public DiskFile open(String path) {
+                opened.add(path);
+                return super.open(path);
+            }
+        });
+        log = directory.openLog(ID);
+
+        for (int round = 0; round < 50; round++) {
+            append(1);
+            opened.clear();
+            removeBelow(log.logEnd(), cause);
+        }
+
+        assertThat(opened).filteredOn(path -> path.startsWith(Trash.FOLDER)).hasSizeLessThan(2);
+    }
+
+    @Test
+    void routinePurgeListsNoFolder() {
+        List<String> listed = new ArrayList<>();
+        directory.close();
+        directory = open(new ForwardingDisk(disk) {
+            @Override
+            public List<String> list(String folder) {
+                listed.add(folder);
+                return super.list(folder);
+            }
+        });
+        log = directory.openLog(ID);
+        append(60);
+
+        for (int offset = 1; offset < 10; offset++) {
+            listed.clear();
+            log.trashBelow(new TrashMark(offset, TRASH_CAUSE_DELETE_RECORDS));
+            directory.flushTrash();
+        }
+
+        assertThat(listed).isEmpty();
+    }
+
+    @Test
+    void emptyTopicsTakeLittleMemoryAndDisplaceNothing() {
+        directory.trash().setPolicy(new Trash.Policy(clock, topic -> retentionMs, 40));
+        deleteTopic("mistake", 1, 3);
+
+        for (int round = 0; round < 50; round++) {
+            deleteTopic("empty-" + round, 10_000, 0);
+        }
+
+        assertThat(directory.trash().entries().values().stream()
+                        .mapToLong(TrashEntry::getSerializedSize)
+                        .sum())
+                .isLessThan(5_000);
+        assertThat(keptTopics()).containsExactly("mistake");
+    }
+
+    @Test
+    void logsAndSegmentsAreLimitedToo() {
+        directory.trash().setPolicy(new Trash.Policy(clock, topic -> retentionMs, 10));
+
+        for (int round = 0; round < 8; round++) {
+            deleteTopic("wide-" + round, 20, 1);
+        }
+
+        assertThat(directory.trash().entries().values().stream()
+                        .mapToInt(TrashEntry::getLogsCount)
+                        .sum())
+                .isLessThanOrEqualTo(100);
+        assertThat(keptTopics()).containsExactly("wide-6", "wide-7");
+    }
+
+    private void setRestoring(TopicId... sources) {
+        directory.trash().setPolicy(new Trash.Policy(clock, topic -> retentionMs, 100, () -> Set.of(sources), true));
+    }
+
+    @Test
+    void sourceOfARestoreOutlastsAFullDiskARestartAndItsExpiry() {
+        append(30);
+        deleteBelow(30);
+        setRestoring(ID.topic());
+        directory.space().refresh();
+        directory.checkpoint();
+
+        disk.limitFreeBytes(RESERVE_BYTES);
+        crashAndReopen(1);
+        setRestoring(ID.topic());
+        directory.space().refresh();
+        clock.passMs(2 * DAY_MS);
+        directory.releaseUnusedResources(0);
+        assertThat(kept()).isEqualTo(offsets(0, 30));
+
+        setRestoring();
+        directory.releaseUnusedResources(0);
+        assertThat(kept()).isEmpty();
+    }
+
+    @Test
+    void entriesFromBeforeARestoreStayUntilTheDiskIsNearlyFull() {
+        deleteTopic("before", 1, 300);
+        setRestoring(ID.topic());
+        directory.space().refresh();
+        directory.checkpoint();
+        crashAndReopen(1);
+        deleteTopic("after", 1, 3);
+
+        disk.limitFreeBytes(3 * RESERVE_BYTES);
+        directory.space().refresh();
+        assertThat(keptTopics()).containsExactly("before");
+
+        disk.limitFreeBytes(RESERVE_BYTES);
+        directory.space().refresh();
+        assertThat(keptTopics()).isEmpty();
+    }
+
+    @Test
+    void powerLossDuringAReleaseKeepsWhatTheEntryNamesAndARepetitionFreesTheRest() {
+        var moves = Map.of(
+                0,
+                TrashMove.newBuilder().setEndOffset(7).setTopicId(TOPIC.getId()).build());
+        boolean finished = false;
+        for (int operations = 0; !finished; operations++) {
+            disk = new SimulatedDisk("/data");
+            directory = open(disk);
+            log = createLog();
+            append(12);
+            deleteBelow(12);
+            long number = directory.trash().entries().firstKey();
+            disk.failPowerAfter(operations, () -> {});
+            try {
+                directory.trash().release(number, moves);
+                finished = true;
+            } catch (PowerLostError expected) {
+                assertThat(finished).isFalse();
+            }
+            crashAndReopen(operations);
+            assertThat(kept()).as("after %d operations", operations).isIn(offsets(0, 12), offsets(6, 12));
+
+            directory.trash().release(number, moves);
+
+            assertThat(kept()).isEqualTo(offsets(6, 12));
+            assertThat(disk.list(Trash.FOLDER + "/" + number)).hasSize(3);
+        }
     }
 
     @Test

@@ -4,15 +4,18 @@ import io.flotilla.model.delta.MetadataRecord.TopicRestoreSet;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicRestore;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
+import io.flotilla.proto.internal.v1.AssignedReplicas;
 import io.flotilla.proto.internal.v1.CreateRestoredTopic;
 import io.flotilla.proto.internal.v1.TopicDefaults;
 import io.flotilla.proto.internal.v1.TopicRestoreOperation;
 import io.flotilla.proto.internal.v1.TopicToCreate;
 import io.flotilla.quorum.command.decision.Draft;
+import java.util.List;
 import java.util.Optional;
 
 /** Decides the first or the last step of a topic's restore. Both can be repeated. */
@@ -65,6 +68,7 @@ final class RestoreTopic {
                 .setPartitions(request.getTopic().getPartitions())
                 .setReplicationFactor(request.getTopic().getReplicationFactor())
                 .putAllConfigs(request.getTopic().getConfigsMap())
+                .addAllAssignments(assignments(request))
                 .build();
         var plan = new NewTopic(
                 draft.image(), topic, BrokerConfigs.topicDefaults(draft.image().brokerConfigs(), defaults));
@@ -75,6 +79,17 @@ final class RestoreTopic {
             draft.add(new TopicRestoreSet(id, state));
         }
         return invalid;
+    }
+
+    private List<AssignedReplicas> assignments(CreateRestoredTopic request) {
+        return draft.image().featureLevel() < FeatureRange.BOUND_QUEUES
+                ? List.of()
+                : request.getTopic().getAssignmentsList().stream()
+                        .map(assigned -> AssignedReplicas.newBuilder()
+                                .setPartition(assigned.getPartition())
+                                .addAllBrokerIds(assigned.getBrokerIdsList())
+                                .build())
+                        .toList();
     }
 
     /** No leader epoch holds both restored and new records. */

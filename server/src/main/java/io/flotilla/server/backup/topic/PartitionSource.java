@@ -11,6 +11,11 @@ interface PartitionSource {
          * @return false to stop
          */
         boolean visit(BatchView batch, boolean committed);
+
+        /** Waits until the new topic has committed the visited batches. Returns false to stop. */
+        default boolean commit() {
+            throw new UnsupportedOperationException();
+        }
     }
 
     int number();
@@ -25,6 +30,6 @@ interface PartitionSource {
     /** Visits the batches that end after both the offset and the start. Returns false if the visitor has stopped it. */
     boolean forEach(long offset, Visitor visitor);
 
-    /** Frees what only reading needs. */
+    /** Frees what only reading needs. Called once the new topic has committed the whole partition. */
     void release();
 }

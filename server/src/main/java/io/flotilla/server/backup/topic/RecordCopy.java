@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * offset is the only record of progress, so a new leader and a repeated command both continue from there.
  */
 final class RecordCopy {
-    private static final int PARALLEL_PARTITIONS = 4;
+    static final int PARALLEL_PARTITIONS = 4;
 
     /** An append goes into one segment, and segment.bytes is at least 1 MiB. */
     private static final int APPEND_BYTES = 512 << 10;
@@ -74,8 +74,13 @@ final class RecordCopy {
 
     /** Blocks until every partition is committed up to its end, and returns their log start offsets. */
     List<Long> run() throws InterruptedException {
+        return run(PARALLEL_PARTITIONS);
+    }
+
+    /** @param parallel how many partitions are copied at once; they begin in their order */
+    List<Long> run(int parallel) throws InterruptedException {
         var starts = new AtomicLongArray(partitions.size());
-        ExecutorService threads = Executors.newFixedThreadPool(PARALLEL_PARTITIONS);
+        ExecutorService threads = Executors.newFixedThreadPool(parallel);
         try {
             threads.invokeAll(partitions.stream()
                     .map(partition -> Executors.callable(() -> {
@@ -120,7 +125,7 @@ final class RecordCopy {
     }
 
     /** Copies one partition. One thread. */
-    private final class Writer {
+    private final class Writer implements PartitionSource.Visitor {
         private final PartitionSource partition;
         private RestoreAdmin.@Nullable Leader leader;
         private MirrorBatchWriter batches = new MirrorBatchWriter(0, 0);
@@ -140,22 +145,40 @@ final class RecordCopy {
                     return position.getLogStartOffset();
                 } else if (logEnd < partition.end()) {
                     batches = new MirrorBatchWriter(logEnd, 0);
-                    if (partition.forEach(logEnd, this::add) && skipTo(partition.end(), BatchRewrite.NO_TIMESTAMP)) {
+                    if (partition.forEach(logEnd, this) && skipTo(partition.end(), BatchRewrite.NO_TIMESTAMP)) {
                         flush();
                     }
                     uncommitted = newRetry();
                 } else {
-                    pause(
-                            uncommitted,
-                            FlotillaError.notApplied(
-                                    ErrorCode.OFFSET_NOT_AVAILABLE,
-                                    "partition " + partition.number() + " has uncommitted records"));
+                    awaitFollowers(uncommitted);
                 }
             }
         }
 
-        /** This and the next two return false if the log does not end where this writer expects. */
-        private boolean add(BatchView batch, boolean committed) {
+        private void awaitFollowers(RetryState retry) {
+            pause(
+                    retry,
+                    FlotillaError.notApplied(
+                            ErrorCode.OFFSET_NOT_AVAILABLE,
+                            "partition " + partition.number() + " has uncommitted records"));
+        }
+
+        /** This and the next three return false if the log does not end where this writer expects. */
+        @Override
+        public boolean commit() {
+            if (!flush()) {
+                return false;
+            }
+            for (RetryState retry = newRetry(); ; awaitFollowers(retry)) {
+                RestoreBatchesResponse position = send(ByteString.EMPTY).orElseThrow();
+                if (position.getLogEndOffset() != logEnd || position.getHighWatermark() >= logEnd) {
+                    return position.getLogEndOffset() == logEnd;
+                }
+            }
+        }
+
+        @Override
+        public boolean visit(BatchView batch, boolean committed) {
             long timeMs = LogSegment.capped(batch.maxTimestampMs(), batch.appendTimeMs());
             if (!skipTo(committed ? batch.baseOffset() : batch.nextOffset(), timeMs)) {
                 return false;

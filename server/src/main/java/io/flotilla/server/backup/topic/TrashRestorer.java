@@ -1,9 +1,12 @@
 package io.flotilla.server.backup.topic;
 
+import com.google.common.collect.Range;
 import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
+import io.flotilla.broker.storage.trash.TrashEntries;
 import io.flotilla.client.Admin;
 import io.flotilla.client.TrashAdmin;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.TopicName;
 import io.flotilla.model.image.TopicConfigKey;
@@ -23,6 +26,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -31,10 +35,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Restores what the brokers' trashes have of one topic, as a new topic. The cluster holds all progress, so an
@@ -66,9 +72,16 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         TrashAdmin.Listing listing = admin.trash().list(topic);
         List<String> omissions = new ArrayList<>();
         listing.failures().forEach((broker, reason) -> omissions.add("broker " + broker + " may have more: " + reason));
+        Topic resumed =
+                admin.restores().describe(as).filter(Topic::getRestoring).orElse(Topic.getDefaultInstance());
+        if (moves(resumed.getRestoredFrom()) && !omissions.isEmpty()) {
+            throw new IOException("the restore of topic '" + as + "' moves records from the trash, which needs every"
+                    + " broker; repeat this command once they are back: " + String.join("; ", omissions));
+        }
         List<TrashAdmin.Entry> entries = choose(
                 topic,
                 topicId,
+                resumed.getRestoredFrom().getTopicId(),
                 listing.entries().stream()
                         .filter(found -> causes.isEmpty()
                                 || causes.contains(found.entry().getCause()))
@@ -84,7 +97,8 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
                         .describe(topic)
                         .filter(live -> live.getId().equals(last.getId()))
                         .isEmpty();
-        List<TrashedPartition> partitions = partitions(entries, deleted, admin.trash()::read);
+        var space = new TrashSpace(admin.trash());
+        List<TrashedPartition> partitions = partitions(entries, deleted, resumed.getId(), space);
         if (partitions.stream().allMatch(partition -> partition.kept().isEmpty())) {
             throw new IOException("the trash has no record of topic '" + topic + "': "
                     + String.join("; ", withOmissions(omissions, topic, partitions)));
@@ -94,7 +108,8 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
                 .filter(entry -> entry.getTopic().getId().equals(last.getId()))
                 .map(TrashEntry::getCause)
                 .collect(Collectors.toSet());
-        copy(last, as, partitions, suffered);
+        long records = copy(last, as, partitions, space, listing.failures().keySet());
+        describeResult(last, as, records, partitions.size(), suffered);
         List<String> undone = entries.stream()
                 .map(found -> nameOf(found.entry().getCause()))
                 .distinct()
@@ -118,25 +133,35 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         return cause.name().replace("TRASH_CAUSE_", "").replace('_', '-').toLowerCase(Locale.ROOT);
     }
 
-    /** Whether any of the entries has, or had, an offset. */
+    /** Whether any of the entries has, or had, an offset that no restore has moved to a topic. */
     public static boolean hasRecords(List<TrashAdmin.Entry> entries) {
         return entries.stream()
                 .flatMap(found -> found.entry().getLogsList().stream())
-                .anyMatch(log -> log.getLogEndOffset() > log.getStartOffset()
-                        || (log.getStartOffset() > 0
-                                && entries.get(0).entry().getTopic().getTiered()));
+                .anyMatch(log -> log.hasMoved()
+                        ? log.getSegmentsCount() > 0
+                        : log.getLogEndOffset() > log.getStartOffset()
+                                || (log.getStartOffset() > 0
+                                        && entries.get(0).entry().getTopic().getTiered()));
     }
 
+    /** @param resumed the id of the topic that an earlier run has chosen, or empty */
     private static List<TrashAdmin.Entry> choose(
-            String topic, Optional<String> topicId, List<TrashAdmin.Entry> entries, List<String> failures)
+            String topic,
+            Optional<String> topicId,
+            ByteString resumed,
+            List<TrashAdmin.Entry> entries,
+            List<String> failures)
             throws IOException {
         Map<String, List<TrashAdmin.Entry>> byId = entries.stream()
                 .collect(Collectors.groupingBy(
                         found -> Ids.topic(found.entry().getTopic().getId()).toString(),
                         TreeMap::new,
                         Collectors.toList()));
-        byId.values().removeIf(ofOneTopic -> !hasRecords(ofOneTopic));
         topicId.ifPresent(id -> byId.keySet().retainAll(List.of(id)));
+        if (!resumed.isEmpty() && byId.get(Ids.topic(resumed).toString()) instanceof List<TrashAdmin.Entry> chosen) {
+            return chosen;
+        }
+        byId.values().removeIf(ofOneTopic -> !hasRecords(ofOneTopic));
         if (byId.isEmpty()) {
             throw new IOException("the trash has nothing of topic '" + topic + "'"
                     + topicId.map(id -> " with id " + ErrorMessages.excerpt(id)).orElse("")
@@ -154,13 +179,14 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         return byId.values().iterator().next();
     }
 
-    static List<TrashedPartition> partitions(
-            List<TrashAdmin.Entry> entries, boolean deleted, Function<ReadTrashRequest, ReadTrashResponse> reader) {
+    private List<TrashedPartition> partitions(
+            List<TrashAdmin.Entry> entries, boolean deleted, ByteString resumed, TrashSpace space) {
+        Function<ReadTrashRequest, ReadTrashResponse> reader = admin.trash()::read;
         Map<Integer, List<TrashedReplica>> replicas = new HashMap<>();
         int count = 0;
         for (TrashAdmin.Entry found : entries) {
             count = Math.max(count, found.entry().getTopic().getPartitions());
-            for (var log : found.entry().getLogsList()) {
+            for (var log : TrashEntries.allLogs(found.entry())) {
                 count = Math.max(count, log.getPartition() + 1);
                 replicas.computeIfAbsent(log.getPartition(), first -> new ArrayList<>())
                         .add(new TrashedReplica(found.brokerId(), found.entry(), log, reader));
@@ -170,44 +196,108 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
                 || entries.stream()
                         .anyMatch(found -> found.entry().getCause() == TrashCause.TRASH_CAUSE_TOPIC_DELETION);
         return IntStream.range(0, count)
-                .mapToObj(number -> new TrashedPartition(number, replicas.getOrDefault(number, List.of()), whole))
+                .mapToObj(number ->
+                        new TrashedPartition(number, replicas.getOrDefault(number, List.of()), whole, resumed, space))
                 .toList();
     }
 
-    /** @param causes of all the topic's removals, also those that are not undone */
-    private void copy(TrashedTopic topic, String as, List<TrashedPartition> partitions, Set<TrashCause> causes)
+    private static boolean moves(RestoreSource source) {
+        return source.getCheckpoint().startsWith(TrashRules.MOVE_PREFIX);
+    }
+
+    /** Returns the number of records. */
+    private long copy(
+            TrashedTopic topic, String as, List<TrashedPartition> partitions, TrashSpace space, Set<Integer> silent)
             throws IOException, InterruptedException {
-        Map<String, String> replaced = new TreeMap<>(topic.getConfigsMap());
-        replaced.keySet().removeIf(key -> !removesRecords(key));
-        Map<String, String> configs = new TreeMap<>(topic.getConfigsMap());
-        configs.keySet().removeAll(replaced.keySet());
-        var begin = BeginTopicRestoreRequest.newBuilder().setSource(source(topic, partitions));
-        begin.getTopicBuilder()
-                .setName(as)
-                .setPartitions(partitions.size())
-                .setReplicationFactor(topic.getReplicationFactor())
-                .putAllConfigs(configs)
-                .putAllConfigs(KEEPING);
-        requireUnused(as, begin.getSource());
-        ByteString id = admin.restores().begin(begin.build()).getTopicId();
-        notes.accept("Restoring topic " + topic.getName() + " as " + as + ", which is read-only until it is complete.");
-        long records;
+        Topic existing = admin.restores().describe(as).orElse(null);
+        List<Integer> brokers = admin.describeCluster().brokers().stream()
+                .map(broker -> broker.id())
+                .toList();
+        boolean moves = existing != null
+                ? moves(existing.getRestoredFrom())
+                : silent.isEmpty() && space.shouldMove(brokers, partitions);
+        var begin = BeginTopicRestoreRequest.newBuilder().setSource(source(topic, partitions, moves));
+        begin.getTopicBuilder().setName(as).putAllConfigs(configs(topic, false)).putAllConfigs(KEEPING);
+        requireUnused(as, existing, begin.getSource());
+        ByteString id = existing != null ? existing.getId() : create(begin.build(), topic, partitions);
+        notes.accept("Restoring topic " + topic.getName() + " as " + as + ", which is read-only until it is complete."
+                + (moves ? " To save space, the records leave the trash as the topic commits them." : ""));
         try {
+            Topic created = admin.restores()
+                    .describe(as)
+                    .filter(found -> found.getId().equals(id))
+                    .orElseThrow(() -> new CancellationException("the topic was deleted"));
+            space.begin(created, moves, partitions, silent);
+            if (existing == null || (moves && partitions.stream().noneMatch(TrashedPartition::hasMoved))) {
+                space.checkPlan(created, partitions);
+            }
+            // A run that was interrupted may have freed too little for the next step.
+            partitions.forEach(TrashedPartition::repeatMove);
+            space.nextStep();
             var copy = new RecordCopy(admin.restores(), id, partitions, clock, notes);
-            copy.run();
-            copy.run(); // an unclean election may have truncated a partition that was done early
-            records = partitions.stream().mapToLong(TrashedPartition::records).sum();
+            int parallel = moves ? 1 : RecordCopy.PARALLEL_PARTITIONS; // each needs room for a segment
+            copy.run(parallel);
+            space.release();
+            copy.run(parallel); // an unclean election may have truncated a partition that was done early
             admin.restores().complete(id);
+            return partitions.stream().mapToLong(TrashedPartition::records).sum();
         } catch (RuntimeException e) {
             throw new IOException(
                     ErrorMessages.describe(e) + ". Topic '" + as
-                            + "' may be incomplete and read-only: repeat this command, or delete the topic",
+                            + "' may be incomplete and read-only: repeat this command"
+                            + (partitions.stream().anyMatch(TrashedPartition::hasMoved)
+                                    ? ". It has records that have left the trash"
+                                    : ", or delete the topic"),
                     e);
         }
-        notes.accept("Restored " + records + " records in " + partitions.size() + " partitions as topic " + as
+    }
+
+    /**
+     * A moving restore puts each replica on a broker where it frees as much as it takes, if the cluster allows that.
+     */
+    private ByteString create(BeginTopicRestoreRequest begin, TrashedTopic topic, List<TrashedPartition> partitions) {
+        var inPlace = begin.toBuilder();
+        for (TrashedPartition partition : partitions) {
+            List<Integer> brokers = partition.replicas().stream()
+                    .map(replica -> replica.brokerId)
+                    .distinct()
+                    .sorted()
+                    .collect(Collectors.toCollection(ArrayList::new));
+            Collections.rotate(brokers, partition.number()); // spreads the leaders
+            if (brokers.size() == topic.getReplicationFactor()) {
+                inPlace.getTopicBuilder()
+                        .addAssignmentsBuilder()
+                        .setPartition(partition.number())
+                        .addAllBrokerIds(brokers);
+            }
+        }
+        if (moves(begin.getSource()) && inPlace.getTopic().getAssignmentsCount() == partitions.size()) {
+            try {
+                return admin.restores().begin(inPlace.build()).getTopicId();
+            } catch (FlotillaException e) {
+                if (e.error().code() != ErrorCode.INVALID_REPLICA_ASSIGNMENT) {
+                    throw e;
+                }
+            }
+        }
+        var anywhere = begin.toBuilder();
+        anywhere.getTopicBuilder().setPartitions(partitions.size()).setReplicationFactor(topic.getReplicationFactor());
+        return admin.restores().begin(anywhere.build()).getTopicId();
+    }
+
+    /** @param removing true for the configs that remove records, false for the others */
+    private static Map<String, String> configs(TrashedTopic topic, boolean removing) {
+        Map<String, String> configs = new TreeMap<>(topic.getConfigsMap());
+        configs.keySet().removeIf(key -> removesRecords(key) != removing);
+        return configs;
+    }
+
+    /** @param causes of all the topic's removals, also those that are not undone */
+    private void describeResult(TrashedTopic topic, String as, long records, int partitions, Set<TrashCause> causes) {
+        notes.accept("Restored " + records + " records in " + partitions + " partitions as topic " + as
                 + ", at their original offsets. It is writable. No group has offsets or share state for it.");
-        new ValidationCheck(admin, notes).run(as, configs);
-        describeConfigs(replaced, causes);
+        new ValidationCheck(admin, notes).run(as, configs(topic, false));
+        describeConfigs(configs(topic, true), causes);
         describeBoundQueues(as);
         int placed = admin.restores()
                 .describe(as)
@@ -266,18 +356,29 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
                         .isPresent();
     }
 
-    /** Names the ranges, because a restore cannot go back to fill a gap that it has passed. */
-    private static RestoreSource source(TrashedTopic topic, List<TrashedPartition> partitions) {
-        String ranges = partitions.stream().map(TrashedPartition::kept).toList().toString();
+    /**
+     * Names the ranges, because a restore cannot go back to fill a gap that it has passed. A moving restore cannot
+     * start over, so its ranges may grow at their ends.
+     */
+    private static RestoreSource source(TrashedTopic topic, List<TrashedPartition> partitions, boolean moves) {
+        String ranges = partitions.stream()
+                .map(partition -> moves && !partition.kept().isEmpty()
+                        ? partition
+                                .kept()
+                                .complement()
+                                .subRangeSet(
+                                        Range.lessThan(partition.kept().span().upperEndpoint()))
+                        : partition.kept())
+                .toList()
+                .toString();
         return RestoreSource.newBuilder()
                 .setTopicId(topic.getId())
-                .setCheckpoint(TrashRules.SOURCE_PREFIX
+                .setCheckpoint((moves ? TrashRules.MOVE_PREFIX : TrashRules.SOURCE_PREFIX)
                         + Hashing.farmHashFingerprint64().hashString(ranges, StandardCharsets.UTF_8))
                 .build();
     }
 
-    private void requireUnused(String as, RestoreSource source) throws IOException {
-        Topic existing = admin.restores().describe(as).orElse(null);
+    private static void requireUnused(String as, @Nullable Topic existing, RestoreSource source) throws IOException {
         if (existing != null && !existing.getRestoring()) {
             throw new IOException("topic '" + as + "' already exists; give another name with --as");
         } else if (existing != null && !existing.getRestoredFrom().equals(source)) {

@@ -6,11 +6,13 @@ import static io.flotilla.proto.v1.TrashCause.TRASH_CAUSE_TOPIC_DELETION;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import com.google.protobuf.ByteString;
+import io.flotilla.broker.storage.trash.TrashEntries;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.BatchView;
-import io.flotilla.proto.v1.TrashedSegment;
+import io.flotilla.proto.v1.TrashMove;
 import io.flotilla.server.backup.topic.TrashedReplica.Outcome;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -32,6 +34,7 @@ final class TrashedPartition implements PartitionSource {
 
     private final int number;
     private final List<TrashedReplica> replicas;
+    private final TrashSpace space;
     private final List<String> doubts = new ArrayList<>();
 
     /** The offsets that are known to have been removed, and those of them that the trash has. */
@@ -44,9 +47,16 @@ final class TrashedPartition implements PartitionSource {
     /** The last pass that reached the end. */
     private @Nullable Pass complete;
 
-    /** @param deleted whether the topic no longer exists, so that the trash should have its whole log */
-    TrashedPartition(int number, List<TrashedReplica> replicas, boolean deleted) {
+    /** The new topic has the offsets below its end, which the trash may no longer have. */
+    private TrashMove moved = TrashMove.getDefaultInstance();
+
+    /**
+     * @param deleted whether the topic no longer exists, so that the trash should have its whole log
+     * @param resumed the id of the new topic, if an earlier run has created it
+     */
+    TrashedPartition(int number, List<TrashedReplica> replicas, boolean deleted, ByteString resumed, TrashSpace space) {
         this.number = number;
+        this.space = space;
         this.replicas = replicas;
         if (deleted) {
             agreeOnEnd();
@@ -54,6 +64,11 @@ final class TrashedPartition implements PartitionSource {
         for (TrashedReplica replica : replicas) {
             removed.add(Range.closedOpen(replica.log.getStartOffset(), replica.end()));
             kept.addAll(replica.usable);
+            kept.add(replica.movedTo(resumed));
+            TrashMove move = replica.log.getMoved();
+            if (move.getTopicId().equals(resumed) && move.getEndOffset() > moved.getEndOffset()) {
+                moved = move;
+            }
         }
         this.end = replicas.stream().mapToLong(TrashedReplica::end).max().orElse(0);
         this.start = kept.isEmpty() ? end : kept.span().lowerEndpoint();
@@ -119,7 +134,23 @@ final class TrashedPartition implements PartitionSource {
         return end;
     }
 
-    /** The offsets that the trash had when it was listed. */
+    List<TrashedReplica> replicas() {
+        return replicas;
+    }
+
+    /** Whether the new topic has offsets that may have left the trash. */
+    boolean hasMoved() {
+        return moved.getEndOffset() > 0;
+    }
+
+    /** An interrupted run may have told only some of the brokers. */
+    void repeatMove() {
+        if (hasMoved()) {
+            space.move(this, moved.toBuilder().clearComplete().build());
+        }
+    }
+
+    /** The offsets that the trash had when it was listed, or had moved to the new topic. */
     RangeSet<Long> kept() {
         return kept;
     }
@@ -130,18 +161,20 @@ final class TrashedPartition implements PartitionSource {
         return replicas.stream()
                 .collect(Collectors.groupingBy(
                         replica -> replica.brokerId,
-                        Collectors.summingLong(replica -> replica.log.getSegmentsList().stream()
-                                .mapToLong(TrashedSegment::getSizeBytes)
-                                .sum())))
+                        Collectors.summingLong(replica -> replica.segmentSizes().sum())))
                 .values()
                 .stream()
                 .reduce(0L, Math::max);
     }
 
-    /** Always reads from the start, so that a continued restore reports as much as a whole one. */
+    /** Reads from the start, or from what was moved, so that a continued restore reports as much as a whole one. */
     @Override
     public boolean forEach(long offset, Visitor visitor) {
-        var pass = new Pass((batch, committed) -> batch.nextOffset() <= offset || visitor.visit(batch, committed));
+        if (Math.max(offset, start) < moved.getEndOffset()) {
+            doubts.add("offsets " + describe(Range.closedOpen(Math.max(offset, start), moved.getEndOffset()))
+                    + " were moved to the topic, which has lost them since, as in an unclean leader election");
+        }
+        var pass = new Pass(offset, visitor);
         pass.run();
         if (!pass.stopped) {
             complete = pass;
@@ -151,15 +184,17 @@ final class TrashedPartition implements PartitionSource {
 
     @Override
     public void release() {
+        completePass().noteProgress(true);
         replicas.forEach(TrashedReplica::release);
     }
 
     private Pass completePass() {
         if (complete == null) {
-            forEach(end, (batch, committed) -> true);
-            release();
+            complete = new Pass(end, null);
+            complete.run();
+            replicas.forEach(TrashedReplica::release);
         }
-        return Objects.requireNonNull(complete);
+        return complete;
     }
 
     long records() {
@@ -176,12 +211,7 @@ final class TrashedPartition implements PartitionSource {
         }
         missing.removeAll(pass.read);
         for (Range<Long> range : missing.asRanges()) {
-            String cause = kept.intersects(range)
-                    ? "cannot be read: " + pass.lastFailure
-                    : removed.intersects(range)
-                            ? "were evicted from the trash, or never kept, because the disk or the trash was full"
-                            : "are not in the trash; retention may have deleted them";
-            lines.add("offsets " + describe(range) + " " + cause);
+            lines.add("offsets " + describe(range) + " " + whyMissing(range, pass));
         }
         pass.compacted
                 .asRanges()
@@ -193,29 +223,72 @@ final class TrashedPartition implements PartitionSource {
         return lines;
     }
 
+    private String whyMissing(Range<Long> range, Pass pass) {
+        if (kept.intersects(range)) {
+            return "cannot be read: " + pass.lastFailure;
+        } else if (!removed.intersects(range)) {
+            return "are not in the trash; retention may have deleted them";
+        }
+        return replicas.stream()
+                .filter(replica ->
+                        replica.log.getStartOffset() < range.upperEndpoint() && range.lowerEndpoint() < replica.end())
+                .map(replica -> range.lowerEndpoint() < replica.log.getMoved().getEndOffset()
+                        ? "were moved to another topic by an earlier restore"
+                        : TrashEntries.isRoutinePurge(replica.entry)
+                                ? "were not kept, because the partition is purged routinely"
+                                : "were evicted from the trash, or never kept, because the disk or the trash was full")
+                .distinct()
+                .collect(Collectors.joining(", or "));
+    }
+
     private static String describe(Range<Long> range) {
         return range.lowerEndpoint() + " to " + (range.upperEndpoint() - 1);
     }
 
     /** One reading of the partition. */
     private final class Pass {
-        private final Visitor visitor;
+        private final long offset;
+        private final @Nullable Visitor visitor;
         private final RangeSet<Long> read = TreeRangeSet.create();
         private final RangeSet<Long> compacted = TreeRangeSet.create();
-        private long next = start;
+        private long next = Math.max(start, moved.getEndOffset());
 
         /** The end of the last batch. */
-        private long visitedEnd;
+        private long visitedEnd = moved.getEndOffset();
 
-        private long records;
-        private long openRecords;
+        private long records = moved.getRecords();
+        private long openRecords = moved.getOpenRecords();
         private boolean stopped;
         private boolean inVisitor;
         private boolean needsTransactions;
         private String lastFailure = "";
 
-        Pass(Visitor visitor) {
+        /** Where the current scan began. */
+        private long from;
+
+        /** @param visitor gets the batches that end after the offset; null to only count */
+        Pass(long offset, @Nullable Visitor visitor) {
+            this.offset = offset;
             this.visitor = visitor;
+            read.addAll(kept.subRangeSet(Range.lessThan(next)));
+        }
+
+        /**
+         * Lets the trash give up what this pass has read, which the new topic has committed. A continued restore does
+         * not read that again, so nothing is given up after an omission that only reading reveals.
+         */
+        void noteProgress(boolean finished) {
+            if (compacted.isEmpty() && read.enclosesAll(kept.subRangeSet(Range.lessThan(next)))) {
+                TrashMove progress = TrashMove.newBuilder()
+                        .setEndOffset(next)
+                        .setRecords(records)
+                        .setOpenRecords(openRecords)
+                        .setComplete(finished)
+                        .build();
+                if (space.move(TrashedPartition.this, progress)) {
+                    moved = progress;
+                }
+            }
         }
 
         void run() {
@@ -244,18 +317,22 @@ final class TrashedPartition implements PartitionSource {
         }
 
         private void readFrom(TrashedReplica replica) {
-            long from = next;
+            from = next;
             long to = Math.min(
                     Objects.requireNonNull(replica.usable.rangeContaining(from)).upperEndpoint(), nextStart(inputs()));
             needsTransactions = false;
             try {
                 replica.scan(from, to, batch -> visit(replica, batch));
                 if (needsTransactions) {
-                    replica.loadTransactions();
+                    replica.loadTransactions(moved.getEndOffset());
                 }
             } catch (FlotillaException e) {
                 onFailure(replica, e);
             }
+            noteRead(replica);
+        }
+
+        private void noteRead(TrashedReplica replica) {
             Range<Long> done = Range.closedOpen(from, next);
             read.add(done);
             for (TrashedReplica input : inputs()) {
@@ -286,11 +363,21 @@ final class TrashedPartition implements PartitionSource {
             long count = Math.min(batch.recordCount(), batch.nextOffset() - start);
             records += committed ? count : 0;
             openRecords += outcome == Outcome.OPEN ? count : 0;
-            inVisitor = true;
-            stopped = !visitor.visit(batch, committed);
-            inVisitor = false;
             visitedEnd = batch.nextOffset();
             next = batch.nextOffset();
+            if (visitor != null) {
+                inVisitor = true;
+                stopped = next > offset && !visitor.visit(batch, committed);
+                if (!stopped && space.isStepDone(batch.sizeBytes())) {
+                    stopped = !visitor.commit();
+                    if (!stopped) {
+                        noteRead(replica);
+                        noteProgress(false);
+                        space.nextStep();
+                    }
+                }
+                inVisitor = false;
+            }
             return !stopped;
         }
 

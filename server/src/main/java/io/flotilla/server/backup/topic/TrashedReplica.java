@@ -3,7 +3,9 @@ package io.flotilla.server.backup.topic;
 import com.google.common.collect.Range;
 import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.storage.segment.SegmentScan;
+import io.flotilla.broker.storage.trash.TrashEntries;
 import io.flotilla.model.disk.DiskFile;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -15,6 +17,7 @@ import io.flotilla.proto.v1.ReadTrashRequest;
 import io.flotilla.proto.v1.ReadTrashResponse;
 import io.flotilla.proto.v1.TrashCause;
 import io.flotilla.proto.v1.TrashEntry;
+import io.flotilla.proto.v1.TrashMove;
 import io.flotilla.proto.v1.TrashedLog;
 import io.flotilla.proto.v1.TrashedSegment;
 import java.nio.ByteBuffer;
@@ -22,6 +25,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads one replica's range from a broker's trash, and checks its CRCs. One thread at a time; methods block. */
@@ -35,6 +39,7 @@ final class TrashedReplica {
 
     private final Function<ReadTrashRequest, ReadTrashResponse> broker;
     private long end;
+    private boolean released;
     private @Nullable Transactions transactions;
 
     /** What a read_committed consumer does with a batch. */
@@ -75,8 +80,36 @@ final class TrashedReplica {
         end = Math.max(log.getStartOffset(), offset);
         usable.clear();
         if (!entry.getEvicted()) {
-            usable.add(Range.closedOpen(log.getStartOffset(), end));
+            usable.add(Range.closedOpen(Math.min(TrashEntries.firstUnmoved(log), end), end));
         }
+    }
+
+    /** The offsets that a restore has moved to that topic. */
+    Range<Long> movedTo(ByteString topicId) {
+        TrashMove move = log.getMoved();
+        return log.hasMoved() && move.getTopicId().equals(topicId)
+                ? Range.closedOpen(Math.min(move.getStartOffset(), end), Math.min(move.getEndOffset(), end))
+                : Range.closedOpen(end, end);
+    }
+
+    /** False if a transaction was open at the removal: only its first batch tells it from one that ended later. */
+    boolean isMovable() {
+        return !entry.getEvicted()
+                && log.getLogEndOffset() > log.getStartOffset()
+                && (hasCause(TrashCause.TRASH_CAUSE_TOPIC_DELETION) || log.getStableOffset() >= log.getEndOffset());
+    }
+
+    /** False once this run has asked for all of its segments to be deleted. */
+    boolean mayRelease() {
+        return isMovable() && !released;
+    }
+
+    void onMoved(TrashMove progress) {
+        released = progress.getComplete() || progress.getEndOffset() >= log.getLogEndOffset();
+    }
+
+    LongStream segmentSizes() {
+        return log.getSegmentsList().stream().mapToLong(TrashedSegment::getSizeBytes);
     }
 
     /** The base offset of the first segment after the offset, or the end. */
@@ -139,10 +172,14 @@ final class TrashedReplica {
                 : Outcome.COMMITTED;
     }
 
-    /** Takes a pass over the range, to find the markers. Throws as {@link #scan} does. */
-    void loadTransactions() {
+    /**
+     * Takes a pass over the range, to find the markers. Throws as {@link #scan} does.
+     *
+     * @param moved the segments below this offset may be gone
+     */
+    void loadTransactions(long moved) {
         var found = new Transactions(new HashMap<>(), new HashMap<>());
-        scan(log.getStartOffset(), end, batch -> {
+        scan(Math.max(TrashEntries.firstUnmoved(log), isMovable() ? moved : 0), end, batch -> {
             if (TransactionMarker.isMarker(batch)) {
                 Long first = found.open().remove(batch.producerId());
                 if (first != null && !TransactionMarker.of(batch).commit()) {

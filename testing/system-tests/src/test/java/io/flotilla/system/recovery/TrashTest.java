@@ -107,6 +107,32 @@ class TrashTest {
     }
 
     @Test
+    void routinePurgesAreReportedButNotKept() {
+        create("shuffled", 1, 3, Map.of());
+        for (int round = 1; round <= 6; round++) {
+            send("shuffled", 0, "v" + round);
+            deleteRecords("shuffled", round);
+        }
+
+        assertThat(fails(trash("--restore", "shuffled", "--as", "shuffled-back")))
+                .contains("offsets 3 to 5 were not kept, because the partition is purged routinely");
+        assertThat(values("shuffled-back")).containsExactly("v1", "v2", "v3");
+    }
+
+    @Test
+    void emptyPartitionsAreNeitherKeptNorMissing() {
+        create("sparse", 12, 1, Map.of());
+        send("sparse", 0, "only");
+
+        delete("sparse");
+
+        assertThat(entries("sparse"))
+                .flatMap(found -> found.entry().getLogsList())
+                .hasSize(1);
+        assertThat(succeeds(trash("--restore", "sparse"))).contains("Restored 1 records in 12 partitions");
+    }
+
+    @Test
     void tightenedRetentionIsUndoneButOrdinaryExpiryIsNot() {
         create("aged", 1, 3, Map.of("retention.ms", "" + 20 * DAY_MS, "segment.ms", "1000"));
         send("aged", 30, "expired");

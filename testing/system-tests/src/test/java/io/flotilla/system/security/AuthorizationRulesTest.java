@@ -148,7 +148,7 @@ class AuthorizationRulesTest {
             cluster.ALTER: RestoreService/CompleteTopicRestore
             cluster.DESCRIBE: TrashService/ListTrash
             cluster.ALTER topic.READ: TrashService/ReadTrash
-            cluster.ALTER: TrashService/PurgeTrash
+            cluster.ALTER: TrashService/PurgeTrash, TrashService/ReleaseTrash
             cluster.ALTER: SecurityService/CreateAcls, SecurityService/DeleteAcls, SecurityService/AlterUsers
             cluster.DESCRIBE_CONFIGS: SecurityService/DescribeClientQuotas, AdminService/DescribeConfigs broker
             cluster.ALTER_CONFIGS: SecurityService/AlterClientQuotas, AdminService/AlterConfigs broker

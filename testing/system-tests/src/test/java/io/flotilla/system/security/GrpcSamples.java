@@ -68,6 +68,7 @@ final class GrpcSamples {
             entry("ResumeExpiry", ""),
             entry("ListTrash", "broker_id: 1"),
             entry("ReadTrash", "broker_id: 1 topic: '$topic'"),
+            entry("ReleaseTrash", "broker_id: 1"),
             entry("PurgeTrash", "broker_id: 1 topic: '$topic'"),
             entry(
                     "BeginTopicRestore",

@@ -15,6 +15,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.image.TrashRules;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.Errors;
@@ -80,12 +81,7 @@ public final class RestoreApi {
         return authorized(caller, image -> {
             reject(FeatureRange.check("restoring a topic needs", FeatureRange.TOPIC_RESTORE, image.featureLevel()));
             topicId(request.getSource().getTopicId());
-            NewTopic topic = request.getTopic().toBuilder()
-                    .clearAssignments()
-                    .setReplicationFactor(Math.min(
-                            request.getTopic().getReplicationFactor(),
-                            image.uncordoned().size()))
-                    .build();
+            NewTopic topic = placed(request, image);
             var creation = CreateTopicsRequest.newBuilder()
                     .addTopics(topic)
                     .setValidateOnly(true)
@@ -116,6 +112,18 @@ public final class RestoreApi {
                                 .build());
             });
         });
+    }
+
+    private NewTopic placed(BeginTopicRestoreRequest request, MetadataImage image) {
+        var topic = request.getTopic().toBuilder();
+        if (request.getSource().getCheckpoint().startsWith(TrashRules.MOVE_PREFIX)) {
+            reject(FeatureRange.check("moving from the trash needs", FeatureRange.BOUND_QUEUES, image.featureLevel()));
+        } else {
+            topic.clearAssignments();
+        }
+        return topic.setReplicationFactor(Math.min(
+                        topic.getReplicationFactor(), image.uncordoned().size()))
+                .build();
     }
 
     public CompletableFuture<RestoreBatchesResponse> restoreBatches(RestoreBatchesRequest request, CallContext caller) {

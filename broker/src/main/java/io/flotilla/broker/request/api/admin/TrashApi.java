@@ -15,6 +15,8 @@ import io.flotilla.proto.v1.PurgeTrashRequest;
 import io.flotilla.proto.v1.PurgeTrashResponse;
 import io.flotilla.proto.v1.ReadTrashRequest;
 import io.flotilla.proto.v1.ReadTrashResponse;
+import io.flotilla.proto.v1.ReleaseTrashRequest;
+import io.flotilla.proto.v1.ReleaseTrashResponse;
 import io.flotilla.proto.v1.TrashServiceGrpc;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -74,6 +76,21 @@ public record TrashApi(
                                     request.toBuilder().setMinRevision(revision).build(),
                                     timeoutMs(caller)))
                     .exceptionally(failure -> PurgeTrashResponse.newBuilder()
+                            .setError(errorOf(failure))
+                            .build());
+            return authorizer.audit().change(caller, request, response);
+        });
+    }
+
+    public CompletableFuture<ReleaseTrashResponse> release(ReleaseTrashRequest request, CallContext caller) {
+        return authorized(caller, AclOperation.ALTER, () -> {
+            var response = latestRevision()
+                    .thenCompose(revision -> peers.method(TrashServiceGrpc.getReleaseTrashMethod())
+                            .call(
+                                    request.getBrokerId(),
+                                    request.toBuilder().setMinRevision(revision).build(),
+                                    timeoutMs(caller)))
+                    .exceptionally(failure -> ReleaseTrashResponse.newBuilder()
                             .setError(errorOf(failure))
                             .build());
             return authorizer.audit().change(caller, request, response);

@@ -20,6 +20,7 @@ public final class TrashService {
                 .unary(TrashServiceGrpc.getListTrashMethod(), api::list)
                 .unary(TrashServiceGrpc.getReadTrashMethod(), api::read)
                 .unary(TrashServiceGrpc.getPurgeTrashMethod(), api::purge)
+                .unary(TrashServiceGrpc.getReleaseTrashMethod(), api::release)
                 .build();
     }
 
@@ -35,6 +36,9 @@ public final class TrashService {
                 .unary(
                         TrashServiceGrpc.getPurgeTrashMethod(),
                         (request, caller) -> supplyAsync(() -> trash.purge(request), disk))
+                .unary(
+                        TrashServiceGrpc.getReleaseTrashMethod(),
+                        (request, caller) -> supplyAsync(() -> trash.release(request), disk))
                 .build();
     }
 }
