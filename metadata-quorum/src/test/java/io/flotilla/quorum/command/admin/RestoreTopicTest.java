@@ -8,9 +8,11 @@ import io.flotilla.model.delta.Snapshot;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.TopicRestore;
+import io.flotilla.model.image.TrashRules;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.model.wire.MetadataRecords;
 import io.flotilla.proto.internal.v1.AdministrativeOperation;
@@ -67,6 +69,27 @@ class RestoreTopicTest {
 
         assertThat(cluster.topicImage(FIRST).readOnlyError()).isEmpty();
         assertThat(cluster.partition(FIRST).leaderEpoch()).isEqualTo(1);
+    }
+
+    @Test
+    void moveFromTheTrashGetsItsReplicasAndIsSyncedUntilItIsComplete() {
+        Command.Builder move = create("orders", FIRST, TrashRules.MOVE_PREFIX + "1");
+        move.getAdministerBuilder()
+                .getTopicRestoreBuilder()
+                .getCreateBuilder()
+                .getTopicBuilder()
+                .clearPartitions()
+                .clearReplicationFactor()
+                .putConfigs("durability", "replicated")
+                .addAssignmentsBuilder()
+                .addAllBrokerIds(List.of(3, 1));
+
+        cluster.accepted(move);
+
+        assertThat(cluster.partition(FIRST).isr()).containsExactlyInAnyOrder(3, 1);
+        assertThat(cluster.topicImage(FIRST).settings().durability()).isEqualTo(Durability.SYNCED);
+        cluster.accepted(complete(FIRST));
+        assertThat(cluster.topicImage(FIRST).settings().durability()).isEqualTo(Durability.REPLICATED);
     }
 
     @Test

@@ -44,7 +44,9 @@ class TrashRoomTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(90);
     private static final int MIB = 1 << 20;
     private static final int ROOMY_MIB = 512;
-    private static final int RECORDS_PER_MIB = 8;
+
+    /** Records this large bypass the commit journal, whose size would otherwise vary. */
+    private static final int RECORDS_PER_MIB = 3;
 
     @RegisterExtension
     static final SmallDisk FIRST = SmallDisk.inMemory(ROOMY_MIB);
@@ -78,6 +80,9 @@ class TrashRoomTest {
             Files.createSymbolicLink(cluster.data(node), DISKS.get(node - 1).path());
         }
         cluster.start();
+        for (SmallDisk disk : DISKS) {
+            Files.write(disk.path().resolve("other-data"), new byte[30 * MIB]);
+        }
     }
 
     @AfterAll
@@ -112,7 +117,7 @@ class TrashRoomTest {
 
     @Test
     void topicLargerThanTheFreeSpaceReturnsToItsBrokers() throws IOException {
-        List<String> records = fillAndDelete("half", 3, 2, 108);
+        List<String> records = fillAndDelete("half", 3, 2, 90);
         List<String> other = fillAndDelete("other", 1, 3, 1);
         fillTo(68);
         assertThat(FIRST.freeBytes()).isLessThan(trashBytes("half") / 3);
@@ -125,7 +130,7 @@ class TrashRoomTest {
     @Test
     void restoreThatCannotFitIsRefusedAndLeavesTheTrashWhole() throws IOException {
         cluster.createTopic(new NewTopic("lump", 1, 3, Map.of("segment.bytes", "" + 100 * MIB), Map.of()));
-        List<String> records = fill("lump", 1, 40);
+        List<String> records = fill("lump", 1, 56);
         delete("lump");
         long bytes = trashBytes("lump");
         fillTo(68);
@@ -141,10 +146,11 @@ class TrashRoomTest {
 
     @Test
     void restoreSurvivesInterruptionsAFullDiskAndRestarts() throws Exception {
-        List<String> records = fillAndDelete("again", 2, 3, 9);
+        List<String> records = fillAndDelete("again", 2, 3, 8);
         fillTo(68);
         interruptOnceMoved("again");
-        Path filler = FIRST.fill();
+        int fillerBytes = (int) FIRST.freeBytes() - MIB / 2; // the rest is for the metadata log
+        Path filler = Files.write(FIRST.path().resolve("filler"), new byte[fillerBytes]);
         Await.until(
                 "the broker has noticed",
                 TIMEOUT,
@@ -152,14 +158,35 @@ class TrashRoomTest {
         assertThat(trash("--restore", "again").output()).contains("on broker 1, which has room for 0");
         cluster.stop(1);
         assertThat(trash("--restore", "again").output()).contains("broker 1 may have more");
-        cluster.startInOrder(1);
         Files.delete(filler);
+        cluster.startInOrder(1);
         cluster.awaitFullIsr();
         while (trashBytes("again") > 0) {
             interruptOnceMoved("again");
         }
 
         assertRestores("again", records);
+    }
+
+    @Test
+    void withoutABrokerTheRestoreCopiesAndEvictsNothing() throws IOException {
+        List<String> other = fillAndDelete("other", 1, 3, 1);
+        List<String> records = fillAndDelete("partial", 1, 3, 12);
+        fillTo(68);
+        cluster.stop(3);
+        try {
+            assertThat(trash("--restore", "partial", "--as", "early").output())
+                    .contains("Restored " + records.size() + " records", "broker 3 may have more");
+        } finally {
+            cluster.startInOrder(3);
+            cluster.awaitFullIsr();
+        }
+
+        assertThat(entries("partial"))
+                .hasSize(3)
+                .noneMatch(found -> found.entry().getEvicted());
+        assertThat(entries("other")).hasSize(3).noneMatch(found -> found.entry().getEvicted());
+        assertRestores("other", other);
     }
 
     @Test
@@ -217,7 +244,7 @@ class TrashRoomTest {
     }
 
     private static List<String> fillAndDelete(String topic, int partitions, int replicas, int mib) {
-        cluster.createTopic(new NewTopic(topic, partitions, replicas, Map.of(), Map.of()));
+        cluster.createTopic(new NewTopic(topic, partitions, replicas, Map.of("durability", "replicated"), Map.of()));
         List<String> records = fill(topic, partitions, mib);
         delete(topic);
         return records;
@@ -230,13 +257,13 @@ class TrashRoomTest {
             producer.initTransactions();
             String value = "x".repeat(MIB / RECORDS_PER_MIB);
             int count = mib * RECORDS_PER_MIB;
-            for (int first = 0; first < count; first += 30) {
+            for (int first = 0; first < count; first += 8) {
                 producer.beginTransaction();
-                for (int i = first; i < Math.min(count, first + 30); i++) {
+                for (int i = first; i < Math.min(count, first + 8); i++) {
                     var unused = producer.send(new ProducerRecord<>(topic, i % partitions, "key " + i, value));
                 }
                 producer.flush();
-                if (first % 90 == 30) {
+                if (first % 24 == 8) {
                     producer.abortTransaction();
                 } else {
                     producer.commitTransaction();
