@@ -26,7 +26,13 @@ public final class TrashRules {
 
     /** Whether the topic's restore from the trash is incomplete. */
     public static boolean isRestoring(TopicImage topic) {
-        return topic.isRestoring() && topic.restore().orElseThrow().checkpoint().startsWith(SOURCE_PREFIX);
+        return topic.isRestoring() && isFromTrash(topic);
+    }
+
+    public static boolean isFromTrash(TopicImage topic) {
+        return topic.restore()
+                .filter(restore -> restore.checkpoint().startsWith(SOURCE_PREFIX))
+                .isPresent();
     }
 
     public static boolean isMoving(TopicImage topic) {

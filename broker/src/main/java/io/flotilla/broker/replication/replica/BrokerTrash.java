@@ -107,8 +107,11 @@ public final class BrokerTrash {
 
     /** Call before the topic's logs get these settings. */
     void configure(TopicImage topic, LogSettings settings, long nowMs) {
-        if (TrashRules.isRestoring(topic)) {
-            directories.forEach(directory -> directory.trash().spareEntries()); // it may end before the next poll
+        // A restore may end before the next poll, or while this broker is down.
+        if (TrashRules.isFromTrash(topic)
+                && (topic.isRestoring()
+                        || (settings.trashRetentionMs() > 0 && known(topic.id()).isEmpty()))) {
+            directories.forEach(directory -> directory.trash().spareEntries());
         }
         if (settings.trashRetentionMs() == 0 || !TrashRules.covers(topic)) {
             forget(topic.id());
