@@ -31,6 +31,7 @@ public final class NodeDirectories {
             "lost+found",
             "bootstrap.properties",
             "metadata-ballast",
+            "metadata-ballast-inodes",
             RemotePorts.CACHE_FOLDER,
             NodeConfig.METADATA_FOLDER);
 

@@ -1,5 +1,6 @@
 package io.flotilla.server.diagnostics;
 
+import io.flotilla.model.disk.Inodes;
 import io.flotilla.server.metrics.Readings;
 import java.util.Map;
 
@@ -17,6 +18,8 @@ record BrokerGauges(Readings readings, Findings findings) {
         above("log_directory_stalled", 0, Problem.DISK_STALLED, "{} does not complete writes");
         above("log_directory_damaged_logs", 0, Problem.LOGS_CORRUPT, "{} has corrupt logs: #");
         Map<String, Double> free = readings.gauges("log_directory_free_bytes");
+        Map<String, Double> inodes = readings.gauges("log_directory_inodes");
+        Map<String, Double> freeInodes = readings.gauges("log_directory_free_inodes");
         readings.gauges("log_directory_bytes").forEach((directory, used) -> {
             Double left = free.get(directory);
             if (left == null) {
@@ -25,6 +28,23 @@ record BrokerGauges(Readings readings, Findings findings) {
                 checkSpace(findings, directory, left.longValue(), used.longValue(), freeBytesMin);
             }
         });
+        inodes.forEach((directory, total) -> {
+            if (free.getOrDefault(directory, 0.0) >= Math.max(1, freeBytesMin)) { // or it is reported already
+                long left = freeInodes.getOrDefault(directory, total).longValue();
+                checkInodes(directory, new Inodes(total.longValue(), left), freeBytesMin > 0);
+            }
+        });
+    }
+
+    private void checkInodes(String directory, Inodes inodes, boolean reserved) {
+        long freeMin = reserved ? inodes.reserve() : 0;
+        String detail = directory + " has " + inodes.free() + " inodes free, and writes stop at " + freeMin;
+        if (inodes.free() < Math.max(1, freeMin)) {
+            findings.add(Problem.DISK_FULL, detail);
+        } else if (inodes.free() / 2 < freeMin
+                || inodes.free() < (inodes.total() - inodes.free()) / USED_PER_FREE_MAX) {
+            findings.add(Problem.DISK_FILLING, detail);
+        }
     }
 
     static void checkSpace(Findings findings, String directory, long free, long used, long freeMin) {

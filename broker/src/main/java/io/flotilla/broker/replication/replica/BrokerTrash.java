@@ -408,6 +408,10 @@ public final class BrokerTrash {
             try {
                 directory.flushTrash();
                 purged += directory.trash().purge(entry -> matches(entry, request.getTopic()));
+                if (!directory.eraseRemovedRecords(request.getTopic())) {
+                    error = Optional.of(error.orElse(
+                            FlotillaError.notApplied(ErrorCode.OVERLOADED, "the broker is still deleting segments")));
+                }
             } catch (DiskException e) {
                 error = Optional.of(error.orElse(storageError(String.valueOf(e.getMessage()))));
             }

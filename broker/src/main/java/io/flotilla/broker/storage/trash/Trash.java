@@ -55,7 +55,7 @@ public final class Trash {
     private static final Logger LOG = LoggerFactory.getLogger(Trash.class);
     private static final double USED_SHARE_MAX = 0.7;
     private static final String NEEDS_ROOM =
-            "it needs a working disk that is under 70 % full, and has twice log.free.bytes.min free";
+            "it needs a working disk that is under 70 % full in bytes and inodes, with twice log.free.bytes.min free";
 
     /** Consecutive removals share an entry for this fraction of its life, since some clients delete every minute. */
     private static final int ENTRIES_PER_LIFE = 24;
@@ -395,7 +395,9 @@ public final class Trash {
     private boolean hasRoom() {
         try {
             double used = (double) disk.usedBytes();
-            return !isNearlyFull() && used < USED_SHARE_MAX * (used + (double) disk.freeBytes());
+            return !isNearlyFull()
+                    && used < USED_SHARE_MAX * (used + (double) disk.freeBytes())
+                    && !disk.inodes().areScarce();
         } catch (DiskException e) {
             return false;
         }
@@ -411,7 +413,7 @@ public final class Trash {
     }
 
     private boolean isNearlyFull() {
-        return disk.freeBytes() / 2 < freeBytesMin;
+        return disk.freeBytes() / 2 < freeBytesMin || disk.inodes().areNearReserve();
     }
 
     /** Whether an incomplete restore reads the entry, so that it is neither evicted nor expires. */
@@ -461,7 +463,9 @@ public final class Trash {
             boolean spared = number <= topics.sparedNumber() || entry.getTopic().getMoving();
             if (!stored.contains(number) || (informed ? isHeld(entry) : spared)) {
                 continue;
-            } else if (order.isOfRoutinePurges(entry) || (nearlyFull && TrashEntries.isEmpty(entry))) {
+            } else if (order.isOfRoutinePurges(entry)
+                    || (nearlyFull && TrashEntries.isEmpty(entry))
+                    || (entry.getEvicted() && disk.inodes().areScarce())) {
                 put(number, noteOf(entry));
                 attempt("delete from", () -> deleteFiles(number)); // even a note takes inodes
             } else if (TrashEntries.hasSegments(entry) && (nearlyFull || !spared)) {
