@@ -139,6 +139,14 @@ class CreateProducerTokenResponse(_message.Message):
     producer_token: str
     def __init__(self, producer_token: _Optional[str] = ...) -> None: ...
 
+class OffsetAndEpoch(_message.Message):
+    __slots__ = ["leader_epoch", "offset"]
+    LEADER_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    OFFSET_FIELD_NUMBER: _ClassVar[int]
+    leader_epoch: int
+    offset: int
+    def __init__(self, offset: _Optional[int] = ..., leader_epoch: _Optional[int] = ...) -> None: ...
+
 class PublishRecord(_message.Message):
     __slots__ = ["delay_ms", "headers", "key", "key_json", "key_message_name", "key_schema_id", "message_name", "partition", "schema_id", "timestamp_ms", "value", "value_json"]
     DELAY_MS_FIELD_NUMBER: _ClassVar[int]
@@ -228,7 +236,14 @@ class QueueSubscription(_message.Message):
     def __init__(self, group: _Optional[str] = ..., topics: _Optional[_Iterable[str]] = ..., prefetch: _Optional[int] = ..., lock_ms: _Optional[int] = ..., processing_timeout_ms: _Optional[int] = ..., max_message_bytes: _Optional[int] = ..., compact: bool = ..., queues: _Optional[_Iterable[str]] = ..., reports_idle: bool = ..., decode: bool = ...) -> None: ...
 
 class ReadRequest(_message.Message):
-    __slots__ = ["decode", "filter", "isolation_level", "max_message_bytes", "max_records", "offset", "offsets", "partition", "position", "stop_at_end", "timestamp_ms", "topic", "topic_id"]
+    __slots__ = ["decode", "epochs", "filter", "isolation_level", "max_message_bytes", "max_records", "offset", "offsets", "partition", "position", "stop_at_end", "timestamp_ms", "topic", "topic_id"]
+    class EpochsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: int
+        value: OffsetAndEpoch
+        def __init__(self, key: _Optional[int] = ..., value: _Optional[_Union[OffsetAndEpoch, _Mapping]] = ...) -> None: ...
     class OffsetsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -237,6 +252,7 @@ class ReadRequest(_message.Message):
         value: int
         def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
     DECODE_FIELD_NUMBER: _ClassVar[int]
+    EPOCHS_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
     ISOLATION_LEVEL_FIELD_NUMBER: _ClassVar[int]
     MAX_MESSAGE_BYTES_FIELD_NUMBER: _ClassVar[int]
@@ -250,6 +266,7 @@ class ReadRequest(_message.Message):
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     decode: bool
+    epochs: _containers.MessageMap[int, OffsetAndEpoch]
     filter: str
     isolation_level: _log_pb2.IsolationLevel
     max_message_bytes: int
@@ -262,10 +279,17 @@ class ReadRequest(_message.Message):
     timestamp_ms: int
     topic: str
     topic_id: bytes
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, str]] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., offsets: _Optional[_Mapping[int, int]] = ..., max_records: _Optional[int] = ..., stop_at_end: bool = ..., max_message_bytes: _Optional[int] = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., topic_id: _Optional[bytes] = ..., decode: bool = ..., filter: _Optional[str] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., position: _Optional[_Union[Position, str]] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., offsets: _Optional[_Mapping[int, int]] = ..., max_records: _Optional[int] = ..., stop_at_end: bool = ..., max_message_bytes: _Optional[int] = ..., isolation_level: _Optional[_Union[_log_pb2.IsolationLevel, str]] = ..., topic_id: _Optional[bytes] = ..., decode: bool = ..., filter: _Optional[str] = ..., epochs: _Optional[_Mapping[int, OffsetAndEpoch]] = ...) -> None: ...
 
 class ReadResponse(_message.Message):
-    __slots__ = ["filtered", "next_offsets", "records", "skipped_records", "topic_id", "unreadable_records"]
+    __slots__ = ["epochs", "filtered", "next_offsets", "records", "skipped_records", "topic_id", "unreadable_records"]
+    class EpochsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: int
+        value: OffsetAndEpoch
+        def __init__(self, key: _Optional[int] = ..., value: _Optional[_Union[OffsetAndEpoch, _Mapping]] = ...) -> None: ...
     class NextOffsetsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -273,19 +297,21 @@ class ReadResponse(_message.Message):
         key: int
         value: int
         def __init__(self, key: _Optional[int] = ..., value: _Optional[int] = ...) -> None: ...
+    EPOCHS_FIELD_NUMBER: _ClassVar[int]
     FILTERED_FIELD_NUMBER: _ClassVar[int]
     NEXT_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_RECORDS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_ID_FIELD_NUMBER: _ClassVar[int]
     UNREADABLE_RECORDS_FIELD_NUMBER: _ClassVar[int]
+    epochs: _containers.MessageMap[int, OffsetAndEpoch]
     filtered: bool
     next_offsets: _containers.ScalarMap[int, int]
     records: _containers.RepeatedCompositeFieldContainer[ConsumedRecord]
     skipped_records: int
     topic_id: bytes
     unreadable_records: _containers.RepeatedCompositeFieldContainer[UnreadableRecord]
-    def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next_offsets: _Optional[_Mapping[int, int]] = ..., topic_id: _Optional[bytes] = ..., filtered: bool = ..., skipped_records: _Optional[int] = ..., unreadable_records: _Optional[_Iterable[_Union[UnreadableRecord, _Mapping]]] = ...) -> None: ...
+    def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., next_offsets: _Optional[_Mapping[int, int]] = ..., topic_id: _Optional[bytes] = ..., filtered: bool = ..., skipped_records: _Optional[int] = ..., unreadable_records: _Optional[_Iterable[_Union[UnreadableRecord, _Mapping]]] = ..., epochs: _Optional[_Mapping[int, OffsetAndEpoch]] = ...) -> None: ...
 
 class ReceiveRequest(_message.Message):
     __slots__ = ["compact", "decode", "group", "lock_ms", "max_message_bytes", "max_records", "queues", "topics", "wait_ms"]

@@ -31,6 +31,11 @@ class TrashServiceStub(object):
                 request_serializer=flotilla_dot_v1_dot_trash__pb2.PurgeTrashRequest.SerializeToString,
                 response_deserializer=flotilla_dot_v1_dot_trash__pb2.PurgeTrashResponse.FromString,
                 )
+        self.ReleaseTrash = channel.unary_unary(
+                '/flotilla.v1.TrashService/ReleaseTrash',
+                request_serializer=flotilla_dot_v1_dot_trash__pb2.ReleaseTrashRequest.SerializeToString,
+                response_deserializer=flotilla_dot_v1_dot_trash__pb2.ReleaseTrashResponse.FromString,
+                )
 
 
 class TrashServiceServicer(object):
@@ -59,6 +64,14 @@ class TrashServiceServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def ReleaseTrash(self, request, context):
+        """Deletes the segments of an entry that a restore has moved to its new topic. Needs ALTER on the cluster, and feature
+        level 18.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
 
 def add_TrashServiceServicer_to_server(servicer, server):
     rpc_method_handlers = {
@@ -76,6 +89,11 @@ def add_TrashServiceServicer_to_server(servicer, server):
                     servicer.PurgeTrash,
                     request_deserializer=flotilla_dot_v1_dot_trash__pb2.PurgeTrashRequest.FromString,
                     response_serializer=flotilla_dot_v1_dot_trash__pb2.PurgeTrashResponse.SerializeToString,
+            ),
+            'ReleaseTrash': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReleaseTrash,
+                    request_deserializer=flotilla_dot_v1_dot_trash__pb2.ReleaseTrashRequest.FromString,
+                    response_serializer=flotilla_dot_v1_dot_trash__pb2.ReleaseTrashResponse.SerializeToString,
             ),
     }
     generic_handler = grpc.method_handlers_generic_handler(
@@ -137,5 +155,22 @@ class TrashService(object):
         return grpc.experimental.unary_unary(request, target, '/flotilla.v1.TrashService/PurgeTrash',
             flotilla_dot_v1_dot_trash__pb2.PurgeTrashRequest.SerializeToString,
             flotilla_dot_v1_dot_trash__pb2.PurgeTrashResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ReleaseTrash(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/flotilla.v1.TrashService/ReleaseTrash',
+            flotilla_dot_v1_dot_trash__pb2.ReleaseTrashRequest.SerializeToString,
+            flotilla_dot_v1_dot_trash__pb2.ReleaseTrashResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
