@@ -48,6 +48,12 @@ final class Settings {
                 .isPresent();
     }
 
+    private static boolean isPermission(String key) {
+        return BrokerConfigKey.named(key)
+                .filter(BrokerConfigKey::needsAuthorizer)
+                .isPresent();
+    }
+
     /** Every node also needs the same remote storage. */
     private static boolean isCopied(String key) {
         return isClusterKey(key) || key.startsWith("remote.") || key.startsWith("backup.");
@@ -56,12 +62,12 @@ final class Settings {
     /**
      * Adds the settings to the file of a new node, where they replace the script's defaults. Once the cluster has run,
      * the quorum holds its settings. They are then not copied, because a second file with a mistaken value could make
-     * all files agree on it.
+     * all files agree on it. The permissions are, because a file with an authorizer grants only those that it states.
      */
     void applyTo(Map<String, String> file, Roles roles) {
         boolean stored = found.hasRun();
         SortedMap<String, String> settings = copied(roles);
-        settings.keySet().removeIf(key -> stored && isClusterKey(key) && !file.containsKey(key));
+        settings.keySet().removeIf(key -> stored && isClusterKey(key) && !file.containsKey(key) && !isPermission(key));
         settings.putAll(given);
         if (!found.nodes.isEmpty()) {
             file.keySet().removeIf(Settings::isClusterKey);

@@ -242,6 +242,15 @@ class PlanCommandTest {
     }
 
     @Test
+    void addedNodeWithAnAuthorizerGrantsWhatTheOthersGrantWithoutAcls() throws Exception {
+        state = RUNNING;
+        threeVoters("authorizer.class.name=Standard\nallow.everyone.if.no.acl.found=true");
+
+        assertThat(plan("start", "${plan_file[4]}", "nodes=4", "secure=true"))
+                .contains("authorizer.class.name=Standard", "allow.everyone.if.no.acl.found=true");
+    }
+
+    @Test
     void settingThatExistingNodesLackIsReportedWithWhatIsMissing() throws Exception {
         node(1, VOTERS + "\nlog.retention.ms=-1\nnum.partitions=6");
         node(2, VOTERS + "\nnum.partitions=6");
