@@ -1,5 +1,7 @@
 package io.flotilla.server.backup;
 
+import com.google.common.collect.Sets;
+import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.BrokerConfigsImage;
 import io.flotilla.model.image.ClusterSettings;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
@@ -112,7 +115,7 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
     }
 
     /**
-     * The saved values that the node's configuration lacks, and the metadata too. Its own values stay.
+     * The saved values that the node's configuration lacks, and the metadata cannot supply. Its own values stay.
      *
      * @param notes gets each saved value that the node overrides
      */
@@ -139,7 +142,34 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
                         + value + ".");
             }
         });
+        if (withAcls
+                && ClusterSettings.isInForce(image)
+                && config.security().acls().enabled()) {
+            SortedMap<String, String> permissions = permissions();
+            config.settings().stream()
+                    .filter(NodeConfig.Setting::given)
+                    .forEach(setting -> permissions.remove(setting.key()));
+            missing.putAll(permissions);
+        }
         return missing;
+    }
+
+    /** What the stored values and the saved file both granted. A file with an authorizer denies what it omits. */
+    private SortedMap<String, String> permissions() {
+        Map<String, String> lines = values();
+        Authorizer.Settings stored = SecurityConfig.acls(key -> ClusterSettings.agreed(image, key));
+        Authorizer.Settings file = SecurityConfig.acls(key -> lines.getOrDefault(key.key(), key.defaultValue()));
+        String superUsers = !file.enabled() || file.superUsers().containsAll(stored.superUsers())
+                ? ClusterSettings.agreed(image, BrokerConfigKey.SUPER_USERS)
+                : String.join(";", new TreeSet<>(Sets.intersection(stored.superUsers(), file.superUsers())));
+        SortedMap<String, String> permissions = new TreeMap<>();
+        if (!superUsers.isEmpty()) {
+            permissions.put(BrokerConfigKey.SUPER_USERS.key(), superUsers);
+        }
+        if (stored.allowsWithoutAcls() && (!file.enabled() || file.allowsWithoutAcls())) {
+            permissions.put(BrokerConfigKey.ALLOW_EVERYONE_IF_NO_ACL_FOUND.key(), "true");
+        }
+        return permissions;
     }
 
     private boolean isInMetadata(String name) {

@@ -27,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class RestoredSettingsTest {
     private static final String NODE =
             "node.id=1\ncluster.id=shop\nlog.dirs=data\nprocess.roles=broker\ncontroller.quorum.bootstrap.servers=a:1";
+    private static final String AUTHORIZER = "authorizer.class.name=" + BrokerConfigKey.AUTHORIZER + "\n";
 
     @TempDir
     Path folder;
@@ -102,6 +103,36 @@ class RestoredSettingsTest {
                 .allMatch(file -> file.values().isEmpty());
         assertThat(ExpiryHold.of(restored).orElseThrow().savedDefaults())
                 .isEqualTo(Map.of("retention.ms", "-1", "retention.bytes", "-1", "cleanup.policy", "delete"));
+    }
+
+    @Test
+    void fileWithAnAuthorizerGetsTheStoredPermissionsThatItWouldDeny() throws IOException {
+        Map<String, String> granted = Map.of("super.users", "User:ops", "allow.everyone.if.no.acl.found", "true");
+        var settings = new RestoredSettings(saved("").saved(), storing(granted));
+
+        assertThat(settings.missingIn(file(AUTHORIZER).load(), true, note -> {}))
+                .isEqualTo(granted);
+        assertThat(settings.missingIn(file(AUTHORIZER + "super.users=User:new").load(), true, note -> {}))
+                .containsOnlyKeys("allow.everyone.if.no.acl.found");
+        assertThat(settings.missingIn(file(AUTHORIZER).load(), false, note -> {}))
+                .isEmpty();
+        assertThat(settings.missingIn(file("").load(), true, note -> {})).isEmpty();
+    }
+
+    @Test
+    void restoreGrantsOnlyWhatBothTheClusterAndTheSavedFileGranted() throws IOException {
+        var stricterFile = new RestoredSettings(
+                saved(AUTHORIZER + "super.users=User:ops;User:new").saved(),
+                storing(Map.of("super.users", "User:ops;User:old", "allow.everyone.if.no.acl.found", "true")));
+        var stricterCluster = new RestoredSettings(
+                saved(AUTHORIZER + "super.users=User:ops\nallow.everyone.if.no.acl.found=true")
+                        .saved(),
+                storing(Map.of()));
+
+        assertThat(stricterFile.missingIn(file(AUTHORIZER).load(), true, note -> {}))
+                .isEqualTo(Map.of("super.users", "User:ops"));
+        assertThat(stricterCluster.missingIn(file(AUTHORIZER).load(), true, note -> {}))
+                .isEmpty();
     }
 
     @Test
