@@ -63,6 +63,9 @@ public final class Trash {
     /** The same above half the limit of entries, which leaves the other half to further partitions and topics. */
     private static final int ENTRIES_PER_LIFE_CROWDED = 2;
 
+    /** A restore that has not asked for {@link #room} for this long is abandoned, and holds no entry. */
+    private static final Duration RESTORE_IDLE_MAX = Duration.ofDays(1);
+
     private final Disk disk;
     private final DirectoryHealth health;
     private final long freeBytesMin;
@@ -80,6 +83,9 @@ public final class Trash {
 
     /** Written under this. */
     private volatile long lastNumber;
+
+    /** The last time at which a restore asked for {@link #room}, or none was incomplete; at first, the start. */
+    private volatile long restoreActiveNanos;
 
     /** The sum of {@link TrashEntries#parts}. */
     private long parts;
@@ -165,6 +171,9 @@ public final class Trash {
     }
 
     public void setPolicy(Policy current) {
+        if (policy == null) {
+            restoreActiveNanos = current.clock().nanos();
+        }
         policy = current;
     }
 
@@ -213,7 +222,7 @@ public final class Trash {
         boolean deletion = cause == TrashCause.TRASH_CAUSE_TOPIC_DELETION;
         List<Source> sources = deletion && now.foldsEmptyLogs() ? TrashEntries.foldEmptyLogs(entry, ranges) : ranges;
         sources.forEach(source -> entry.addLogs(source.range()));
-        boolean hasRoom = hasRoom(topic.getMoving() || !now.restoring().get().isEmpty());
+        boolean hasRoom = hasRoom(topic.getMoving() || !heldTopics().isEmpty());
         Long shared = deletion ? null : continueEarlier(entry, sources.getFirst(), hasRoom, now);
         long number = shared != null ? shared : Math.max(lastNumber + 1, nowMs);
         lastNumber = Math.max(lastNumber, number);
@@ -418,8 +427,14 @@ public final class Trash {
 
     /** Whether an incomplete restore reads the entry, so that it is neither evicted nor expires. */
     private boolean isHeld(TrashEntry entry) {
+        return heldTopics().contains(TrashTopics.idOf(entry.getTopic()));
+    }
+
+    private Set<TopicId> heldTopics() {
         Policy now = policy;
-        return now != null && now.restoring().get().contains(TrashTopics.idOf(entry.getTopic()));
+        return now == null || now.clock().nanos() - restoreActiveNanos >= RESTORE_IDLE_MAX.toNanos()
+                ? Set.of()
+                : now.restoring().get();
     }
 
     /** Lets the present entries stay until the disk is nearly full, since a restore is filling it. Does not block. */
@@ -430,7 +445,7 @@ public final class Trash {
     /** Evicts entries until the disk has room. Returns at once if it has. */
     public void makeRoom() {
         Policy now = policy;
-        if (now != null && !stored.isEmpty() && !now.restoring().get().isEmpty()) {
+        if (!stored.isEmpty() && !heldTopics().isEmpty()) {
             spareEntries();
         }
         if (stored.isEmpty() || health.isOffline() || hasRoom(now == null)) {
@@ -480,8 +495,11 @@ public final class Trash {
         }
     }
 
-    /** Queries the disk. Throws DiskException. */
+    /** Queries the disk for a restore's next step, which renews its hold. Throws DiskException. */
     public TrashRoom.Builder room() {
+        if (policy instanceof Policy now) {
+            restoreActiveNanos = now.clock().nanos();
+        }
         long free = disk.freeBytes();
         double used = (double) disk.usedBytes();
         boolean mayEvict =
@@ -540,6 +558,9 @@ public final class Trash {
     /** Deletes expired entries, and those of topics that have turned the trash off. Call about once a second. */
     public void expire() {
         Policy now = policy;
+        if (now != null && now.restoring().get().isEmpty()) {
+            restoreActiveNanos = now.clock().nanos();
+        }
         if (now != null && !entries.isEmpty() && !health.isOffline()) {
             long nowMs = now.clock().expiryMs();
             attempt(

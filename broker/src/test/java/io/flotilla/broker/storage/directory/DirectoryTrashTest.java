@@ -451,13 +451,50 @@ class DirectoryTrashTest {
         crashAndReopen(1);
         setRestoring(ID.topic());
         directory.space().refresh();
-        clock.passMs(2 * DAY_MS);
-        directory.releaseUnusedResources(0);
+        for (int step = 0; step < 3; step++) {
+            directory.trash().room();
+            clock.passMs(DAY_MS - 1);
+            directory.releaseUnusedResources(0);
+        }
         assertThat(kept()).isEqualTo(offsets(0, 30));
 
         setRestoring();
         directory.releaseUnusedResources(0);
         assertThat(kept()).isEmpty();
+    }
+
+    @Test
+    void restoreThatIsIdleForADayLetsItsSourceExpire() {
+        clock.passMs(3 * DAY_MS);
+        append(30);
+        deleteBelow(30);
+        clock.passMs(HOUR_MS);
+        directory.releaseUnusedResources(0);
+        setRestoring(ID.topic());
+
+        clock.passMs(DAY_MS - 1);
+        directory.releaseUnusedResources(0);
+        assertThat(kept()).isEqualTo(offsets(0, 30));
+
+        clock.passMs(1);
+        directory.releaseUnusedResources(0);
+        assertThat(kept()).isEmpty();
+    }
+
+    @Test
+    void restoreThatIsIdleForADayCausesNoRefusedWrite() {
+        retentionMs = 7 * DAY_MS;
+        append(60);
+        deleteBelow(60);
+        setRestoring(ID.topic());
+        disk.limitFreeBytes(RESERVE_BYTES / 2);
+        directory.space().refresh();
+        assertThat(directory.space().acceptsLeaderAppends()).isFalse();
+
+        clock.passMs(DAY_MS);
+        directory.space().refresh();
+
+        assertThat(directory.space().acceptsLeaderAppends()).isTrue();
     }
 
     @Test

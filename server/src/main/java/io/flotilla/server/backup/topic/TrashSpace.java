@@ -35,7 +35,7 @@ final class TrashSpace {
     /** By broker and entry id, what the trash has yet to delete. */
     private final Map<List<Object>, ReleaseTrashRequest.Builder> pending = new LinkedHashMap<>();
 
-    /** The brokers that answer and have a replica of the new topic. */
+    /** The brokers that answer and have a replica of the new topic or of its source, which asking them holds. */
     private final Set<Integer> brokers = new TreeSet<>();
 
     private ByteString topicId = ByteString.EMPTY;
@@ -68,6 +68,7 @@ final class TrashSpace {
         long bytes = sizeBytes(partitions);
         stepBytes = Math.max(Math.min(bytes, STEP_BYTES_MIN), bytes / STEPS);
         topic.getPartitionsList().forEach(partition -> brokers.addAll(partition.getReplicasList()));
+        partitions.forEach(partition -> partition.replicas().forEach(replica -> brokers.add(replica.brokerId)));
         brokers.removeAll(silent);
     }
 
