@@ -1,6 +1,9 @@
 package io.flotilla.broker.replication.replica;
 
 import com.google.common.base.Suppliers;
+import com.google.common.collect.ConcurrentHashMultiset;
+import com.google.common.collect.Multiset;
+import com.google.common.collect.Sets;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
@@ -46,6 +49,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
@@ -66,6 +70,9 @@ public final class BrokerTrash {
     /** The logs of deleted topics, until they are deleted. */
     private final Map<PartitionId, Deleted> deleted = new ConcurrentHashMap<>();
 
+    /** For each of those logs that an incomplete restore wrote, its source, which is held until the space is free. */
+    private final Multiset<TopicId> cancelledSources = ConcurrentHashMultiset.create();
+
     /** Every deletion up to this metadata revision is in {@code deleted}, or done. */
     private volatile long revision = -1;
 
@@ -75,8 +82,11 @@ public final class BrokerTrash {
     /** @param restoring the topics whose restore from the trash is incomplete */
     private record Applied(MetadataImage image, int brokerId, Supplier<List<TopicImage>> restoring) {}
 
-    /** @param kept whether the topic had the trash on */
-    private record Deleted(TrashedTopic topic, boolean kept, boolean inSync) {}
+    /**
+     * @param kept whether the topic had the trash on
+     * @param source if its restore from the trash was incomplete
+     */
+    private record Deleted(TrashedTopic topic, boolean kept, boolean inSync, Optional<TopicId> source) {}
 
     BrokerTrash(List<LogDirectory> directories) {
         this.directories = directories;
@@ -87,12 +97,13 @@ public final class BrokerTrash {
                 .filter(TrashRules::isRestoring)
                 .toList()); // not on the metadata loop
         applied = new Applied(image, brokerId, restoring);
+        Supplier<Set<TopicId>> sources = Suppliers.memoize(
+                () -> restoring.get().stream().map(BrokerTrash::sourceOf).collect(Collectors.toSet()));
         var policy = new Trash.Policy(
                 clock,
                 topic -> TrashRules.retentionMs(image, brokerId, TrashTopics.idOf(topic), topic.getConfigsMap()),
                 Trash.ENTRIES_MAX,
-                Suppliers.memoize(() ->
-                        restoring.get().stream().map(BrokerTrash::sourceOf).collect(Collectors.toSet())),
+                () -> Sets.union(sources.get(), cancelledSources.elementSet()),
                 image.featureLevel() >= FeatureRange.BOUND_QUEUES);
         directories.forEach(directory -> directory.trash().setPolicy(policy));
     }
@@ -169,14 +180,23 @@ public final class BrokerTrash {
         boolean inSync = topic.partition(id.partition())
                 .filter(state -> state.isr().contains(brokerId))
                 .isPresent();
-        deleted.put(id, new Deleted(describe(topic), known(id.topic()).isPresent(), inSync));
+        Optional<TopicId> source =
+                Optional.of(topic).filter(TrashRules::isRestoring).map(BrokerTrash::sourceOf);
+        source.ifPresent(cancelledSources::add);
+        endHold(deleted.put(id, new Deleted(describe(topic), known(id.topic()).isPresent(), inSync, source)));
+    }
+
+    private void endHold(@Nullable Deleted deletion) {
+        if (deletion != null) {
+            deletion.source().ifPresent(cancelledSources::remove);
+        }
     }
 
     /** For a topic that was deleted while this broker was down. Returns whether the trash will keep the log. */
     boolean onStrayLog(PartitionId id, MetadataImage image, int brokerId) {
         Optional<TrashedTopic> topic = known(id.topic())
                 .filter(last -> TrashRules.retentionMs(image, brokerId, id.topic(), last.getConfigsMap()) > 0);
-        topic.ifPresent(last -> deleted.put(id, new Deleted(last, true, false)));
+        topic.ifPresent(last -> endHold(deleted.put(id, new Deleted(last, true, false, Optional.empty()))));
         return topic.isPresent();
     }
 
@@ -220,7 +240,7 @@ public final class BrokerTrash {
     }
 
     void onLogsDeleted(Collection<PartitionId> partitions) {
-        partitions.forEach(deleted::remove);
+        partitions.forEach(id -> endHold(deleted.remove(id)));
     }
 
     /** A request that follows a deletion must see its entries. */

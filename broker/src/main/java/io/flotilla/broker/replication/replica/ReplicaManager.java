@@ -185,7 +185,6 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
     private void updateTrash(MetadataChange change, List<ReplicaChange> localChanges) {
         BrokerTrash trash = context.logManager().trash();
         int brokerId = context.ports().brokerId();
-        trash.setPolicy(change.after(), brokerId, context.ports().clock());
         Set<TopicId> configured = new HashSet<>();
         for (ReplicaChange local : localChanges) {
             TopicId id = local.id().topic();
@@ -203,6 +202,8 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
                         context.ports().clock().wallMs());
             }
         }
+        // Last, so that the source of a cancelled restore is held without a gap.
+        trash.setPolicy(change.after(), brokerId, context.ports().clock());
     }
 
     private void onLogDeleted(PartitionId id) {

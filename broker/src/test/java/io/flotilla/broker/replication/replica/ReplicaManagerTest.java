@@ -13,6 +13,7 @@ import static io.flotilla.broker.membership.metadata.Cluster.withoutLogOf;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.loop.LoopSettings;
 import io.flotilla.broker.loop.PartitionLoop;
 import io.flotilla.broker.loop.SimulatedLoop;
@@ -41,14 +42,17 @@ import io.flotilla.broker.storage.directory.DirectorySettings;
 import io.flotilla.broker.storage.directory.LogDirectory;
 import io.flotilla.broker.storage.directory.LogMove;
 import io.flotilla.broker.storage.directory.PausedLog;
+import io.flotilla.broker.storage.file.LogFileNames;
 import io.flotilla.broker.storage.segment.LogCorruption;
 import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.broker.storage.trash.Trash;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.delta.MetadataChange;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.delta.MetadataRecord.BrokerSet;
 import io.flotilla.model.delta.MetadataRecord.PartitionSet;
 import io.flotilla.model.delta.MetadataRecord.TopicRemoved;
+import io.flotilla.model.delta.MetadataRecord.TopicRestoreSet;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
 import io.flotilla.model.error.FlotillaError;
@@ -62,8 +66,12 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
 import io.flotilla.model.image.PartitionState;
 import io.flotilla.model.image.Replica;
+import io.flotilla.model.image.TopicRestore;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.payload.RecordBatchBuilder;
+import io.flotilla.proto.v1.TrashCause;
+import io.flotilla.proto.v1.TrashedLog;
+import io.flotilla.proto.v1.TrashedTopic;
 import io.flotilla.sim.disk.SimulatedDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -335,6 +343,36 @@ class ReplicaManagerTest {
 
         node.settle();
         assertThat(held()).isEmpty();
+    }
+
+    @Test
+    void cancelledRestoreHoldsItsSourceUntilItsLogsHaveFreedTheirSpace() {
+        var source = new TopicId(new UUID(8, 1));
+        MetadataImage created = change(threeBrokers(), orders(led(1, 0, 0))).after();
+        MetadataImage restoring = change(
+                        created, new TopicRestoreSet(ORDERS, new TopicRestore("trash-1", source, false)))
+                .after();
+        show(restoring);
+        Trash trash = node.directories.getFirst().trash();
+        disk.createDirectory("source");
+        disk.create("source/" + LogFileNames.name(0, LogFileNames.SEGMENT)).close();
+        trash.keep(
+                TrashedTopic.newBuilder()
+                        .setId(ByteString.copyFrom(source.bytes()))
+                        .putConfigs("trash.retention.ms", "86400000")
+                        .build(),
+                TrashCause.TRASH_CAUSE_TOPIC_DELETION,
+                List.of(new Trash.Source(
+                        "source", TrashedLog.newBuilder().setLogEndOffset(1).build(), this)));
+        disk.limitFreeInodes(50);
+
+        node.stage.show(change(restoring, new TopicRemoved(ORDERS)));
+        trash.makeRoom();
+        assertThat(trash.entries().firstEntry().getValue().getEvicted()).isFalse();
+
+        node.settle();
+        trash.makeRoom();
+        assertThat(trash.entries().firstEntry().getValue().getEvicted()).isTrue();
     }
 
     @Test
