@@ -75,6 +75,7 @@ final class FreeSpace {
             update(usableBytes);
             checkInodes();
             adjustBallast(usableBytes);
+            createSpareFiles(); // last, since its folder needs a block, which a full disk lacks
             if (checkFailed) {
                 checkFailed = false;
                 LOG.info("Free space check of {} succeeded again", directory);
@@ -123,6 +124,10 @@ final class FreeSpace {
         if (was) {
             LOG.info("The metadata log has enough free inodes again: {} in {}", now.free(), directory);
         }
+    }
+
+    private void createSpareFiles() throws IOException {
+        Inodes now = inodes.apply(directory);
         boolean fits = now.isLimited() && now.free() > Inodes.ESSENTIAL + SPARE_FILES + 1;
         if (bytesMin > 0 && fits && !Files.exists(spareFile(SPARE_FILES - 1))) {
             Files.createDirectories(directory.resolve(SPARE_FOLDER));

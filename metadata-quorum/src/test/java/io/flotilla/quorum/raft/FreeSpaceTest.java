@@ -91,6 +91,15 @@ class FreeSpaceTest {
     }
 
     @Test
+    void ballastIsAdjustedAlthoughTheSpareInodesCannotBeCreated() throws Exception {
+        Files.createFile(directory.resolve("metadata-ballast-inodes")); // fails the mkdir, as a full disk does
+
+        new FreeSpace(directory, 1, any -> new Inodes(200, 200)).refresh();
+
+        assertThat(directory.resolve("metadata-ballast")).exists();
+    }
+
+    @Test
     void failingCheckIsLoggedOncePerOutage() throws Exception {
         Path gone = directory.resolve("gone");
         FreeSpace space = new FreeSpace(gone, 1);
