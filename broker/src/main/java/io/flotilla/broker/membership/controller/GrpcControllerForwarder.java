@@ -5,6 +5,7 @@ import io.flotilla.broker.loop.CallLoop;
 import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.membership.registration.GrpcControllerClient;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.ErrorKind;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.retry.Backoff;
@@ -233,7 +234,9 @@ public final class GrpcControllerForwarder implements ControllerForwarder {
         private void failed(FlotillaError error) {
             retry.onFailure(error);
             ErrorKind kind = error.code().kind();
-            if (kind != ErrorKind.UNAVAILABLE && kind != ErrorKind.RESOURCE_EXHAUSTED) {
+            boolean mayPass = kind == ErrorKind.UNAVAILABLE || kind == ErrorKind.RESOURCE_EXHAUSTED;
+            // The controller's disk is full. Retries would end in a timeout, which hides that from the caller.
+            if (!mayPass || error.code() == ErrorCode.KAFKA_STORAGE_ERROR) {
                 result.completeExceptionally(retry.finalError(error).exception());
                 return;
             }

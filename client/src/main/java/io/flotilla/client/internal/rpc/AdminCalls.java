@@ -8,6 +8,7 @@ import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.retry.RetryState;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
+import io.flotilla.proto.v1.AdminServiceGrpc;
 import io.flotilla.proto.v1.Broker;
 import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.MetadataServiceDescribeResponse;
@@ -104,7 +105,7 @@ public final class AdminCalls {
                 channels.discardUnlessReady(broker);
             }
             retry.onFailure(error);
-            if (!error.code().retriable()) {
+            if (!error.code().retriable() || isControllerDiskFull(method, error)) {
                 throw retry.finalError(error).exception();
             }
             if (only.isEmpty()) {
@@ -115,6 +116,12 @@ public final class AdminCalls {
             }
             pause(retry.waitNanos(clock.nanos()));
         }
+    }
+
+    /** Every broker would report the same, until an operator frees space. */
+    private static boolean isControllerDiskFull(MethodDescriptor<?, ?> method, FlotillaError error) {
+        return error.code() == ErrorCode.KAFKA_STORAGE_ERROR
+                && AdminServiceGrpc.SERVICE_NAME.equals(method.getServiceName());
     }
 
     /** Makes one attempt, for a caller that chooses the broker of the next. */

@@ -105,6 +105,22 @@ class FewInodesTest {
         assertThat(cluster.log()).noneMatch(line -> line.contains("offline") || line.contains("halting"));
     }
 
+    @Test
+    void creationFailsAtOnceWithTheControllersReason() throws IOException {
+        DISK.takeInodes(other);
+        Await.until(
+                "the controller has noticed",
+                TIMEOUT,
+                () -> cluster.log().stream().anyMatch(line -> line.contains("inodes are free for the metadata log")));
+
+        Command refused = run("topics", "--create", "--topic", "more");
+
+        assertThat(refused.code()).isOne();
+        assertThat(refused.output())
+                .contains("inodes are free for the metadata log")
+                .doesNotContain("default.api.timeout.ms");
+    }
+
     /** Writes a record to each partition. */
     private void fill(String topic, int partitions, long timeoutMs) {
         var timeouts = Map.of("delivery.timeout.ms", "" + timeoutMs, "request.timeout.ms", "" + timeoutMs / 2);
