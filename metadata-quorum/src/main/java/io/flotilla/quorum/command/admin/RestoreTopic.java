@@ -7,6 +7,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.image.TopicRestore;
+import io.flotilla.model.image.TrashRules;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.proto.internal.v1.AdministrativeResult;
 import io.flotilla.proto.internal.v1.AssignedReplicas;
@@ -73,12 +74,30 @@ final class RestoreTopic {
         var plan = new NewTopic(
                 draft.image(), topic, BrokerConfigs.topicDefaults(draft.image().brokerConfigs(), defaults));
         Optional<FlotillaError> invalid = plan.validate()
+                .or(() -> checkOtherRestores(state))
                 .or(() -> CreateTopics.place(
                         draft, plan, new PartitionLimit(draft.image()), plan.partitionCount(), seed));
         if (invalid.isEmpty()) {
             draft.add(new TopicRestoreSet(id, state));
         }
         return invalid;
+    }
+
+    /** A move deletes the segments that another restore from the same trash would read. */
+    private Optional<FlotillaError> checkOtherRestores(TopicRestore state) {
+        if (draft.image().featureLevel() < FeatureRange.BOUND_QUEUES
+                || !state.checkpoint().startsWith(TrashRules.SOURCE_PREFIX)) {
+            return Optional.empty();
+        }
+        boolean moves = state.checkpoint().startsWith(TrashRules.MOVE_PREFIX);
+        return draft.image().topics().byName().values().stream()
+                .filter(other -> TrashRules.isRestoring(other) && (moves || TrashRules.isMoving(other)))
+                .filter(other -> other.restore().orElseThrow().sourceId().equals(state.sourceId()))
+                .findFirst()
+                .flatMap(other -> refused(
+                        ErrorCode.POLICY_VIOLATION,
+                        "these records are already being restored as topic '" + other.name()
+                                + "'; to complete that restore, repeat the command with --as " + other.name()));
     }
 
     private List<AssignedReplicas> assignments(CreateRestoredTopic request) {

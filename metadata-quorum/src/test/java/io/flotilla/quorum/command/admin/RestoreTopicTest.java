@@ -24,6 +24,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class RestoreTopicTest {
     private static final TopicId SOURCE = new TopicId(new UUID(1, 1));
@@ -90,6 +92,25 @@ class RestoreTopicTest {
         assertThat(cluster.topicImage(FIRST).settings().durability()).isEqualTo(Durability.SYNCED);
         cluster.accepted(complete(FIRST));
         assertThat(cluster.topicImage(FIRST).settings().durability()).isEqualTo(Durability.REPLICATED);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"trash-move-1, trash-move-1", "trash-move-1, trash-2", "trash-2, trash-move-1"})
+    void moveFromTheTrashIsTheOnlyRestoreOfItsSource(String first, String second) {
+        cluster.accepted(create("orders", FIRST, first));
+
+        cluster.refused(ErrorCode.POLICY_VIOLATION, create("other", SECOND, second));
+        cluster.accepted(create("orders", FIRST, first));
+        cluster.accepted(complete(FIRST));
+        cluster.accepted(create("other", SECOND, second));
+    }
+
+    @Test
+    void copiesOfOneSourceMayRunTogether() {
+        cluster.accepted(create("orders", FIRST, TrashRules.SOURCE_PREFIX + "1"));
+        cluster.accepted(create("other", SECOND, TrashRules.SOURCE_PREFIX + "1"));
+
+        assertThat(cluster.topicImage(SECOND).isRestoring()).isTrue();
     }
 
     @Test

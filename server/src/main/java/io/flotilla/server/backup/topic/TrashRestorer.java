@@ -383,7 +383,10 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
             throw new IOException("topic '" + as + "' already exists; give another name with --as");
         } else if (existing != null && !existing.getRestoredFrom().equals(source)) {
             throw new IOException("topic '" + as + "' is being restored from another source, or the trash has changed"
-                    + " since that began; delete the topic, or give another name with --as");
+                    + " since that began; "
+                    + (moves(existing.getRestoredFrom())
+                            ? "delete the topic, which returns the records that it has to the trash, and restore both"
+                            : "delete the topic, or give another name with --as"));
         }
     }
 }
