@@ -65,7 +65,8 @@ public enum SettingOrder {
         return value < 0 ? Long.MAX_VALUE : value;
     }
 
-    private static SortedSet<String> elements(BrokerConfigKey key, String list) {
+    /** The elements of a key whose order is {@link #SUBSET}, in a new set. */
+    public static SortedSet<String> elements(BrokerConfigKey key, String list) {
         return new TreeSet<>(Stream.of(list.split(key == BrokerConfigKey.SUPER_USERS ? ";" : ","))
                 .map(String::trim)
                 .filter(element -> !element.isEmpty())

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedSet;
 import java.util.function.Predicate;
 
 /**
@@ -282,9 +283,24 @@ public final class StoreSettings {
             if (!SettingOrder.isLessSafe(key, agreed, ClusterSettings.value(image, key))
                     || editedTo(image, files, key, agreed) == owners) {
                 BrokerConfigs.set(draft, BrokerConfigsImage.ALL, key.key(), Optional.empty());
+            } else if (key == BrokerConfigKey.SUPER_USERS) {
+                revokeInDynamicDefault(draft, key, agreed);
             }
         }
         store(draft, key, value);
+    }
+
+    /** A default that would have no super user left is deleted, since no user could change it. */
+    private static void revokeInDynamicDefault(Draft draft, BrokerConfigKey key, String agreed) {
+        SortedSet<String> revoked = SettingOrder.elements(key, ClusterSettings.agreed(draft.image(), key));
+        revoked.removeAll(SettingOrder.elements(key, agreed));
+        String dynamic =
+                draft.image().brokerConfigs().of(BrokerConfigsImage.ALL).getOrDefault(key.key(), "");
+        SortedSet<String> users = SettingOrder.elements(key, dynamic);
+        if (users.removeAll(revoked)) {
+            BrokerConfigs.set(
+                    draft, BrokerConfigsImage.ALL, key.key(), users.stream().reduce((all, user) -> all + ";" + user));
+        }
     }
 
     /** The edits that are under way are older than this default, so their end must not undo what it revokes. */

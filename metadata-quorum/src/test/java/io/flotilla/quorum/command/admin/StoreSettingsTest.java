@@ -205,6 +205,16 @@ class StoreSettingsTest {
     }
 
     @Test
+    void aDynamicDefaultThatOutlivesAnEditLosesTheSuperUsersThatItRemoved() {
+        start(acls("User:admin;User:bob;User:eve"), 1, 2);
+        start(acls("User:admin;User:carol;User:eve"), 1);
+        setDefault(ADMINS, "User:admin;User:bob");
+        start(acls("User:admin;User:carol;User:eve"), 2);
+
+        assertThat(value(ADMINS)).isEqualTo("User:admin");
+    }
+
+    @Test
     void theEndOfARollingEditDoesNotUndoALaterRevocation() {
         start(acls("User:admin;User:bob"), 1, 2);
         start(acls("User:admin;User:bob;User:carol"), 1);

@@ -137,7 +137,9 @@ public final class StoredOnAgreement implements Predicate {
         boolean edited = ordered && key.isSecurityKey() && !agreed.equals(stored(before, key));
         boolean revokes = edited && had.isPresent() && !key.exceeds(agreed, had);
         check(
-                has.isEmpty() ? had.isEmpty() || edited : has.equals(had) && !revokes,
+                has.isEmpty()
+                        ? had.isEmpty() || edited
+                        : (has.equals(had) || (edited && !key.exceeds(has, had))) && !revokes,
                 "the dynamic default of %s was %s and is %s in revision %d; the stored value was %s and is %s",
                 key.key(),
                 had,
