@@ -222,7 +222,7 @@ public final class Trash {
         boolean deletion = cause == TrashCause.TRASH_CAUSE_TOPIC_DELETION;
         List<Source> sources = deletion && now.foldsEmptyLogs() ? TrashEntries.foldEmptyLogs(entry, ranges) : ranges;
         sources.forEach(source -> entry.addLogs(source.range()));
-        boolean hasRoom = hasRoom(topic.getMoving() || !heldTopics().isEmpty());
+        boolean hasRoom = topic.getMoving() || hasRoom(!heldTopics().isEmpty());
         Long shared = deletion ? null : continueEarlier(entry, sources.getFirst(), hasRoom, now);
         long number = shared != null ? shared : Math.max(lastNumber + 1, nowMs);
         lastNumber = Math.max(lastNumber, number);
@@ -430,6 +430,11 @@ public final class Trash {
         return heldTopics().contains(TrashTopics.idOf(entry.getTopic()));
     }
 
+    /** A move may itself have filled the disk, so cancelling it must not evict its records. */
+    private boolean outlastsFullDisk(TrashEntry entry) {
+        return isHeld(entry) || TrashEntries.isOfUnfinishedMove(entry);
+    }
+
     private Set<TopicId> heldTopics() {
         Policy now = policy;
         return now == null || now.clock().nanos() - restoreActiveNanos >= RESTORE_IDLE_MAX.toNanos()
@@ -476,7 +481,7 @@ public final class Trash {
             long number = found.getKey();
             TrashEntry entry = found.getValue();
             boolean spared = number <= topics.sparedNumber() || entry.getTopic().getMoving();
-            if (!stored.contains(number) || (informed ? isHeld(entry) : spared)) {
+            if (!stored.contains(number) || (informed ? outlastsFullDisk(entry) : spared)) {
                 continue;
             } else if (order.isOfRoutinePurges(entry)
                     || (nearlyFull && TrashEntries.isEmpty(entry))
@@ -502,8 +507,8 @@ public final class Trash {
         }
         long free = disk.freeBytes();
         double used = (double) disk.usedBytes();
-        boolean mayEvict =
-                entries.values().stream().anyMatch(entry -> TrashEntries.hasSegments(entry) && !isHeld(entry));
+        boolean mayEvict = entries.values().stream()
+                .anyMatch(entry -> TrashEntries.hasSegments(entry) && !outlastsFullDisk(entry));
         long spare = (long) (USED_SHARE_MAX * (used + (double) free) - used);
         return TrashRoom.newBuilder()
                 .setSpareBytes(Math.max(0, Math.min(spare, free - 2 * freeBytesMin)))

@@ -28,6 +28,16 @@ public final class TrashEntries {
         return isRoutine(entry) && entry.getCause() == TrashCause.TRASH_CAUSE_DELETE_RECORDS;
     }
 
+    /** Whether it has one of the two parts into which a move that did not finish has split a topic's records. */
+    static boolean isOfUnfinishedMove(TrashEntry entry) {
+        boolean deletion = entry.getCause() == TrashCause.TRASH_CAUSE_TOPIC_DELETION;
+        return hasSegments(entry)
+                && (entry.getTopic().getMoving()
+                        || entry.getLogsList().stream()
+                                .anyMatch(log -> log.hasMoved()
+                                        && (deletion || !log.getMoved().getComplete())));
+    }
+
     /** The first offset of the range that no restore has moved out of the trash; may be above its end. */
     public static long firstUnmoved(TrashedLog log) {
         return Math.max(log.getStartOffset(), log.getMoved().getEndOffset());

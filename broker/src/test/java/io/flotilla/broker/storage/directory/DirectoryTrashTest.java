@@ -117,8 +117,13 @@ class DirectoryTrashTest {
 
     /** Deletes another topic, whose partitions have that many records each. */
     private void deleteTopic(String name, int partitions, int records) {
+        deleteTopic(TrashedTopic.newBuilder().setName(name), partitions, records);
+    }
+
+    private void deleteTopic(TrashedTopic.Builder topic, int partitions, int records) {
+        String name = topic.getName();
         var id = new TopicId(UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)));
-        var topic = TrashedTopic.newBuilder().setName(name).setId(ByteString.copyFrom(id.bytes()));
+        topic.setId(ByteString.copyFrom(id.bytes()));
         String segment = name + "/" + LogFileNames.name(0, LogFileNames.SEGMENT);
         disk.createDirectory(name);
         ChecksummedFile.replace(disk, segment, ByteBuffer.allocate(600 * records));
@@ -461,6 +466,25 @@ class DirectoryTrashTest {
         setRestoring();
         directory.releaseUnusedResources(0);
         assertThat(kept()).isEmpty();
+    }
+
+    @Test
+    void bothPartsOfACancelledMoveOutlastAFullDiskUntilTheyExpire() {
+        append(12);
+        deleteBelow(12);
+        var move = TrashMove.newBuilder()
+                .setTopicId(ByteString.copyFromUtf8("new"))
+                .setEndOffset(6);
+        directory.trash().release(directory.trash().entries().firstKey(), Map.of(0, move.build()));
+        disk.limitFreeBytes(RESERVE_BYTES);
+
+        deleteTopic(TrashedTopic.newBuilder().setName("incomplete").setMoving(true), 1, 6);
+        directory.space().refresh();
+
+        assertThat(keptTopics()).containsExactly("orders", "incomplete");
+        clock.passMs(DAY_MS);
+        directory.releaseUnusedResources(0);
+        assertThat(keptTopics()).isEmpty();
     }
 
     @Test
