@@ -4,7 +4,7 @@
 #
 # Usage: simulate.sh [--seeds N] [--from S] [--minutes M] [--threads T] [--alone] [--upgrades]
 #                    [--transactions | --queues | --kv | --jobs | --mirror | --remote | --settings | --schemas | --filters
-#                     | --features N] [--mutant NAME]
+#                     | --trash | --features N] [--mutant NAME]
 #        simulate.sh --seeds 1 --from S --trace [--mutant NAME]
 #
 #   --seeds N    non-vacuous seeds required (default 240), run after the saved ones; at most 2N + 10 are tried
@@ -22,7 +22,8 @@
 #   --settings   the same for nodes whose server.properties differ, from 6000000
 #   --schemas    the same for the schema registry, from 7000000
 #   --filters    the same for share groups whose filters change, from 8000000
-#   --features N  run plain seeds, whatever S is, and then N of each family from --queues to --filters; a family gets more seeds
+#   --trash      the same for deleted topics and the trash, from 9000000
+#   --features N  run plain seeds, whatever S is, and then N of each family from --queues to --trash; a family gets more seeds
 #                until each of its rarer paths has been reached
 #   --trace      print every event of seed S
 #   --mutant N   apply a known bug (see mutants.sh); failing seeds are not saved

@@ -124,13 +124,25 @@ public final class Operator {
         return true;
     }
 
+    /** Requests the deletion of a topic, if it exists, and no longer creates it. */
+    public void discard(String name) {
+        wanted.remove(name);
+        overrides.remove(name);
+        committed.get().topics().named(name).ifPresent(this::submitDeletion);
+    }
+
+    private void submitDeletion(TopicImage topic) {
+        submit(Command.newBuilder()
+                .setDeleteTopics(DeleteTopicsCommand.newBuilder()
+                        .addTopics(
+                                TopicToRemove.newBuilder().setName(topic.name()).setId(Ids.bytes(topic.id())))));
+    }
+
     /** Requests the deletion of a topic, which the caller creates again. Returns false if it does not exist. */
     public boolean delete(String name) {
         TopicImage topic = committed.get().topics().named(name).orElse(null);
         if (topic != null) {
-            submit(Command.newBuilder()
-                    .setDeleteTopics(DeleteTopicsCommand.newBuilder()
-                            .addTopics(TopicToRemove.newBuilder().setName(name).setId(Ids.bytes(topic.id())))));
+            submitDeletion(topic);
             deletedIds.put(name, topic.id());
             recreated.merge(name, 1, Integer::sum);
             return true;

@@ -129,6 +129,10 @@ public final class Swarm {
                     2,
                     15_000));
 
+    /** Only in runs that check the trash. */
+    private static final List<Independent> OF_TRASH =
+            List.of(new Independent(new CrowdedDisk(), "crowded disks", 2, 20_000));
+
     /** Locks and delays follow the leader's clock, so a queue takes as much longer to drain as that is set back. */
     private static final Fault SMALL_CLOCK_JUMP = new ClockJump(1_000);
 
@@ -139,7 +143,8 @@ public final class Swarm {
         QUEUES,
         KV,
         SCHEMAS,
-        REMOTE
+        REMOTE,
+        TRASH
     }
 
     private final FaultContext context;
@@ -182,7 +187,7 @@ public final class Swarm {
     public static List<String> kinds() {
         return Stream.concat(
                         ALL.stream(),
-                        Stream.of(INDEPENDENT, TRANSACTIONAL, OF_QUEUES, OF_KV, OF_SCHEMAS, OF_REMOTE)
+                        Stream.of(INDEPENDENT, TRANSACTIONAL, OF_QUEUES, OF_KV, OF_SCHEMAS, OF_REMOTE, OF_TRASH)
                                 .flatMap(List::stream)
                                 .map(Independent::fault))
                 .map(Fault::kind)
@@ -205,6 +210,7 @@ public final class Swarm {
             case KV -> OF_KV;
             case SCHEMAS -> OF_SCHEMAS;
             case REMOTE -> OF_REMOTE;
+            case TRASH -> OF_TRASH;
         };
         return Stream.concat(draw(world, INDEPENDENT, focus == Focus.NONE ? 1 : 2), draw(world, focused, 1));
     }

@@ -5,6 +5,7 @@ import io.flotilla.model.record.BatchLayout;
 import io.flotilla.sim.check.StoredBatch;
 import io.flotilla.sim.check.StoredLog;
 import io.flotilla.sim.disk.SimulatedDisk;
+import io.flotilla.sim.disk.SimulatedView;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -35,6 +36,7 @@ public final class Drive {
     private boolean stalled;
     private int emptied;
     private int rolledBack;
+    private long faultChanges;
 
     /** A snapshot of a disk, with the partitions that were corrupt on it. */
     public record Copy(SimulatedDisk disk, Set<PartitionId> corrupted) {}
@@ -47,6 +49,30 @@ public final class Drive {
 
     SimulatedDisk disk() {
         return disk;
+    }
+
+    /** Its files as the process sees them. */
+    public SimulatedView visible() {
+        return disk.seen();
+    }
+
+    /** What is certain to survive a power loss now. */
+    public SimulatedView durable() {
+        return disk.stored();
+    }
+
+    public long usedBytes() {
+        return disk.usedBytes();
+    }
+
+    /** Whether it fails operations, or its space is limited. */
+    public boolean isBroken() {
+        return broken;
+    }
+
+    /** Grows whenever it breaks, or is repaired, corrupted or replaced. A loss of power does not count. */
+    public long faultChanges() {
+        return faultChanges;
     }
 
     /** Partitions that it holds a log of. */
@@ -72,6 +98,7 @@ public final class Drive {
     /** Replaces the disk with an empty one or an earlier copy; only while the node is down. */
     public void replace(Optional<Copy> earlier) {
         altered = true;
+        faultChanges++;
         earlier.ifPresentOrElse(copy -> rolledBack++, () -> emptied++);
         corrupted.clear();
         earlier.ifPresent(copy -> corrupted.addAll(copy.corrupted()));
@@ -83,7 +110,7 @@ public final class Drive {
         return emptied;
     }
 
-    int timesRolledBack() {
+    public int timesRolledBack() {
         return rolledBack;
     }
 
@@ -125,6 +152,7 @@ public final class Drive {
     public void failSyncs(boolean fail) {
         failing |= fail;
         broken |= fail;
+        faultChanges++;
         disk.failSyncs(fail);
     }
 
@@ -132,6 +160,7 @@ public final class Drive {
     public void failNextSync() {
         failing = true;
         broken = true;
+        faultChanges++;
         disk.failNextSync();
     }
 
@@ -139,12 +168,14 @@ public final class Drive {
     public void failWrites(boolean fail) {
         failing |= fail;
         broken |= fail;
+        faultChanges++;
         disk.failWrites(fail);
     }
 
     public void fill(long freeBytes) {
         failing = true;
         broken = true;
+        faultChanges++;
         disk.limitFreeBytes(freeBytes);
     }
 
@@ -153,6 +184,7 @@ public final class Drive {
         disk.failSyncs(false);
         disk.failWrites(false);
         disk.limitFreeBytes(UNLIMITED);
+        faultChanges += broken ? 1 : 0;
         broken = false;
     }
 
@@ -260,6 +292,7 @@ public final class Drive {
 
     private void flip(PartitionId partition, String path, int position, int bit) {
         altered = true;
+        faultChanges++;
         corrupted.add(partition);
         disk.flipBit(path, position, bit);
         logs.onBitFlip(path, position);

@@ -15,6 +15,7 @@ import io.flotilla.sim.remote.RemoteChecker;
 import io.flotilla.sim.remote.RemoteLoad;
 import io.flotilla.sim.schema.SimulatedSchemas;
 import io.flotilla.sim.transaction.Transactions;
+import io.flotilla.sim.trash.SimulatedTrash;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -39,6 +40,7 @@ final class Clients {
     private final Optional<MirrorLoad> mirror;
     private Optional<RemoteLoad> remote = Optional.empty();
     private Optional<SimulatedSchemas> schemas = Optional.empty();
+    private Optional<SimulatedTrash> trash = Optional.empty();
     private int hosts;
 
     /** @param groups empty in a run without consumer groups */
@@ -107,6 +109,18 @@ final class Clients {
         return schemas;
     }
 
+    /** Adds the clients that fill, read and purge the trash. */
+    SimulatedTrash addTrash(Cluster cluster, Operator operator) {
+        writers.forEach(SimulatedProducer::slowDown);
+        var load = new SimulatedTrash(context, cluster, cluster.machines(), operator);
+        trash = Optional.of(load);
+        return load;
+    }
+
+    Optional<SimulatedTrash> trash() {
+        return trash;
+    }
+
     private int nextHost() {
         return HOST + hosts++;
     }
@@ -125,6 +139,7 @@ final class Clients {
                         queues.stream().flatMapToInt(Queues::hosts),
                         kv.stream().flatMapToInt(SimulatedKv::hosts),
                         schemas.stream().flatMapToInt(SimulatedSchemas::hosts),
+                        trash.stream().flatMapToInt(SimulatedTrash::hosts),
                         mirror.stream().flatMapToInt(MirrorLoad::hosts))
                 .flatMapToInt(some -> some)
                 .toArray();

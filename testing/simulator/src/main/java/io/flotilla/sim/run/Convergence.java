@@ -19,6 +19,7 @@ import io.flotilla.sim.remote.RemoteChecker;
 import io.flotilla.sim.remote.RemoteLoad;
 import io.flotilla.sim.schema.SimulatedSchemas;
 import io.flotilla.sim.transaction.Transactions;
+import io.flotilla.sim.trash.SimulatedTrash;
 import io.flotilla.sim.upgrade.Upgrade;
 import io.flotilla.sim.world.World;
 import java.util.ArrayList;
@@ -85,6 +86,7 @@ final class Convergence {
 
     /** Waits until the cluster is stable and all records are acknowledged and replicated; throws on timeout. */
     void await() {
+        clients.trash().ifPresent(trash -> await("Liveness", SERVICE_NANOS_MAX, trash.deleteTopics()));
         awaitStable();
         if (cluster.env().world().random("stragglers").nextInt(3) == 0) {
             Straggler.drawn(cluster, cluster.env().world().random("straggler")).ifPresent(this::await);
@@ -97,6 +99,7 @@ final class Convergence {
         clients.queues().ifPresent(this::await);
         clients.kv().ifPresent(this::await);
         clients.schemas().ifPresent(this::await);
+        clients.trash().ifPresent(this::await);
         await("Liveness", RESPONSE_NANOS_MAX, () -> clients.inFlight().or(() -> liveness.missing(cluster)));
     }
 
@@ -163,6 +166,20 @@ final class Convergence {
                 () -> schemas.unwritten(sinceNanos).filter(missing -> isAvailable()));
         schemas.kill();
         passUntil.accept(cluster.nowNanos() + QUIET_NANOS);
+    }
+
+    /**
+     * Every broker's trash must be readable, and its entries must expire. Unless a partition is allowed to be offline,
+     * a purge must then succeed, and leave nothing.
+     */
+    private void await(SimulatedTrash trash) {
+        await("TrashKept", SERVICE_NANOS_MAX, trash.expectListings());
+        await("TrashBounded", SERVICE_NANOS_MAX, trash::unexpired);
+        if (isAvailable()) {
+            await("PurgeErases", SERVICE_NANOS_MAX, trash.purgeAll());
+            await("TrashBounded", QUIET_NANOS, trash::leftOver);
+        }
+        trash.kill();
     }
 
     /** The mirror must catch up with its idle source, and its topic must accept writes after the promotion. */

@@ -17,7 +17,9 @@ public enum Family {
     SETTINGS(6_000_000),
     SCHEMAS(7_000_000),
     /** Share groups whose filters change. */
-    FILTERS(8_000_000);
+    FILTERS(8_000_000),
+    /** Topics that are deleted or lose their retention, and purges of the trash. */
+    TRASH(9_000_000);
 
     private static final long SEEDS = 1_000_000;
 

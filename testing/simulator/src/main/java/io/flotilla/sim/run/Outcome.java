@@ -8,6 +8,7 @@ import io.flotilla.sim.schema.SimulatedSchemas;
 import io.flotilla.sim.settings.SameOnEveryNode;
 import io.flotilla.sim.settings.StoredOnAgreement;
 import io.flotilla.sim.transaction.Transactions;
+import io.flotilla.sim.trash.SimulatedTrash;
 import io.flotilla.sim.upgrade.UpgradePlan;
 import java.util.Map;
 import java.util.Optional;
@@ -81,6 +82,14 @@ public record Outcome(
                         Map.of(MirrorLoad.COPIED, COPIED_MIN, MirrorLoad.OFFSETS_COPIED, 1L, MirrorLoad.VERIFIED, 1L);
                     case REMOTE -> Map.of("remote: objects committed", 1L);
                     case SCHEMAS -> Map.of(SimulatedSchemas.VERSIONS, VERSIONS_MIN, "logs compacted", 1L);
+                    case TRASH ->
+                        Map.of(
+                                SimulatedTrash.DELETED_LOGS,
+                                1L,
+                                SimulatedTrash.BATCHES,
+                                COPIED_MIN,
+                                SimulatedTrash.PURGES,
+                                1L);
                     case SETTINGS -> Map.of(StoredOnAgreement.CHANGES, 1L, SameOnEveryNode.AGAINST_FILE, 1L);
                 });
         Workload workload = Workload.of(seed);

@@ -13,6 +13,7 @@ import io.flotilla.sim.client.StableTopics;
 import io.flotilla.sim.client.TopicPlan;
 import io.flotilla.sim.fault.FaultContext;
 import io.flotilla.sim.fault.FileEditor;
+import io.flotilla.sim.fault.InterruptedRemoval;
 import io.flotilla.sim.fault.Swarm;
 import io.flotilla.sim.gateway.GatewayClients;
 import io.flotilla.sim.group.GroupChecker;
@@ -36,6 +37,7 @@ import io.flotilla.sim.settings.SameOnEveryNode;
 import io.flotilla.sim.settings.StoredOnAgreement;
 import io.flotilla.sim.transaction.TransactionChecker;
 import io.flotilla.sim.transaction.Transactions;
+import io.flotilla.sim.trash.SimulatedTrash;
 import io.flotilla.sim.upgrade.LevelEnforced;
 import io.flotilla.sim.upgrade.NoEarlyFormat;
 import io.flotilla.sim.upgrade.Upgrade;
@@ -183,6 +185,11 @@ public final class Simulation {
         if (workload.schemas()) {
             predicates.add(clients.addSchemas(cluster, operator));
         }
+        if (workload.trash()) {
+            SimulatedTrash trash = clients.addTrash(cluster, operator);
+            predicates.add(0, trash);
+            cluster.observers().add(trash);
+        }
         if (workload.remote()) {
             RemoteLoad load = clients.addRemote(cluster, operator);
             RemoteChecker checker = load.checker();
@@ -290,6 +297,7 @@ public final class Simulation {
             Mark calm = mark();
             swarm.begin();
             fileEditor.ifPresent(FileEditor::begin);
+            clients.trash().ifPresent(trash -> trash.begin(new InterruptedRemoval(faultContext)::inject));
             long faultsNanos = (workload.isDense() ? FAULTS_NANOS / 2 : FAULTS_NANOS) - CALM_NANOS;
             upgrade.ifPresent(each -> each.beginWithin(faultsNanos / 2));
             passUntil(healMidway(world.nowNanos() + faultsNanos));
@@ -337,6 +345,7 @@ public final class Simulation {
         clients.queues().ifPresent(queues -> queues.count(counts::set));
         clients.kv().ifPresent(kv -> kv.count(counts::set));
         clients.schemas().ifPresent(schemas -> schemas.count(counts::set));
+        clients.trash().ifPresent(trash -> trash.count(counts::set));
         clients.mirror().ifPresent(mirror -> mirror.count(counts::set));
         clients.remote().ifPresent(remote -> remote.checker().count(counts::set));
         counts.set("partitions given up", cluster.budget().suspensions());
@@ -394,7 +403,7 @@ public final class Simulation {
         clients.queues().ifPresent(Queues::heal);
         clients.remote().ifPresent(RemoteLoad::heal);
         boolean upgrading = upgrade.flatMap(Upgrade::unfinished).isPresent(); // level 17 needs every broker's file
-        boolean needsAll = operator.isRecreating() || workload.remote() || upgrading;
+        boolean needsAll = operator.isRecreating() || workload.remote() || workload.trash() || upgrading;
         int wanted = topics + clients.queues().map(Queues::boundQueueTopics).orElse(0);
         List<Integer> core = new HealedNodes(cluster, wanted, needsAll).drawn(world.random("core"));
         repair(core);

@@ -27,6 +27,7 @@ import java.util.Random;
  * @param remote whether it has an object store, and tiers its topics
  * @param schemas whether it has clients of the schema registry
  * @param filters whether its share groups have filters
+ * @param trash whether it deletes topics, and reads and purges the trash
  * @param internalPartitions of each internal topic
  */
 public record Workload(
@@ -42,6 +43,7 @@ public record Workload(
         boolean remote,
         boolean schemas,
         boolean filters,
+        boolean trash,
         int internalPartitions) {
     /** One in this many runs without groups has a compacted topic. More of those with transactions do. */
     private static final int COMPACTED_ONE_IN = 3;
@@ -66,9 +68,10 @@ public record Workload(
                         false,
                         false,
                         false,
+                        false,
                         1 + random.nextInt(2));
             case JOBS, FILTERS -> only(family, 1 + random.nextInt(2));
-            case KV, MIRROR, SCHEMAS -> only(family, 1);
+            case KV, MIRROR, SCHEMAS, TRASH -> only(family, 1);
         };
     }
 
@@ -88,6 +91,7 @@ public record Workload(
                 false,
                 family == Family.SCHEMAS,
                 filters,
+                family == Family.TRASH,
                 internalPartitions);
     }
 
@@ -113,6 +117,7 @@ public record Workload(
                 false,
                 false,
                 false,
+                false,
                 1 + groups.nextInt(2));
     }
 
@@ -121,7 +126,20 @@ public record Workload(
         boolean grouped = !transactional && random.nextBoolean();
         boolean compacted = !grouped && random.nextBoolean();
         return new Workload(
-                grouped, compacted, false, grouped, transactional, false, false, false, false, true, false, false, 1);
+                grouped,
+                compacted,
+                false,
+                grouped,
+                transactional,
+                false,
+                false,
+                false,
+                false,
+                true,
+                false,
+                false,
+                false,
+                1);
     }
 
     static boolean isRemote(long seed) {
@@ -134,7 +152,7 @@ public record Workload(
 
     /** Whether many small batches make each check expensive, so that the run is shorter and its producer slower. */
     boolean isDense() {
-        return queues || kv || mirror || remote || schemas;
+        return queues || kv || mirror || remote || schemas || trash;
     }
 
     Swarm.Focus focus() {
@@ -144,6 +162,8 @@ public record Workload(
             return Swarm.Focus.SCHEMAS;
         } else if (remote) {
             return Swarm.Focus.REMOTE;
+        } else if (trash) {
+            return Swarm.Focus.TRASH;
         }
         return queues ? Swarm.Focus.QUEUES : transactional ? Swarm.Focus.TRANSACTIONS : Swarm.Focus.NONE;
     }
@@ -151,8 +171,8 @@ public record Workload(
     NodeSettings applyTo(NodeSettings settings) {
         NodeSettings coordinating = internalTopics() > 0 ? settings.withGroups(internalPartitions) : settings;
         NodeSettings cleaning = compacted || jobs || schemas || filters ? coordinating.withCleaning() : coordinating;
-        if (isDense()
-                && !remote) { // each acknowledgement or change is a batch, and the checks take longer with every file
+        if (isDense() && !remote
+                && !trash) { // each acknowledgement or change is a batch, and the checks take longer with every file
             // A log that is cleaned must still roll, or the cleaner has nothing to do.
             return (compacted || filters ? cleaning.withSmallestSegments() : cleaning).withLargerSegments();
         }
@@ -171,7 +191,7 @@ public record Workload(
 
     /** Draws the topics. Transactions get at least two partitions. */
     List<TopicPlan> topics(long seed, Random random, int nodes) {
-        if (jobs || mirror || schemas || filters) {
+        if (jobs || mirror || schemas || filters || trash) {
             return List.of(new TopicPlan("topic0", 1, 3, 2, Durability.SYNCED));
         }
         List<TopicPlan> drawn = TopicPlan.drawn(random, nodes);

@@ -37,6 +37,9 @@
  * Most also have two bound queues. They have the workers, faults and invariants of {@code --queues}, and add
  * {@code DeliveredOrSkipped}, {@code NoneDropped} and {@code PauseHolds}.
  *
+ * <p>Seeds from 9,000,000 ({@code --trash}) delete topics, tighten their retention, and read and purge the trash.
+ * {@code sim.trash} has their invariants.
+ *
  * <p>One seed in four of every kind ({@code --upgrades}) starts at a released feature level, and raises it during the
  * faults. {@code sim.upgrade} has their invariants. In every eighth seed, the brokers set {@code compression.type}.
  *

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
  *
  * <p>A mutant shows that an invariant can fail; a bug that no invariant sees gets only a regression test. A mutant's
  * test is in the module of the first hunk, or in the simulator's. The workloads are compaction, gateway, groups, jobs,
- * kv, mirror, queues, remote, schemas, settings, stale-coordinator and transactions.
+ * kv, mirror, queues, remote, schemas, settings, stale-coordinator, transactions and trash.
  *
  * @param bug describes the bug
  * @param rule the rule of docs/design/replication.md that it breaks, and any related KIP or bug report
@@ -49,7 +49,8 @@ record Mutant(
             "schemas",
             "settings",
             "stale-coordinator",
-            "transactions");
+            "transactions",
+            "trash");
 
     /** Enough seeds to contain every kind of fault that a workload can have. */
     private static final int SAMPLE_SEEDS = 200;
@@ -175,6 +176,7 @@ record Mutant(
             case "settings" -> all.map(Family.SETTINGS::seed);
             case "stale-coordinator" -> all.filter(seed -> Workload.of(seed).stale());
             case "transactions" -> all.filter(seed -> Workload.of(seed).transactional());
+            case "trash" -> all.map(Family.TRASH::seed);
             default -> all;
         };
     }

@@ -23,6 +23,12 @@ final class RequiredCounts {
                         "transactions: runs in which all had to end",
                         "upgrade: batches checked at an old level",
                         "upgrade: raises during a fault");
+            case TRASH ->
+                Set.of(
+                        "trash: logs found after a tightened retention",
+                        "trash: deleted topics evicted",
+                        "trash: purges checked after a restart",
+                        "trash: runs in which entries had to expire");
             case QUEUES ->
                 Set.of(
                         "queues: redeliveries",

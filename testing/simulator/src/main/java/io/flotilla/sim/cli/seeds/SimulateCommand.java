@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
 public final class SimulateCommand implements Callable<Integer> {
     private static final long NANOS_PER_MINUTE = 60_000_000_000L;
     private static final String FEATURES =
-            "--queues, --kv, --jobs, --mirror, --remote, --settings, --schemas and --filters";
+            "--queues, --kv, --jobs, --mirror, --remote, --settings, --schemas, --filters and --trash";
 
     private final LongFunction<Outcome> simulation;
     private final Clock clock = new SystemClock();
@@ -93,6 +93,9 @@ public final class SimulateCommand implements Callable<Integer> {
 
     @Option(names = "--filters", description = "run the seeds with filtered share groups, which are those from 8000000")
     private boolean filters;
+
+    @Option(names = "--trash", description = "run the seeds that check the trash, which are those from 9000000")
+    private boolean trash;
 
     @Option(names = "--features", paramLabel = "N", description = "run plain seeds, and then N each of " + FEATURES)
     private int featureSeeds;
@@ -158,6 +161,7 @@ public final class SimulateCommand implements Callable<Integer> {
             case SETTINGS -> settings;
             case SCHEMAS -> schemas;
             case FILTERS -> filters;
+            case TRASH -> trash;
         };
     }
 

@@ -47,6 +47,9 @@ class SimulateCommandTest {
                     "settings: responses that differ from the node's file",
                     "settings: stored values changed",
                     "transactions: committed",
+                    "trash: deleted logs found",
+                    "trash: batches compared",
+                    "trash: purges checked",
                     "upgrade: raises")
             .collect(Collectors.toMap(name -> name, name -> 1_000L));
     private final List<Long> ran = new ArrayList<>();
@@ -92,7 +95,8 @@ class SimulateCommandTest {
                         5_000_007L,
                         6_000_007L,
                         7_000_007L,
-                        8_000_007L);
+                        8_000_007L,
+                        9_000_007L);
     }
 
     @ParameterizedTest
@@ -104,7 +108,8 @@ class SimulateCommandTest {
         "--from 999999 --settings, 6999999, 6000000",
         "--from 999999 --schemas, 7999999, 7000000",
         "--from 999999 --filters, 8999999, 8000000",
-        "--from 9999999, 9999999, 10000000"
+        "--from 999999 --trash, 9999999, 9000000",
+        "--from 10999999, 10999999, 11000000"
     })
     void seedsStayInTheirFamily(String options, long first, long second) {
         assertThat(run("--seeds 2 " + options)).isZero();
@@ -124,6 +129,7 @@ class SimulateCommandTest {
         "--seeds 1 --settings, settings: stored values changed",
         "--seeds 1 --schemas, schemas: versions added",
         "--seeds 1 --filters, queues: records skipped",
+        "--seeds 1 --trash, trash: deleted logs found",
         "--seeds 20, transactions: committed",
         "--seeds 20, groups: commits acknowledged",
         "--seeds 20, groups: commits and stubs' confirmations",
