@@ -73,6 +73,12 @@ public final class BrokerTrash {
     /** For each of those logs that an incomplete restore wrote, its source, which is held until the space is free. */
     private final Multiset<TopicId> cancelledSources = ConcurrentHashMultiset.create();
 
+    /** The logs of deleted topics that wait outside the trash, each with the action that deletes it now. */
+    private final Map<PartitionId, Runnable> retained = new ConcurrentHashMap<>();
+
+    /** The logs that stay until an operator deletes them, because their metadata may have been lost. */
+    private final Set<PartitionId> unexplained = ConcurrentHashMap.newKeySet();
+
     /** Every deletion up to this metadata revision is in {@code deleted}, or done. */
     private volatile long revision = -1;
 
@@ -200,6 +206,15 @@ public final class BrokerTrash {
         return topic.isPresent();
     }
 
+    /** @param deleteNow any thread may run it */
+    void onRetainedLog(PartitionId id, Runnable deleteNow) {
+        retained.put(id, deleteNow);
+    }
+
+    void onUnexplainedLog(PartitionId id) {
+        unexplained.add(id);
+    }
+
     /** Keeps those of the stopped logs whose topics were deleted. Blocks. */
     void keep(LogDirectory directory, List<PartitionId> partitions) {
         Map<TrashedTopic, List<Trash.Source>> byTopic = new LinkedHashMap<>();
@@ -241,6 +256,8 @@ public final class BrokerTrash {
 
     void onLogsDeleted(Collection<PartitionId> partitions) {
         partitions.forEach(id -> endHold(deleted.remove(id)));
+        partitions.forEach(retained::remove);
+        partitions.forEach(unexplained::remove);
     }
 
     /** A request that follows a deletion must see its entries. */
@@ -275,6 +292,42 @@ public final class BrokerTrash {
             }
         }
         return Optional.empty();
+    }
+
+    /**
+     * Starts to delete the topic's logs that wait outside the trash. A purge is incomplete while the broker has a log
+     * of the topic that is not assigned to it.
+     *
+     * @param name empty for all topics
+     */
+    private Optional<FlotillaError> deleteStrayLogs(String name) {
+        Optional<FlotillaError> error = Optional.empty();
+        for (LogDirectory directory : directories) {
+            for (PartitionId id : directory.logs()) {
+                if (directory.health().isOffline() || isAssigned(id) || !directory.mayBeOf(id, name)) {
+                    continue;
+                }
+                Optional.ofNullable(retained.remove(id)).ifPresent(Runnable::run);
+                if (unexplained.contains(id)) {
+                    error = Optional.of(storageError("it keeps the log of partition " + directory.describe(id) + " in "
+                            + directory.name() + ", because its metadata may have been lost; stop the broker, delete"
+                            + " that folder, and purge again"));
+                } else if (error.isEmpty()) {
+                    error = Optional.of(
+                            FlotillaError.notApplied(ErrorCode.OVERLOADED, "the broker is still deleting logs"));
+                }
+            }
+        }
+        return error;
+    }
+
+    private boolean isAssigned(PartitionId id) {
+        Applied now = applied;
+        return now.image()
+                .topics()
+                .partition(id)
+                .flatMap(state -> state.replica(now.brokerId()))
+                .isPresent();
     }
 
     private Optional<FlotillaError> checkOnline() {
@@ -421,8 +474,9 @@ public final class BrokerTrash {
     }
 
     public PurgeTrashResponse purge(PurgeTrashRequest request) {
-        Optional<FlotillaError> error =
-                checkCaughtUp(request.getMinRevision()).or(() -> checkInSync(request.getTopic()));
+        Optional<FlotillaError> error = checkCaughtUp(request.getMinRevision())
+                .or(() -> deleteStrayLogs(request.getTopic()))
+                .or(() -> checkInSync(request.getTopic()));
         int purged = 0;
         for (LogDirectory directory : directories) {
             try {

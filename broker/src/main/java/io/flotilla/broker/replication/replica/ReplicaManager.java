@@ -237,10 +237,12 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
                 updateTargetRole(new Remove(id));
             } else {
                 retained.add(id);
+                trash.onRetainedLog(id, () -> context.metadataLoop().execute(() -> deleteStrayLogs(List.of(id))));
             }
         }
         var strays = new StrayLogs(found.reassigned(), retained, found.unexplained());
         strays.logSummary(DELETED_TOPIC_RETENTION);
+        strays.unexplained().forEach(trash::onUnexplainedLog);
         strays.reassigned().forEach(id -> updateTargetRole(new Remove(id)));
         trash.retain(this::isInUse);
         if (!strays.deleted().isEmpty()) {
@@ -271,6 +273,7 @@ public final class ReplicaManager implements MetadataListener, LocalLogs {
         } else if (change instanceof Abandon) {
             roles.remove(change.id());
             lostLogs.remove(change.id());
+            context.logManager().trash().onUnexplainedLog(change.id());
             stopReplica(change.id(), () -> {
                 LOG.warn("Keeping the log of partition {}, which is missing from the recovered metadata", change.id());
                 onLogOpComplete(change.id());

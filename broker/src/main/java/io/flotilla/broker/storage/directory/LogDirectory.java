@@ -261,6 +261,12 @@ public final class LogDirectory {
         return folder == null ? partition.toString() : partition + " of topic " + LogFolder.topicOf(folder.name());
     }
 
+    /** Whether the log has a folder whose name fits the topic's. */
+    public boolean mayBeOf(PartitionId partition, String topic) {
+        var folder = content.folders().of(partition);
+        return folder != null && (topic.isEmpty() || LogFolder.mayBeOf(folder.name(), topic));
+    }
+
     /** Whether {@link #logs} includes the log. */
     public boolean holds(PartitionId partition) {
         return content.catalogue().lists(partition);

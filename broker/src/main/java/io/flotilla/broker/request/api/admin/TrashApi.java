@@ -3,6 +3,8 @@ package io.flotilla.broker.request.api.admin;
 import io.flotilla.broker.peer.GrpcPeerClient;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.error.ErrorCode;
+import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
@@ -69,12 +71,18 @@ public record TrashApi(
 
     public CompletableFuture<PurgeTrashResponse> purge(PurgeTrashRequest request, CallContext caller) {
         return authorized(caller, AclOperation.ALTER, () -> {
-            var response = latestRevision()
+            var response = controllerRevision
+                    .get()
                     .thenCompose(revision -> peers.method(TrashServiceGrpc.getPurgeTrashMethod())
                             .call(
                                     request.getBrokerId(),
-                                    request.toBuilder().setMinRevision(revision).build(),
-                                    timeoutMs(caller)))
+                                    request.toBuilder()
+                                            .setMinRevision(Math.max(
+                                                    revision,
+                                                    peers.image().get().revision()))
+                                            .build(),
+                                    timeoutMs(caller))
+                            .thenApply(purged -> revision < 0 ? unconfirmed(purged) : purged))
                     .exceptionally(failure -> PurgeTrashResponse.newBuilder()
                             .setError(errorOf(failure))
                             .build());
@@ -95,6 +103,15 @@ public record TrashApi(
                             .build());
             return authorizer.audit().change(caller, request, response);
         });
+    }
+
+    /** Without a controller, neither broker can tell whether it has missed a deletion. */
+    private static PurgeTrashResponse unconfirmed(PurgeTrashResponse purged) {
+        var error = FlotillaError.notApplied(
+                ErrorCode.OVERLOADED, "no controller responds, so the broker may not know of a recent deletion");
+        return purged.hasError()
+                ? purged
+                : purged.toBuilder().setError(Errors.toMessage(error)).build();
     }
 
     private <R> CompletableFuture<R> authorized(
