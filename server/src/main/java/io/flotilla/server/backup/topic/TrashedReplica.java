@@ -134,13 +134,18 @@ final class TrashedReplica {
                     .filter(each -> each.getBaseOffset() <= before)
                     .reduce((earlier, later) -> later)
                     .orElseThrow(() -> corrupt("it has no segment with offset " + before));
+            // Its file may go on beyond the next segment's base, with batches that the log has truncated since.
+            long segmentEnd = log.getSegmentsList().stream()
+                    .mapToLong(TrashedSegment::getBaseOffset)
+                    .filter(base -> base > before)
+                    .reduce(to, Math::min);
             var defect = new SegmentScan(new RemoteSegment(segment), 0, segment.getBaseOffset(), 0)
                     .runWhile(bytes -> true, batch -> {
                         if (batch.nextOffset() > next[0]) {
                             wanted[0] = visitor.test(batch);
                             next[0] = batch.nextOffset();
                         }
-                        return wanted[0] && next[0] < to;
+                        return wanted[0] && next[0] < segmentEnd;
                     });
             if (defect != null || next[0] == before) {
                 throw corrupt(defect == null ? "it lacks offset " + before : defect.message());
