@@ -48,6 +48,18 @@ public final class ClusterSettings {
         return stored(image, key).orElseGet(() -> builtIn(image, key));
     }
 
+    /**
+     * The files that must agree on an edit of the key. A file without an authorizer cannot have the other ACL keys, so
+     * from feature level 18 it holds back no edit of them. Its node would otherwise keep granting a removed permission.
+     */
+    public static List<StaticConfig> deciding(MetadataImage image, List<StaticConfig> files, BrokerConfigKey key) {
+        return image.featureLevel() >= FeatureRange.SETTING_ORDER
+                        && key.needsAuthorizer()
+                        && !agreed(image, BrokerConfigKey.AUTHORIZER_CLASS_NAME).isEmpty()
+                ? files.stream().filter(StaticConfig::hasAuthorizer).toList()
+                : files;
+    }
+
     public static String builtIn(MetadataImage image, BrokerConfigKey key) {
         return image.brokerConfigs().builtIn(key);
     }

@@ -50,8 +50,10 @@ public record ConfigDrift(
         boolean dynamic = image.brokerConfigs().of(BrokerConfigsImage.ALL).containsKey(key.key());
         Optional<String> given = file.value(key);
         if (given.isPresent() && !given.get().equals(ClusterSettings.agreed(image, key))) {
-            List<Integer> lacking =
-                    owners(files, key, other -> !other.value(key).equals(given));
+            List<Integer> lacking = owners(
+                    ClusterSettings.deciding(image, files, key),
+                    key,
+                    other -> !other.value(key).equals(given));
             return given.filter(value -> !value.equals(effective))
                     .map(value -> new ConfigDrift(key, file.nodeId(), value, effective, Cause.FILE, lacking));
         } else if (dynamic || given.isPresent()) {

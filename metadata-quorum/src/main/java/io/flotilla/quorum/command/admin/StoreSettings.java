@@ -56,9 +56,11 @@ public final class StoreSettings {
         Optional<StaticConfig> previous = StaticConfig.of(draft.image(), file.nodeId());
         TopicsImage before = draft.image().topics();
         replace(draft, file.nodeId(), file.entries());
-        List<StaticConfig> files = activeFiles(draft.image(), file.nodeId());
+        List<StaticConfig> active = activeFiles(draft.image(), file.nodeId());
         boolean founding = report.getInitialVoter() && previous.isEmpty() && before.partitionCount() == 0;
         for (BrokerConfigKey key : ClusterSettings.KEYS) {
+            List<StaticConfig> files =
+                    previous.isPresent() ? ClusterSettings.deciding(draft.image(), active, key) : active;
             Optional<String> now = file.value(key);
             Optional<String> old = previous.flatMap(earlier -> earlier.value(key));
             boolean counts = owns(file, key) && !isEmergency(draft.image(), previous, file, key);
@@ -90,7 +92,7 @@ public final class StoreSettings {
                 store(draft, key, now);
             }
         }
-        StoreListeners.register(draft, files, previous.orElse(file.withoutValues()), file, keptStorage);
+        StoreListeners.register(draft, active, previous.orElse(file.withoutValues()), file, keptStorage);
         BrokerConfigs.adjustTopics(draft, before);
     }
 
@@ -237,9 +239,10 @@ public final class StoreSettings {
     }
 
     /** Stores the values on which the files agree now that a node has left, unless they may be a mistake. */
-    private static void storeHeldBack(Draft draft, List<StaticConfig> files) {
+    private static void storeHeldBack(Draft draft, List<StaticConfig> active) {
         TopicsImage before = draft.image().topics();
         for (BrokerConfigKey key : ClusterSettings.KEYS) {
+            List<StaticConfig> files = ClusterSettings.deciding(draft.image(), active, key);
             files.stream()
                     .filter(file -> owns(file, key))
                     .flatMap(file -> file.value(key).stream())

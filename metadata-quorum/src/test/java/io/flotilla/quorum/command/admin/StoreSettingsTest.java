@@ -215,6 +215,36 @@ class StoreSettingsTest {
     }
 
     @Test
+    void aFileWithoutAnAuthorizerHoldsBackNoEditOfTheAclKeys() {
+        start(openAcls(), 1, 2);
+        start(BARE, 3);
+        setDefault(ADMINS, "User:admin;User:eve");
+        Map<String, String> edited = new TreeMap<>(acls("User:carol"));
+        edited.put(ALLOW.key(), "false");
+
+        start(edited, 1);
+        assertThat(drift())
+                .filteredOn(drift -> drift.nodeId() == 1)
+                .extracting(ConfigDrift::waitingFor)
+                .containsOnly(List.of(2));
+        start(edited, 2);
+
+        assertThat(value(ADMINS)).isEqualTo("User:carol");
+        assertThat(value(ALLOW)).isEqualTo("false");
+    }
+
+    @Test
+    void anAddedNodeDoesNotReplaceTheSuperUsersOfBareFiles() {
+        start(acls("User:admin"), 1);
+        start(BARE, 2);
+        unregister(1);
+
+        start(acls("User:eve"), 3);
+
+        assertThat(value(ADMINS)).isEqualTo("User:admin");
+    }
+
+    @Test
     void theEndOfARollingEditDoesNotUndoALaterRevocation() {
         start(acls("User:admin;User:bob"), 1, 2);
         start(acls("User:admin;User:bob;User:carol"), 1);

@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +83,17 @@ public final class StoredOnAgreement implements Predicate {
             Optional<String> old = stored(before, key);
             Optional<String> now = stored(after, key);
             var state = new KeyState(key, old, values(key, files), ordered);
+            if (ordered
+                    && key.isSecurityKey()
+                    && key != FileKey.AUTHORIZER
+                    && !stored(after, FileKey.AUTHORIZER).orElse("").isEmpty()
+                    && restarted.filter(id -> !earlier.containsKey(id)).isEmpty()) {
+                values(FileKey.AUTHORIZER, files).forEach((id, authorizer) -> {
+                    if (authorizer.orElse("").isEmpty()) {
+                        state.abstaining.add(id);
+                    }
+                });
+            }
             List<Optional<String>> allowed = List.of(old);
             if (!founded) {
                 allowed = founding(key, after);
@@ -201,6 +214,8 @@ public final class StoredOnAgreement implements Predicate {
         private final boolean ordered;
         private final Map<Integer, Boolean> edited;
         private final Map<Integer, Boolean> removed;
+        /** The nodes whose files cannot have the key, and so hold no edit back. */
+        private final Set<Integer> abstaining = new TreeSet<>();
 
         KeyState(FileKey key, Optional<String> stored, Map<Integer, Optional<String>> values, boolean ordered) {
             this.key = key;
@@ -275,6 +290,7 @@ public final class StoredOnAgreement implements Predicate {
         private boolean agree(Optional<String> value) {
             return owners.entrySet().stream()
                     .allMatch(file -> file.getValue().equals(value)
+                            || abstaining.contains(file.getKey())
                             || (key.owners() == Owners.EITHER
                                     && !voters.contains(file.getKey())
                                     && file.getValue().isEmpty()));
