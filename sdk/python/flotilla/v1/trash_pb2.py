@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 from flotilla.v1 import error_pb2 as flotilla_dot_v1_dot_error__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17\x66lotilla/v1/trash.proto\x12\x0b\x66lotilla.v1\x1a\x17\x66lotilla/v1/error.proto\"\x8e\x02\n\nTrashEntry\x12\n\n\x02id\x18\x01 \x01(\t\x12(\n\x05topic\x18\x02 \x01(\x0b\x32\x19.flotilla.v1.TrashedTopic\x12&\n\x05\x63\x61use\x18\x03 \x01(\x0e\x32\x17.flotilla.v1.TrashCause\x12\x12\n\nremoved_ms\x18\x04 \x01(\x03\x12\x12\n\nexpires_ms\x18\x05 \x01(\x03\x12\x0f\n\x07\x65victed\x18\x06 \x01(\x08\x12%\n\x04logs\x18\x07 \x03(\x0b\x32\x17.flotilla.v1.TrashedLog\x12\x10\n\x08removals\x18\x08 \x01(\x03\x12\x15\n\rempty_in_sync\x18\t \x01(\x0c\x12\x19\n\x11\x65mpty_out_of_sync\x18\n \x01(\x0c\"\xe1\x01\n\x0cTrashedTopic\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\x0c\x12\x12\n\npartitions\x18\x03 \x01(\x05\x12\x1a\n\x12replication_factor\x18\x04 \x01(\x05\x12\x37\n\x07\x63onfigs\x18\x05 \x03(\x0b\x32&.flotilla.v1.TrashedTopic.ConfigsEntry\x12\x0e\n\x06tiered\x18\x06 \x01(\x08\x12\x0e\n\x06moving\x18\x07 \x01(\x08\x1a.\n\x0c\x43onfigsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\x9e\x02\n\nTrashedLog\x12\x11\n\tpartition\x18\x01 \x01(\x05\x12\x14\n\x0cstart_offset\x18\x02 \x01(\x03\x12\x12\n\nend_offset\x18\x03 \x01(\x03\x12\x16\n\x0elog_end_offset\x18\x04 \x01(\x03\x12\x12\n\nlast_epoch\x18\x05 \x01(\x05\x12\x0f\n\x07in_sync\x18\x06 \x01(\x08\x12\x15\n\rstable_offset\x18\x07 \x01(\x03\x12)\n\x06\x61\x62orts\x18\x08 \x03(\x0b\x32\x19.flotilla.v1.TrashedAbort\x12-\n\x08segments\x18\t \x03(\x0b\x32\x1b.flotilla.v1.TrashedSegment\x12%\n\x05moved\x18\n \x01(\x0b\x32\x16.flotilla.v1.TrashMove\"\x80\x01\n\tTrashMove\x12\x10\n\x08topic_id\x18\x01 \x01(\x0c\x12\x14\n\x0cstart_offset\x18\x02 \x01(\x03\x12\x12\n\nend_offset\x18\x03 \x01(\x03\x12\x0f\n\x07records\x18\x04 \x01(\x03\x12\x14\n\x0copen_records\x18\x05 \x01(\x03\x12\x10\n\x08\x63omplete\x18\x06 \x01(\x08\"F\n\tTrashRoom\x12\x13\n\x0bspare_bytes\x18\x01 \x01(\x03\x12\x11\n\tmax_bytes\x18\x02 \x01(\x03\x12\x11\n\trestoring\x18\x03 \x01(\x08\"9\n\x0cTrashedAbort\x12\x13\n\x0bproducer_id\x18\x01 \x01(\x03\x12\x14\n\x0c\x66irst_offset\x18\x02 \x01(\x03\"9\n\x0eTrashedSegment\x12\x13\n\x0b\x62\x61se_offset\x18\x01 \x01(\x03\x12\x12\n\nsize_bytes\x18\x02 \x01(\x03\"h\n\x10ListTrashRequest\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\r\n\x05topic\x18\x02 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x03 \x01(\t\x12\x14\n\x0cmin_revision\x18\x04 \x01(\x03\x12\r\n\x05rooms\x18\x05 \x01(\x08\"\xb0\x01\n\x11ListTrashResponse\x12!\n\x05\x65rror\x18\x01 \x01(\x0b\x32\x12.flotilla.v1.Error\x12(\n\x07\x65ntries\x18\x02 \x03(\x0b\x32\x17.flotilla.v1.TrashEntry\x12\x12\n\nnext_after\x18\x03 \x01(\t\x12%\n\x05rooms\x18\x04 \x03(\x0b\x32\x16.flotilla.v1.TrashRoom\x12\x13\n\x0b\x63\x61n_release\x18\x05 \x01(\x08\"\x80\x01\n\x10ReadTrashRequest\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\r\n\x05topic\x18\x02 \x01(\t\x12\x10\n\x08\x65ntry_id\x18\x03 \x01(\t\x12\x11\n\tpartition\x18\x04 \x01(\x05\x12\x13\n\x0b\x62\x61se_offset\x18\x05 \x01(\x03\x12\x10\n\x08position\x18\x06 \x01(\x03\"D\n\x11ReadTrashResponse\x12!\n\x05\x65rror\x18\x01 \x01(\x0b\x32\x12.flotilla.v1.Error\x12\x0c\n\x04\x64\x61ta\x18\x02 \x01(\x0c\"K\n\x11PurgeTrashRequest\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\r\n\x05topic\x18\x02 \x01(\t\x12\x14\n\x0cmin_revision\x18\x03 \x01(\x03\"H\n\x12PurgeTrashResponse\x12!\n\x05\x65rror\x18\x01 \x01(\x0b\x32\x12.flotilla.v1.Error\x12\x0f\n\x07\x65ntries\x18\x02 \x01(\x05\"\xd2\x01\n\x13ReleaseTrashRequest\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\x10\n\x08\x65ntry_id\x18\x02 \x01(\t\x12:\n\x05moves\x18\x03 \x03(\x0b\x32+.flotilla.v1.ReleaseTrashRequest.MovesEntry\x12\x14\n\x0cmin_revision\x18\x04 \x01(\x03\x1a\x44\n\nMovesEntry\x12\x0b\n\x03key\x18\x01 \x01(\x05\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.flotilla.v1.TrashMove:\x02\x38\x01\"9\n\x14ReleaseTrashResponse\x12!\n\x05\x65rror\x18\x01 \x01(\x0b\x32\x12.flotilla.v1.Error*\xae\x01\n\nTrashCause\x12\x1b\n\x17TRASH_CAUSE_UNSPECIFIED\x10\x00\x12\x1e\n\x1aTRASH_CAUSE_TOPIC_DELETION\x10\x01\x12\x1e\n\x1aTRASH_CAUSE_DELETE_RECORDS\x10\x02\x12 \n\x1cTRASH_CAUSE_RETENTION_CHANGE\x10\x03\x12!\n\x1dTRASH_CAUSE_COMPACTION_CHANGE\x10\x04\x32\xca\x02\n\x0cTrashService\x12J\n\tListTrash\x12\x1d.flotilla.v1.ListTrashRequest\x1a\x1e.flotilla.v1.ListTrashResponse\x12J\n\tReadTrash\x12\x1d.flotilla.v1.ReadTrashRequest\x1a\x1e.flotilla.v1.ReadTrashResponse\x12M\n\nPurgeTrash\x12\x1e.flotilla.v1.PurgeTrashRequest\x1a\x1f.flotilla.v1.PurgeTrashResponse\x12S\n\x0cReleaseTrash\x12 .flotilla.v1.ReleaseTrashRequest\x1a!.flotilla.v1.ReleaseTrashResponseB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17\x66lotilla/v1/trash.proto\x12\x0b\x66lotilla.v1\x1a\x17\x66lotilla/v1/error.proto\"\x8e\x02\n\nTrashEntry\x12\n\n\x02id\x18\x01 \x01(\t\x12(\n\x05topic\x18\x02 \x01(\x0b\x32\x19.flotilla.v1.TrashedTopic\x12&\n\x05\x63\x61use\x18\x03 \x01(\x0e\x32\x17.flotilla.v1.TrashCause\x12\x12\n\nremoved_ms\x18\x04 \x01(\x03\x12\x12\n\nexpires_ms\x18\x05 \x01(\x03\x12\x0f\n\x07\x65victed\x18\x06 \x01(\x08\x12%\n\x04logs\x18\x07 \x03(\x0b\x32\x17.flotilla.v1.TrashedLog\x12\x10\n\x08removals\x18\x08 \x01(\x03\x12\x15\n\rempty_in_sync\x18\t \x01(\x0c\x12\x19\n\x11\x65mpty_out_of_sync\x18\n \x01(\x0c\"\xe1\x01\n\x0cTrashedTopic\x12\x0c\n\x04name\x18\x01 \x01(\t\x12\n\n\x02id\x18\x02 \x01(\x0c\x12\x12\n\npartitions\x18\x03 \x01(\x05\x12\x1a\n\x12replication_factor\x18\x04 \x01(\x05\x12\x37\n\x07\x63onfigs\x18\x05 \x03(\x0b\x32&.flotilla.v1.TrashedTopic.ConfigsEntry\x12\x0e\n\x06tiered\x18\x06 \x01(\x08\x12\x0e\n\x06moving\x18\x07 \x01(\x08\x1a.\n\x0c\x43onfigsEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\"\x9e\x02\n\nTrashedLog\x12\x11\n\tpartition\x18\x01 \x01(\x05\x12\x14\n\x0cstart_offset\x18\x02 \x01(\x03\x12\x12\n\nend_offset\x18\x03 \x01(\x03\x12\x16\n\x0elog_end_offset\x18\x04 \x01(\x03\x12\x12\n\nlast_epoch\x18\x05 \x01(\x05\x12\x0f\n\x07in_sync\x18\x06 \x01(\x08\x12\x15\n\rstable_offset\x18\x07 \x01(\x03\x12)\n\x06\x61\x62orts\x18\x08 \x03(\x0b\x32\x19.flotilla.v1.TrashedAbort\x12-\n\x08segments\x18\t \x03(\x0b\x32\x1b.flotilla.v1.TrashedSegment\x12%\n\x05moved\x18\n \x01(\x0b\x32\x16.flotilla.v1.TrashMove\"\x80\x01\n\tTrashMove\x12\x10\n\x08topic_id\x18\x01 \x01(\x0c\x12\x14\n\x0cstart_offset\x18\x02 \x01(\x03\x12\x12\n\nend_offset\x18\x03 \x01(\x03\x12\x0f\n\x07records\x18\x04 \x01(\x03\x12\x14\n\x0copen_records\x18\x05 \x01(\x03\x12\x10\n\x08\x63omplete\x18\x06 \x01(\x08\"Z\n\tTrashRoom\x12\x13\n\x0bspare_bytes\x18\x01 \x01(\x03\x12\x11\n\tmax_bytes\x18\x02 \x01(\x03\x12\x11\n\trestoring\x18\x03 \x01(\x08\x12\x12\n\nmax_inodes\x18\x04 \x01(\x03\"9\n\x0cTrashedAbort\x12\x13\n\x0bproducer_id\x18\x01 \x01(\x03\x12\x14\n\x0c\x66irst_offset\x18\x02 \x01(\x03\"9\n\x0eTrashedSegment\x12\x13\n\x0b\x62\x61se_offset\x18\x01 \x01(\x03\x12\x12\n\nsize_bytes\x18\x02 \x01(\x03\"h\n\x10ListTrashRequest\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\r\n\x05topic\x18\x02 \x01(\t\x12\r\n\x05\x61\x66ter\x18\x03 \x01(\t\x12\x14\n\x0cmin_revision\x18\x04 \x01(\x03\x12\r\n\x05rooms\x18\x05 \x01(\x08\"\xb0\x01\n\x11ListTrashResponse\x12!\n\x05\x65rror\x18\x01 \x01(\x0b\x32\x12.flotilla.v1.Error\x12(\n\x07\x65ntries\x18\x02 \x03(\x0b\x32\x17.flotilla.v1.TrashEntry\x12\x12\n\nnext_after\x18\x03 \x01(\t\x12%\n\x05rooms\x18\x04 \x03(\x0b\x32\x16.flotilla.v1.TrashRoom\x12\x13\n\x0b\x63\x61n_release\x18\x05 \x01(\x08\"\x80\x01\n\x10ReadTrashRequest\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\r\n\x05topic\x18\x02 \x01(\t\x12\x10\n\x08\x65ntry_id\x18\x03 \x01(\t\x12\x11\n\tpartition\x18\x04 \x01(\x05\x12\x13\n\x0b\x62\x61se_offset\x18\x05 \x01(\x03\x12\x10\n\x08position\x18\x06 \x01(\x03\"D\n\x11ReadTrashResponse\x12!\n\x05\x65rror\x18\x01 \x01(\x0b\x32\x12.flotilla.v1.Error\x12\x0c\n\x04\x64\x61ta\x18\x02 \x01(\x0c\"K\n\x11PurgeTrashRequest\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\r\n\x05topic\x18\x02 \x01(\t\x12\x14\n\x0cmin_revision\x18\x03 \x01(\x03\"H\n\x12PurgeTrashResponse\x12!\n\x05\x65rror\x18\x01 \x01(\x0b\x32\x12.flotilla.v1.Error\x12\x0f\n\x07\x65ntries\x18\x02 \x01(\x05\"\xd2\x01\n\x13ReleaseTrashRequest\x12\x11\n\tbroker_id\x18\x01 \x01(\x05\x12\x10\n\x08\x65ntry_id\x18\x02 \x01(\t\x12:\n\x05moves\x18\x03 \x03(\x0b\x32+.flotilla.v1.ReleaseTrashRequest.MovesEntry\x12\x14\n\x0cmin_revision\x18\x04 \x01(\x03\x1a\x44\n\nMovesEntry\x12\x0b\n\x03key\x18\x01 \x01(\x05\x12%\n\x05value\x18\x02 \x01(\x0b\x32\x16.flotilla.v1.TrashMove:\x02\x38\x01\"9\n\x14ReleaseTrashResponse\x12!\n\x05\x65rror\x18\x01 \x01(\x0b\x32\x12.flotilla.v1.Error*\xae\x01\n\nTrashCause\x12\x1b\n\x17TRASH_CAUSE_UNSPECIFIED\x10\x00\x12\x1e\n\x1aTRASH_CAUSE_TOPIC_DELETION\x10\x01\x12\x1e\n\x1aTRASH_CAUSE_DELETE_RECORDS\x10\x02\x12 \n\x1cTRASH_CAUSE_RETENTION_CHANGE\x10\x03\x12!\n\x1dTRASH_CAUSE_COMPACTION_CHANGE\x10\x04\x32\xca\x02\n\x0cTrashService\x12J\n\tListTrash\x12\x1d.flotilla.v1.ListTrashRequest\x1a\x1e.flotilla.v1.ListTrashResponse\x12J\n\tReadTrash\x12\x1d.flotilla.v1.ReadTrashRequest\x1a\x1e.flotilla.v1.ReadTrashResponse\x12M\n\nPurgeTrash\x12\x1e.flotilla.v1.PurgeTrashRequest\x1a\x1f.flotilla.v1.PurgeTrashResponse\x12S\n\x0cReleaseTrash\x12 .flotilla.v1.ReleaseTrashRequest\x1a!.flotilla.v1.ReleaseTrashResponseB0\n\x14io.flotilla.proto.v1P\x01Z\x16\x66lotilla/v1;flotillav1b\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'flotilla.v1.trash_pb2', globals())
@@ -26,8 +26,8 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _TRASHEDTOPIC_CONFIGSENTRY._serialized_options = b'8\001'
   _RELEASETRASHREQUEST_MOVESENTRY._options = None
   _RELEASETRASHREQUEST_MOVESENTRY._serialized_options = b'8\001'
-  _TRASHCAUSE._serialized_start=2086
-  _TRASHCAUSE._serialized_end=2260
+  _TRASHCAUSE._serialized_start=2106
+  _TRASHCAUSE._serialized_end=2280
   _TRASHENTRY._serialized_start=66
   _TRASHENTRY._serialized_end=336
   _TRASHEDTOPIC._serialized_start=339
@@ -39,29 +39,29 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _TRASHMOVE._serialized_start=856
   _TRASHMOVE._serialized_end=984
   _TRASHROOM._serialized_start=986
-  _TRASHROOM._serialized_end=1056
-  _TRASHEDABORT._serialized_start=1058
-  _TRASHEDABORT._serialized_end=1115
-  _TRASHEDSEGMENT._serialized_start=1117
-  _TRASHEDSEGMENT._serialized_end=1174
-  _LISTTRASHREQUEST._serialized_start=1176
-  _LISTTRASHREQUEST._serialized_end=1280
-  _LISTTRASHRESPONSE._serialized_start=1283
-  _LISTTRASHRESPONSE._serialized_end=1459
-  _READTRASHREQUEST._serialized_start=1462
-  _READTRASHREQUEST._serialized_end=1590
-  _READTRASHRESPONSE._serialized_start=1592
-  _READTRASHRESPONSE._serialized_end=1660
-  _PURGETRASHREQUEST._serialized_start=1662
-  _PURGETRASHREQUEST._serialized_end=1737
-  _PURGETRASHRESPONSE._serialized_start=1739
-  _PURGETRASHRESPONSE._serialized_end=1811
-  _RELEASETRASHREQUEST._serialized_start=1814
-  _RELEASETRASHREQUEST._serialized_end=2024
-  _RELEASETRASHREQUEST_MOVESENTRY._serialized_start=1956
-  _RELEASETRASHREQUEST_MOVESENTRY._serialized_end=2024
-  _RELEASETRASHRESPONSE._serialized_start=2026
-  _RELEASETRASHRESPONSE._serialized_end=2083
-  _TRASHSERVICE._serialized_start=2263
-  _TRASHSERVICE._serialized_end=2593
+  _TRASHROOM._serialized_end=1076
+  _TRASHEDABORT._serialized_start=1078
+  _TRASHEDABORT._serialized_end=1135
+  _TRASHEDSEGMENT._serialized_start=1137
+  _TRASHEDSEGMENT._serialized_end=1194
+  _LISTTRASHREQUEST._serialized_start=1196
+  _LISTTRASHREQUEST._serialized_end=1300
+  _LISTTRASHRESPONSE._serialized_start=1303
+  _LISTTRASHRESPONSE._serialized_end=1479
+  _READTRASHREQUEST._serialized_start=1482
+  _READTRASHREQUEST._serialized_end=1610
+  _READTRASHRESPONSE._serialized_start=1612
+  _READTRASHRESPONSE._serialized_end=1680
+  _PURGETRASHREQUEST._serialized_start=1682
+  _PURGETRASHREQUEST._serialized_end=1757
+  _PURGETRASHRESPONSE._serialized_start=1759
+  _PURGETRASHRESPONSE._serialized_end=1831
+  _RELEASETRASHREQUEST._serialized_start=1834
+  _RELEASETRASHREQUEST._serialized_end=2044
+  _RELEASETRASHREQUEST_MOVESENTRY._serialized_start=1976
+  _RELEASETRASHREQUEST_MOVESENTRY._serialized_end=2044
+  _RELEASETRASHRESPONSE._serialized_start=2046
+  _RELEASETRASHRESPONSE._serialized_end=2103
+  _TRASHSERVICE._serialized_start=2283
+  _TRASHSERVICE._serialized_end=2613
 # @@protoc_insertion_point(module_scope)

@@ -148,14 +148,16 @@ class TrashMove(_message.Message):
     def __init__(self, topic_id: _Optional[bytes] = ..., start_offset: _Optional[int] = ..., end_offset: _Optional[int] = ..., records: _Optional[int] = ..., open_records: _Optional[int] = ..., complete: bool = ...) -> None: ...
 
 class TrashRoom(_message.Message):
-    __slots__ = ["max_bytes", "restoring", "spare_bytes"]
+    __slots__ = ["max_bytes", "max_inodes", "restoring", "spare_bytes"]
     MAX_BYTES_FIELD_NUMBER: _ClassVar[int]
+    MAX_INODES_FIELD_NUMBER: _ClassVar[int]
     RESTORING_FIELD_NUMBER: _ClassVar[int]
     SPARE_BYTES_FIELD_NUMBER: _ClassVar[int]
     max_bytes: int
+    max_inodes: int
     restoring: bool
     spare_bytes: int
-    def __init__(self, spare_bytes: _Optional[int] = ..., max_bytes: _Optional[int] = ..., restoring: bool = ...) -> None: ...
+    def __init__(self, spare_bytes: _Optional[int] = ..., max_bytes: _Optional[int] = ..., restoring: bool = ..., max_inodes: _Optional[int] = ...) -> None: ...
 
 class TrashedAbort(_message.Message):
     __slots__ = ["first_offset", "producer_id"]

@@ -4,6 +4,7 @@ import com.google.common.primitives.Longs;
 import io.flotilla.broker.storage.file.DirectoryHealth;
 import io.flotilla.model.disk.Disk;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.disk.Inodes;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.time.Clock;
 import io.flotilla.proto.v1.TrashCause;
@@ -510,7 +511,9 @@ public final class Trash {
         boolean mayEvict = entries.values().stream()
                 .anyMatch(entry -> TrashEntries.hasSegments(entry) && !outlastsFullDisk(entry));
         long spare = (long) (USED_SHARE_MAX * (used + (double) free) - used);
+        Inodes inodes = disk.inodes();
         return TrashRoom.newBuilder()
+                .setMaxInodes(Math.max(0, inodes.free() - (mayEvict ? 2 : 1) * inodes.reserve()))
                 .setSpareBytes(Math.max(0, Math.min(spare, free - 2 * freeBytesMin)))
                 .setMaxBytes(Math.max(0, free - (mayEvict ? 2 : 1) * freeBytesMin));
     }

@@ -219,6 +219,10 @@ public record TrashRestorer(Admin admin, Clock clock, Consumer<String> notes) {
         var begin = BeginTopicRestoreRequest.newBuilder().setSource(source(topic, partitions, moves));
         begin.getTopicBuilder().setName(as).putAllConfigs(configs(topic, false)).putAllConfigs(KEEPING);
         requireUnused(as, existing, begin.getSource());
+        if (existing == null) {
+            space.checkInodes(
+                    brokers.stream().filter(broker -> !silent.contains(broker)).toList(), partitions);
+        }
         ByteString id = existing != null ? existing.getId() : create(begin.build(), topic, partitions);
         notes.accept("Restoring topic " + topic.getName() + " as " + as + ", which is read-only until it is complete."
                 + (moves ? " To save space, the records leave the trash as the topic commits them." : ""));

@@ -1,5 +1,6 @@
 package io.flotilla.server.backup.topic;
 
+import com.google.common.math.LongMath;
 import com.google.protobuf.ByteString;
 import io.flotilla.client.TrashAdmin;
 import io.flotilla.model.error.ErrorCode;
@@ -30,6 +31,9 @@ final class TrashSpace {
 
     private static final long STEP_BYTES_MIN = 512 << 10;
 
+    private static final int INODES_PER_LOG = 2;
+    private static final int INODES_PER_CLOSED_SEGMENT = 3;
+
     private final TrashAdmin trash;
 
     /** By broker and entry id, what the trash has yet to delete. */
@@ -55,6 +59,30 @@ final class TrashSpace {
                 && responses.stream()
                         .flatMap(response -> response.getRoomsList().stream())
                         .anyMatch(room -> room.getSpareBytes() < bytes);
+    }
+
+    /**
+     * Throws unless each broker has inodes for as large a share of the topic as any had of its source. The topic takes
+     * them as soon as it is created, so this cannot wait for its placement.
+     */
+    void checkInodes(List<Integer> answering, List<TrashedPartition> partitions) {
+        Map<Integer, Long> needed = new TreeMap<>();
+        for (TrashedPartition partition : partitions) {
+            Map<Integer, Long> segments = new TreeMap<>();
+            partition
+                    .replicas()
+                    .forEach(replica -> segments.merge(
+                            replica.brokerId, replica.segmentSizes().count(), Long::sum));
+            segments.forEach((broker, count) -> needed.merge(
+                    broker, INODES_PER_LOG + INODES_PER_CLOSED_SEGMENT * Math.max(0, count - 1), Long::sum));
+        }
+        long inodes = needed.values().stream().reduce(0L, Math::max);
+        for (int broker : answering) {
+            trash.rooms(broker).getRoomsList().stream()
+                    .map(TrashRoom::getMaxInodes)
+                    .reduce(LongMath::saturatedAdd)
+                    .ifPresent(room -> require(broker, inodes, room, "inodes"));
+        }
     }
 
     private static long sizeBytes(List<TrashedPartition> partitions) {
@@ -98,7 +126,7 @@ final class TrashSpace {
             rooms(broker).getRoomsList().stream()
                     .map(TrashRoom::getMaxBytes)
                     .reduce(Long::sum)
-                    .ifPresent(room -> require(broker, peaks.getOrDefault(broker, 0L), room));
+                    .ifPresent(room -> require(broker, peaks.getOrDefault(broker, 0L), room, "bytes"));
         }
     }
 
@@ -146,7 +174,7 @@ final class TrashSpace {
             }
             response.getRoomsList().stream()
                     .filter(TrashRoom::getRestoring)
-                    .forEach(room -> require(broker, stepBytes, room.getMaxBytes()));
+                    .forEach(room -> require(broker, stepBytes, room.getMaxBytes(), "bytes"));
         }
     }
 
@@ -164,11 +192,12 @@ final class TrashSpace {
         }
     }
 
-    private static void require(int broker, long bytes, long room) {
-        if (bytes > room) {
+    private static void require(int broker, long needed, long room, String unit) {
+        if (needed > room) {
             throw FlotillaError.notApplied(
                             ErrorCode.KAFKA_STORAGE_ERROR,
-                            "the restore needs " + bytes + " more bytes on broker " + broker + ", which has room for "
+                            "the restore needs " + needed + " more " + unit + " on broker " + broker
+                                    + ", which has room for "
                                     + room + " before it evicts other entries or refuses writes. Free space there, or"
                                     + " purge other topics from the trash")
                     .exception();

@@ -3,8 +3,10 @@ package io.flotilla.system.storage;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.flotilla.broker.storage.disk.FileDisk;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.TrashAdmin;
+import io.flotilla.model.disk.Inodes;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.Ids;
 import io.flotilla.server.backup.topic.TrashRestorer;
@@ -142,6 +144,23 @@ class TrashRoomTest {
         assertThat(trashBytes("lump")).isEqualTo(bytes);
         DISKS.forEach(disk -> disk.resize(ROOMY_MIB));
         assertRestores("lump", records);
+    }
+
+    @Test
+    void restoreWithoutEnoughInodesIsRefusedBeforeItCreatesATopic() throws IOException {
+        List<String> records = fillAndDelete("wide", 80, 3, 1);
+        Inodes inodes = FileDisk.at(FIRST.path()).inodes();
+        FIRST.limitInodes((int) (inodes.total() - inodes.free()) + 200);
+        try {
+            Command refused = trash("--restore", "wide");
+
+            assertThat(refused.code()).isOne();
+            assertThat(refused.output()).contains("inodes on broker 1, which has room for");
+            assertThat(cluster.admin().listTopics()).doesNotContain("wide");
+        } finally {
+            FIRST.limitInodes((int) inodes.total());
+        }
+        assertRestores("wide", records);
     }
 
     @Test
