@@ -83,16 +83,8 @@ public final class StoredOnAgreement implements Predicate {
             Optional<String> old = stored(before, key);
             Optional<String> now = stored(after, key);
             var state = new KeyState(key, old, values(key, files), ordered);
-            if (ordered
-                    && key.isSecurityKey()
-                    && key != FileKey.AUTHORIZER
-                    && !stored(after, FileKey.AUTHORIZER).orElse("").isEmpty()
-                    && restarted.filter(id -> !earlier.containsKey(id)).isEmpty()) {
-                values(FileKey.AUTHORIZER, files).forEach((id, authorizer) -> {
-                    if (authorizer.orElse("").isEmpty()) {
-                        state.abstaining.add(id);
-                    }
-                });
+            if (ordered && restarted.filter(id -> !earlier.containsKey(id)).isEmpty()) {
+                state.abstaining.addAll(withoutAuthorizer(key, after, files));
             }
             List<Optional<String>> allowed = List.of(old);
             if (!founded) {
@@ -130,6 +122,15 @@ public final class StoredOnAgreement implements Predicate {
                 state.edited.replaceAll((id, certain) -> false);
             }
         }
+    }
+
+    private static List<Integer> withoutAuthorizer(FileKey key, MetadataImage image, Map<Integer, Startup> files) {
+        boolean enforced = !stored(image, FileKey.AUTHORIZER).orElse("").isEmpty();
+        return values(FileKey.AUTHORIZER, files).entrySet().stream()
+                .filter(file -> file.getValue().orElse("").isEmpty())
+                .map(Map.Entry::getKey)
+                .filter(id -> enforced && key.isSecurityKey() && key != FileKey.AUTHORIZER)
+                .toList();
     }
 
     private void countChange(Optional<String> old, Optional<String> now, String cause) {
