@@ -13,6 +13,7 @@ import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -56,6 +57,24 @@ public final class StubClient {
     /** Runs the task after a random delay. */
     public void within(int maxMs, Runnable task) {
         process.at((1 + random.nextInt(maxMs)) * World.MS, task);
+    }
+
+    /** Makes a unary call. It ends once, without a response if it fails or times out. */
+    public <Q, R> void unary(
+            MethodDescriptor<Q, R> method, String clientId, long timeoutNanos, Q request, Consumer<Optional<R>> then) {
+        List<R> responses = new ArrayList<>();
+        boolean[] closed = {false};
+        Call<Q> call = call(method, clientId, responses::add, error -> {
+            closed[0] = true;
+            then.accept(responses.stream().findFirst());
+        });
+        call.send(request);
+        call.halfClose();
+        process.at(timeoutNanos, () -> {
+            if (!closed[0]) {
+                call.cancel();
+            }
+        });
     }
 
     /** Starts a call. {@code onClose} gets its error, if any, and also runs after the client cancels. */

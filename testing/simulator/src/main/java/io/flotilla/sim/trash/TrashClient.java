@@ -12,9 +12,6 @@ import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.TrashServiceGrpc;
 import io.flotilla.sim.rpc.StubClient;
 import io.flotilla.sim.world.World;
-import io.grpc.MethodDescriptor;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -23,25 +20,29 @@ record TrashClient(StubClient stub, String name) {
     private static final long TIMEOUT_NANOS = 3 * World.SECOND;
 
     void publish(PublishRequest request, Runnable then) {
-        call(StreamServiceGrpc.getPublishMethod(), request, response -> then.run());
+        stub.unary(StreamServiceGrpc.getPublishMethod(), name, TIMEOUT_NANOS, request, response -> then.run());
     }
 
     /** Empty unless the broker has listed all of its entries. */
     void list(int broker, Consumer<Optional<ListTrashResponse>> then) {
-        call(
+        stub.unary(
                 TrashServiceGrpc.getListTrashMethod(),
+                name,
+                TIMEOUT_NANOS,
                 ListTrashRequest.newBuilder().setBrokerId(broker).build(),
                 response -> then.accept(response.filter(
                         page -> isNone(page.getError()) && page.getNextAfter().isEmpty())));
     }
 
     void read(ReadTrashRequest request, Consumer<Optional<ReadTrashResponse>> then) {
-        call(TrashServiceGrpc.getReadTrashMethod(), request, then);
+        stub.unary(TrashServiceGrpc.getReadTrashMethod(), name, TIMEOUT_NANOS, request, then);
     }
 
     void purge(int broker, String topic, Consumer<Optional<PurgeTrashResponse>> then) {
-        call(
+        stub.unary(
                 TrashServiceGrpc.getPurgeTrashMethod(),
+                name,
+                TIMEOUT_NANOS,
                 PurgeTrashRequest.newBuilder()
                         .setBrokerId(broker)
                         .setTopic(topic)
@@ -51,21 +52,5 @@ record TrashClient(StubClient stub, String name) {
 
     static boolean isNone(Error error) {
         return error.equals(Error.getDefaultInstance());
-    }
-
-    private <Q, R> void call(MethodDescriptor<Q, R> method, Q request, Consumer<Optional<R>> then) {
-        List<R> responses = new ArrayList<>();
-        boolean[] closed = {false};
-        StubClient.Call<Q> call = stub.call(method, name, responses::add, error -> {
-            closed[0] = true;
-            then.accept(responses.stream().findFirst());
-        });
-        call.send(request);
-        call.halfClose();
-        stub.process().at(TIMEOUT_NANOS, () -> {
-            if (!closed[0]) {
-                call.cancel();
-            }
-        });
     }
 }
