@@ -294,14 +294,14 @@ class RestoreSafetyTest extends RestoreFixture {
             producer.send(record("single", partition, System.currentTimeMillis(), "kept"))
                     .join();
         }
-        awaitCheckpoint("0-");
+        String checkpoint = awaitCheckpoint("0-"); // those that are taken while the nodes stop may be partial
         lost.cluster().stop(1, 2, 3);
 
         Site copy = site(2, Map.of());
-        assertThat(fails(copy.tool().onCheckpoint("restore", 2, "latest", "--brokers", "1")))
+        assertThat(fails(copy.tool().onCheckpoint("restore", 2, checkpoint, "--brokers", "1")))
                 .contains("node 2 is one");
         for (int id = 1; id <= 2; id++) {
-            assertThat(succeeds(copy.tool().onCheckpoint("restore", id, "latest", "--brokers", "1,2")))
+            assertThat(succeeds(copy.tool().onCheckpoint("restore", id, checkpoint, "--brokers", "1,2")))
                     .containsPattern("falls to 2 for .*bills")
                     .contains("default.replication.factor=0");
         }
@@ -326,14 +326,14 @@ class RestoreSafetyTest extends RestoreFixture {
         Site lost = site(2, Map.of("log.retention.ms", "-1"));
         lost.cluster().start().createTopic(new NewTopic("bills", 2, 1));
         writeMonthOldRecords(lost, "bills", 2, 400);
-        awaitCheckpoint("0-");
+        String checkpoint = awaitCheckpoint("0-");
         lost.cluster().stop(1, 2);
         var layout = new ClusterLayout(List.of(1), List.of(1), List.of(1, 3), false);
         var cluster = open(InProcessCluster.of(layout, properties(Map.of())));
         Site copy = new Site(cluster, new BackupTool(cluster));
         copy.tool().configure(1, false, properties(Map.of()));
 
-        succeeds(copy.tool().onCheckpoint("restore", 1, "latest", "--brokers", "1"));
+        succeeds(copy.tool().onCheckpoint("restore", 1, checkpoint, "--brokers", "1"));
         String file = Files.readString(cluster.home(1).resolve("server.properties"));
         Admin admin = cluster.start().admin();
         cluster.createTopic(new NewTopic("short", 1, 1).withConfigs(Map.of("retention.ms", "1000")));
