@@ -30,7 +30,7 @@ class DifferingFilesInventoryTest {
             "min.insync.replicas", "3",
             "auto.create.topics.enable", "true",
             "transaction.max.timeout.ms", "1000",
-            "super.users", "User:unknown");
+            "super.users", "User:ANONYMOUS;User:unknown");
 
     @TempDir
     Path bucket;
