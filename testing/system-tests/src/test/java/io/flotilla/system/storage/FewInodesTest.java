@@ -71,6 +71,10 @@ class FewInodesTest {
             assertThat(run("trash", "--list").code()).isZero(); // waits for the deletion
         }
 
+        for (int round = 0; round < 13; round++) { // a restore refuses to evict these
+            assertThat(run("trash", "--purge", "--topic", "orders-" + round).code())
+                    .isZero();
+        }
         assertThat(run("trash", "--restore", "orders-13").output()).contains("Restored " + PARTITIONS + " records");
         assertThat(cluster.log()).anyMatch(line -> line.contains("cannot keep deleted records of topic orders-0"));
         assertThat(cluster.log()).noneMatch(line -> line.contains("too few to accept writes"));
