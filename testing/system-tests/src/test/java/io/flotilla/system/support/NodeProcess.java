@@ -2,6 +2,7 @@ package io.flotilla.system.support;
 
 import io.flotilla.testkit.internal.Await;
 import io.flotilla.testkit.internal.ForkedNode;
+import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -146,9 +147,27 @@ public final class NodeProcess extends ForkedNode {
         }
     }
 
-    /** Sends SIGSTOP. The process keeps its ports and connections open. */
+    /**
+     * Sends SIGSTOP, and waits for it: on Linux, the other threads run on until one has taken the signal. The process
+     * keeps its ports and connections open.
+     */
     public void freeze() {
         signal("STOP");
+        Await.until("every thread has stopped", SIGNAL_TIMEOUT, this::isFrozen);
+    }
+
+    private boolean isFrozen() {
+        File[] threads = new File("/proc/" + pid() + "/task").listFiles();
+        for (File thread : threads == null ? new File[0] : threads) {
+            try {
+                if (!Files.readString(thread.toPath().resolve("status")).contains("State:\tT")) {
+                    return false;
+                }
+            } catch (IOException exited) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Sends SIGCONT. */
