@@ -8,8 +8,8 @@
 #        chaos.sh clean
 #
 #   list           list the scenarios
-#   run NAME...    build the jars and the image if needed, run the scenarios in order, and print for each: acknowledgements,
-#                  records with unknown outcome, the longest gap between acknowledgements, recovery, leader changes, verdict;
+#   run NAME...    build the jars and the image if needed, run the scenarios in order, and print for each: the commit, settings
+#                  and load, the stalls of writers and readers, the clients' errors, the anomalies searched for, the verdict;
 #                  the name "all" runs every scenario
 #     --seed S     seed for fault targets, pauses and load (default: different on each run)
 #     --minutes M  duration of fault injection (default 2; 0.1 usually injects one fault); below 1, queues writes fewer jobs,

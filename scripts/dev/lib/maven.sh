@@ -17,7 +17,7 @@ maven() { ./mvnw -B -ntp "$@" 2>&1 | tee -a "$log" | progress; }
 # Filters Maven's output down to a line per module, errors and the messages of failed tests. It also keeps the chaos scenarios' reports.
 progress() {
   local line failing=false class='Tests run: ([0-9]+),.* Time elapsed: ([0-9.]+ s) -- in (.*)'
-  local story='^(scenario|ready|kill|acks|txns|jobs|kv|gap|recovery|fault|leaders|outage|target|errors|usage|clients|bystander|expected|report|anomaly|verdict|kept|took|base:|image:) ?'
+  local story='^(scenario|ready|kill|acks|txns|jobs|kv|build|settings|host|stalls|searched|unsearched|recovery|fault|leaders|outage|target|errors|usage|clients|bystander|expected|report|anomaly|verdict|kept|took|base:|image:) ?'
   local module='^.INFO. Building (flotilla-[a-z-]+) .*(\[[0-9]+/[0-9]+])$'
   while IFS= read -r line; do
     if [[ $line =~ $module ]]; then

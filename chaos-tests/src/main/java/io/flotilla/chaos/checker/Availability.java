@@ -32,7 +32,7 @@ import java.util.stream.Stream;
  * hide a stuck one.
  */
 public final class Availability {
-    /** Writes should resume within this time. It is reported, not checked. */
+    /** Writers and readers should resume within this time. {@link Stalls} reports a miss. */
     public static final long TARGET_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** Added to the target for a group, which may have to wait for a failed member's session to expire. */
@@ -61,7 +61,7 @@ public final class Availability {
         Map<Workload, List<Op>> byWorkload = new EnumMap<>(Workload.class);
         for (Op op : history.ops()) {
             (declared.isEmpty() ? impliedWorkload(op) : history.workload(op))
-                    .filter(Workload::isContinuous)
+                    .filter(workload -> workload.isContinuous() && op.f() != Act.HANDLED_ERROR)
                     .ifPresent(workload -> byWorkload
                             .computeIfAbsent(workload, none -> new ArrayList<>())
                             .add(op));
@@ -208,6 +208,9 @@ public final class Availability {
     }
 
     void check(IndexedHistory history, Findings findings) {
+        for (Op op : history.ops(Act.OUTAGE)) {
+            findings.add(AnomalyKind.UNAVAILABLE, ((Mop.Failure) op.mops().getFirst()).message(), List.of(op.idx()));
+        }
         for (FaultWindow window : faults) {
             for (Lane lane : lanes()) {
                 neverResumed(window, lane)
@@ -229,7 +232,7 @@ public final class Availability {
             }
         }
         // Needs declared workloads: only then is the driver known to wait for progress before the final read.
-        if (history.finalRead().isPresent() && !history.workloads().isEmpty()) {
+        if (history.finalRead().isPresent() && history.declaresWorkloads()) {
             long healed = faults.stream()
                     .mapToLong(window -> window.end().idx())
                     .max()

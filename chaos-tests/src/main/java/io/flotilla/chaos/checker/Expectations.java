@@ -3,6 +3,7 @@ package io.flotilla.chaos.checker;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
+import io.flotilla.chaos.history.Workload;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -43,7 +44,10 @@ final class Expectations {
             checkNoElections(history, findings);
         }
         if (history.has(Mop.Rule.NO_CLIENT_ERRORS)) {
-            for (Op op : history.clientErrors()) {
+            for (Op op : history.ops(Act.ERROR)) {
+                if (history.workload(op).filter(Workload.HASTY::equals).isPresent()) {
+                    continue; // configured to time out
+                }
                 findings.add(
                         AnomalyKind.CLIENT_ERROR,
                         "process " + op.process()

@@ -38,16 +38,32 @@ public final class HistoryChecker {
         Vacuity.check(history, statistics, findings);
         Map<AnomalyKind, Integer> counts = new EnumMap<>(AnomalyKind.class);
         Map<AnomalyKind, Integer> expected = new EnumMap<>(AnomalyKind.class);
+        Map<AnomalyKind, Integer> allowed = new EnumMap<>(AnomalyKind.class);
         findings.counts().forEach((kind, count) -> {
-            if (!legal.contains(kind)) {
-                (history.has(Mop.Rule.LOSS_EXPECTED) && Expectations.LOSS.contains(kind) ? expected : counts)
-                        .put(kind, count);
+            if (legal.contains(kind)) {
+                allowed.put(kind, count);
+            } else if (history.has(Mop.Rule.LOSS_EXPECTED) && Expectations.LOSS.contains(kind)) {
+                expected.put(kind, count);
+            } else {
+                counts.put(kind, count);
             }
         });
         List<Anomaly> examples = findings.examples().stream()
                 .filter(anomaly -> !legal.contains(anomaly.kind()))
                 .toList();
         return new Verdict(
-                counts, expected, examples, statistics, availability, history.clientErrors(), transactions, queues, kv);
+                counts,
+                expected,
+                allowed,
+                Coverage.searched(history, findings),
+                examples,
+                Setup.of(history),
+                statistics,
+                availability,
+                new Stalls(history, availability),
+                new ClientErrors(history),
+                transactions,
+                queues,
+                kv);
     }
 }

@@ -143,11 +143,8 @@ final class IndexedHistory {
         return new TreeSet<>(workloads.values());
     }
 
-    /** Excludes the errors of {@link Workload#HASTY} producers, which are configured to time out. */
-    List<Op> clientErrors() {
-        return ops(Act.ERROR).stream()
-                .filter(op -> workloads.get(op.process()) != Workload.HASTY)
-                .toList();
+    boolean declaresWorkloads() {
+        return !workloads.isEmpty();
     }
 
     boolean has(Mop.Rule rule) {

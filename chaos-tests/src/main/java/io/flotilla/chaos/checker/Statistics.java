@@ -14,9 +14,6 @@ import org.jspecify.annotations.Nullable;
  * <p>A fault lasts from its injection until every replica is in sync again.
  */
 public final class Statistics {
-    /** The time between two consecutive acknowledgements on one partition. */
-    public record Gap(String key, long nanos, long beganNanos) {}
-
     private long acked;
     private long notApplied;
     private long unknown;
@@ -29,8 +26,6 @@ public final class Statistics {
     private boolean inFault;
     private long startedNanos = -1;
     private long longestRecoveryNanos;
-    private Gap longestGap = new Gap("", 0, 0);
-    private final Map<String, Long> lastAckNanos = new TreeMap<>();
     private final Map<String, Integer> leaders = new TreeMap<>();
 
     Statistics(List<Op> ops) {
@@ -62,21 +57,13 @@ public final class Statistics {
         for (Mop mop : op.mops()) {
             Mop.Send send = (Mop.Send) mop;
             switch (send.outcome()) {
-                case ACKED -> countAck(send.key(), op.tNanos());
+                case ACKED -> acked++;
                 case NOT_APPLIED -> notApplied++;
                 case UNKNOWN -> {
                     unknown++;
                     unknownDuringFaults += inFault ? 1 : 0;
                 }
             }
-        }
-    }
-
-    private void countAck(String key, long nowNanos) {
-        acked++;
-        Long last = lastAckNanos.put(key, nowNanos);
-        if (last != null && nowNanos - last > longestGap.nanos()) {
-            longestGap = new Gap(key, nowNanos - last, last);
         }
     }
 
@@ -150,10 +137,6 @@ public final class Statistics {
 
     public int controllerChanges() {
         return controllerChanges;
-    }
-
-    public Gap longestGap() {
-        return longestGap;
     }
 
     /** The longest time from a node's start until every replica was in sync. */

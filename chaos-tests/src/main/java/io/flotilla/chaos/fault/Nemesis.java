@@ -202,6 +202,7 @@ public final class Nemesis {
             }
             if (clock.nanos() - beganNanos > LIVENESS_TIMEOUT.toNanos()) {
                 outage = Optional.of("after " + LIVENESS_TIMEOUT.toSeconds() + " s, " + unmet);
+                scene.history().write(PROCESS, OpType.INFO, Act.OUTAGE, List.of(new Mop.Failure(outage.get())));
                 out.printf("outage      %s%n", outage.get());
             }
             TimeUnit.MILLISECONDS.sleep(POLL_MS);

@@ -75,7 +75,7 @@ final class Progress {
             workloads.add(declared.workload());
         }
         Client client = clients.get(op.process());
-        if (client == null) {
+        if (client == null || op.f() == Act.HANDLED_ERROR) {
             return;
         }
         client.lastOp = op;

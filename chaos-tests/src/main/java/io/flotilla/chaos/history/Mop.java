@@ -114,8 +114,23 @@ public sealed interface Mop {
     /** The workload that a process belongs to. */
     record Client(Workload workload) implements Mop {}
 
-    /** An error that a client reported to the application. */
+    /** An error that a client saw, or the reason for an OUTAGE. */
     record Failure(String message) implements Mop {}
+
+    /** A fact about the system under test, for the report. */
+    record Setting(String name, String value) implements Mop {
+        /** A version and commit that the nodes ran. */
+        public static final String BUILD = "build";
+
+        public static final String ACKS = "acks";
+    }
+
+    /**
+     * The load on the host of all nodes and clients.
+     *
+     * @param hundredths the load average of the last minute, times 100; negative if the system does not report it
+     */
+    record HostLoad(int cores, int hundredths) implements Mop {}
 
     /** How a scenario departs from the default checks. */
     enum Rule {

@@ -7,7 +7,7 @@ import java.util.List;
  * After INFO, or if its operation never completes, the process is retired and its number is never reused.
  *
  * @param idx consecutive from 0, in time order
- * @param process the client; negative for the fault injector and the leader watcher
+ * @param process the client; negative for the fault injector and the watchers
  * @param mops the micro-operations; in an invocation, without their results
  * @param tNanos from the monotonic clock, which all processes on a host share
  */
@@ -60,6 +60,14 @@ public record Op(long idx, int process, OpType type, Act f, List<Mop> mops, long
         CLIENT,
         /** A client reported an error to the application. */
         ERROR,
+        /** A client handled an error as the API prescribes: a retriable status, an expired lock, or being fenced. */
+        HANDLED_ERROR,
+        /** The fault injector gave up waiting for the cluster. */
+        OUTAGE,
+        /** The build and the settings under test. */
+        SETUP,
+        /** A sample of the host's load. */
+        HOST_LOAD,
         /** A fault is injected. It is in effect once this completes with OK; FAIL means that the injection failed. */
         FAULT,
         /** A fault is removed. It counts as in effect only until this operation is invoked. */

@@ -23,8 +23,8 @@ import java.util.Set;
  * {@code ["expectation",replicas,kills,partitionLeaderChanges,controllerChanges]}, optionally followed by
  * {@code faults,maxPartitionLeaderChanges,maxControllerChanges,[rules]},
  * {@code ["fault",name,[nodes],detail,survivable]}, {@code ["client",workload]}, {@code ["failure",message]},
- * {@code ["ack",key,type,[offsets]]}, {@code ["state_epoch",key,epoch]},
- * {@code ["kv",method,request,response,notApplied,startNanos,endNanos]}.
+ * {@code ["ack",key,type,[offsets]]}, {@code ["state_epoch",key,epoch]}, {@code ["setting",name,value]},
+ * {@code ["host_load",cores,hundredths]}, {@code ["kv",method,request,response,notApplied,startNanos,endNanos]}.
  */
 final class OpLines {
     private static final ObjectMapper JSON = new ObjectMapper();
@@ -101,6 +101,10 @@ final class OpLines {
             array(json, "client", client.workload());
         } else if (mop instanceof Mop.Failure failure) {
             array(json, "failure", failure.message());
+        } else if (mop instanceof Mop.Setting setting) {
+            array(json, "setting", setting.name(), setting.value());
+        } else if (mop instanceof Mop.HostLoad load) {
+            array(json, "host_load", load.cores(), load.hundredths());
         }
     }
 
@@ -179,6 +183,8 @@ final class OpLines {
             case "fault" -> fault(mop);
             case "client" -> new Mop.Client(Workload.valueOf(upper(mop.required(1))));
             case "failure" -> new Mop.Failure(mop.required(1).asText());
+            case "setting" -> new Mop.Setting(key(mop), mop.required(2).asText());
+            case "host_load" -> new Mop.HostLoad((int) number(mop, 1), (int) number(mop, 2));
             default -> throw new IllegalArgumentException("unknown part of an operation: " + mop);
         };
     }

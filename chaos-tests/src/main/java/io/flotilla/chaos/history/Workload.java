@@ -78,6 +78,16 @@ public enum Workload {
         return this != HASTY && this != REREAD && this != KV;
     }
 
+    /** Whether it writes to every partition all the time. */
+    public boolean isWriter() {
+        return this == PRODUCER || this == PUBLISH || this == KAFKA_PRODUCER || isTransactional();
+    }
+
+    /** Whether it must receive every record soon after its acknowledgement. */
+    public boolean isReader() {
+        return this == CONSUMER || this == KAFKA_CONSUMER || rebalances();
+    }
+
     /** The name in reports and on the command line. */
     @Override
     public String toString() {

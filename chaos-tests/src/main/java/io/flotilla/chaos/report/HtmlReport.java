@@ -4,7 +4,10 @@ import io.flotilla.chaos.checker.Anomaly;
 import io.flotilla.chaos.checker.AnomalyKind;
 import io.flotilla.chaos.checker.Availability;
 import io.flotilla.chaos.checker.Availability.Lane;
+import io.flotilla.chaos.checker.ClientErrors;
 import io.flotilla.chaos.checker.FaultWindow;
+import io.flotilla.chaos.checker.Setup;
+import io.flotilla.chaos.checker.Stalls;
 import io.flotilla.chaos.checker.Statistics;
 import io.flotilla.chaos.checker.Verdict;
 import io.flotilla.chaos.history.Op;
@@ -21,7 +24,7 @@ public final class HtmlReport {
     static final int FAULTS_MAX = 100;
     private static final int PARTITIONS_MAX = 16;
     private static final int OPS_MAX = 12;
-    private static final int ERRORS_MAX = 20;
+    private static final int ERROR_KINDS_MAX = 200;
     private static final String HEAD = """
             <!doctype html><html lang=en><meta charset=utf-8>
             <meta name=viewport content="width=device-width,initial-scale=1">
@@ -55,14 +58,12 @@ public final class HtmlReport {
     }
 
     private String render(String title) {
-        List<String> all = verdict.availability().lanes().stream()
-                .map(Lane::key)
-                .distinct()
-                .toList();
+        List<String> all = verdict.stalls().keys();
         List<String> keys = all.stream().limit(PARTITIONS_MAX).toList();
         html.add(HEAD, title);
         html.add("<h1>%s</h1>", title);
         summary();
+        stalls(keys);
         if (!ops.isEmpty()) {
             new Timeline(html, ops, verdict.availability()).draw(keys);
         }
@@ -73,34 +74,105 @@ public final class HtmlReport {
             verdict.expected().forEach((kind, count) -> anomalies(kind, count, ", expected"));
         }
         outages(keys);
-        if (!verdict.clientErrors().isEmpty()) {
-            html.add("<h2>Client errors</h2>");
-            operations(verdict.clientErrors(), ERRORS_MAX, "");
-        }
+        errors();
+        searched();
         return html.toString();
     }
 
     private void summary() {
         if (verdict.holds()) {
-            html.add("<p class='verdict good'>%s</p>", verdict.summary());
+            boolean good = !verdict.stalls().missesTarget() && verdict.allowed().isEmpty();
+            html.add("<p class='verdict %s'>%s</p>", good ? "good" : "slow", verdict.summary());
         } else {
             html.add("<p class='verdict bad'>FAILS:");
             verdict.counts().forEach((kind, count) -> html.add("<a href='#%s'>%s</a>&nbsp;(%,d)", kind, kind, count));
             html.add("</p>");
         }
         Statistics statistics = verdict.statistics();
+        Setup setup = verdict.setup();
+        html.add("<dl><dt>Build<dd>%s<dt>Settings<dd>%s<dt>Host<dd>%s", setup.build(), setup.settings(), setup.host());
         html.add(
-                "<dl><dt>Records<dd>%,d acknowledged, %,d with unknown outcome, %,d rejected; %,d reads",
+                "<dt>Records<dd>%,d acknowledged, %,d with unknown outcome, %,d rejected; %,d reads",
                 statistics.acked(), statistics.unknown(), statistics.notApplied(), statistics.reads());
         verdict.transactions().ifPresent(outcomes -> html.add("<dt>Transactions<dd>%s", outcomes));
         verdict.queues().forEach(outcomes -> html.add("<dt>Jobs<dd>%s", outcomes));
+        verdict.kv().ifPresent(calls -> html.add("<dt>Keys<dd>%s", calls));
         html.add("<dt>Faults<dd>%d", verdict.availability().faults().size());
         html.add(
                 "<dt>Leader changes<dd>%d of partitions, %d of the controller",
                 statistics.partitionLeaderChanges(), statistics.controllerChanges());
+        html.add("<dt>Failover target<dd>%s", verdict.stalls().target());
         html.add(
-                "<dt>Failover target<dd>%s<dt>Client errors<dd>%,d</dl>",
-                verdict.target(), verdict.clientErrors().size());
+                "<dt><a href='#errors'>Client errors</a><dd>%s",
+                verdict.errors().summary());
+        html.add(
+                "<dt><a href='#searched'>Anomalies</a><dd>searched for %d of %d kinds, found %d</dl>",
+                verdict.searched().size(),
+                AnomalyKind.values().length,
+                verdict.searched().stream().filter(kind -> count(kind) > 0).count());
+    }
+
+    private void stalls(List<String> keys) {
+        Stalls stalls = verdict.stalls();
+        html.add(
+                "<h2>Longest stalls</h2><p class=note>For a writer, the time without an acknowledged write."
+                        + " <b>Wait</b>: from a record's acknowledgement to its delivery. <b>Gap</b>: the time without"
+                        + " a delivery or a new commit, also while nothing is written. <b>Startup</b>: before the"
+                        + " first fault. Yellow is over %.0f s.</p><figure><table><tr><th>Workload",
+                Availability.TARGET_NANOS / 1e9);
+        keys.forEach(key -> html.add("<th class=n>%s", key));
+        html.add("<th class=n>Startup");
+        for (Stalls.Row row : stalls.rows()) {
+            html.add("<tr><td>%s", row);
+            keys.forEach(key -> stall(stalls.longestNanos(row, key)));
+            stall(stalls.startupNanos(row));
+        }
+        html.add("</table></figure>");
+    }
+
+    private void stall(long nanos) {
+        html.add("<td class='n %s'>%.1f s", nanos > Availability.TARGET_NANOS ? "slow" : "", nanos / 1e9);
+    }
+
+    private void errors() {
+        List<ClientErrors.Kind> kinds = verdict.errors().kinds();
+        html.add("<h2 id=errors>Client errors</h2><p>%s</p>", verdict.errors().summary());
+        if (kinds.isEmpty()) {
+            return;
+        }
+        html.add("<p class=note>Messages that differ only in numbers share a row. Retries inside a client library"
+                + " are not visible to its application.</p><table><tr><th class=n>Count<th>Workload<th>Handled"
+                + "<th class=n>First at<th>First message");
+        kinds.stream()
+                .limit(ERROR_KINDS_MAX)
+                .forEach(kind -> html.add(
+                        "<tr><td class=n>%,d<td>%s<td>%s<td class=n>%.1f s<td><code>%s</code>",
+                        kind.count(),
+                        kind.workload(),
+                        kind.handled() ? "yes" : "no",
+                        kind.firstNanos() / 1e9,
+                        kind.firstMessage()));
+        html.add("</table>");
+        html.omitted(kinds.size(), ERROR_KINDS_MAX, "kinds of errors");
+    }
+
+    private void searched() {
+        html.add(
+                "<h2 id=searched>Anomalies searched for</h2><p class=note>The search for an anomaly needs the"
+                        + " workload, rule or operation that can show it.</p><table><tr><th>Anomaly<th>Meaning<th class=n>Found");
+        for (AnomalyKind kind : verdict.searched()) {
+            String style = verdict.counts().containsKey(kind) ? "bad" : count(kind) > 0 ? "slow" : "";
+            html.add("<tr><td>%s<td>%s<td class='n %s'>%,d", kind, kind.meaning(), style, count(kind));
+        }
+        verdict.unsearched()
+                .forEach(kind -> html.add("<tr class=note><td>%s<td>%s<td class=n>not searched", kind, kind.meaning()));
+        html.add("</table>");
+    }
+
+    private int count(AnomalyKind kind) {
+        return verdict.counts().getOrDefault(kind, 0)
+                + verdict.expected().getOrDefault(kind, 0)
+                + verdict.allowed().getOrDefault(kind, 0);
     }
 
     private void anomalies(AnomalyKind kind, int count, String remark) {
@@ -144,7 +216,7 @@ public final class HtmlReport {
         html.add(
                 "<h2>Outage per fault</h2><p class=note>The longest time without an acknowledged"
                         + " write (producers), a delivered record (consumer) or a new commit"
-                        + " (group, consume). Yellow is over %.0f s.</p>",
+                        + " (group, consume), and a record's longest wait. Yellow is over %.0f s.</p>",
                 Availability.TARGET_NANOS / 1e9);
         for (int i = 0; i < Math.min(faults.size(), FAULTS_MAX); i++) {
             FaultWindow window = faults.get(i);
@@ -163,6 +235,12 @@ public final class HtmlReport {
                 html.add("<tr><td>%s", workload);
                 keys.forEach(key -> outage(window, new Lane(workload, key)));
             });
+            verdict.stalls().rows().stream()
+                    .filter(row -> row.measure() == Stalls.Measure.WAIT)
+                    .forEach(row -> {
+                        html.add("<tr><td>%s", row);
+                        keys.forEach(key -> stall(verdict.stalls().longestNanos(row, key, window)));
+                    });
             html.add("</table></details>");
         }
         html.omitted(faults.size(), FAULTS_MAX, "faults");
@@ -173,7 +251,7 @@ public final class HtmlReport {
         if (verdict.availability().neverResumed(window, lane).isPresent()) {
             html.add("<td class='n bad'>no failover, %.1f s", nanos / 1e9);
         } else {
-            html.add("<td class='n %s'>%.1f s", nanos > Availability.TARGET_NANOS ? "slow" : "", nanos / 1e9);
+            stall(nanos);
         }
     }
 }

@@ -20,6 +20,7 @@ import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
 import io.flotilla.chaos.report.HtmlReport;
 import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
@@ -29,10 +30,12 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
 /** One run of a scenario, from an empty cluster to the verdict. Not thread-safe. */
 public final class ScenarioRun {
@@ -42,6 +45,9 @@ public final class ScenarioRun {
     private static final Duration WATCH_TIMEOUT = Duration.ofSeconds(2);
     private static final Duration ADMIN_TIMEOUT = Duration.ofMinutes(1);
     private static final Duration DIGEST_TIMEOUT = Duration.ofMinutes(5);
+    private static final Pattern BUILD = Pattern.compile("Flotilla (\\S+ \\(commit \\S+\\))");
+    private static final Set<String> REPORTED_CONFIGS =
+            Set.of("min.insync.replicas", "durability", "unclean.leader.election.enable");
 
     /** Creating and recovering the default 50 partitions of each takes seconds. */
     private static final Map<String, String> SMALL_INTERNAL_TOPICS =
@@ -77,17 +83,12 @@ public final class ScenarioRun {
         boolean checked = false;
         boolean holds = false;
         try {
-            Optional<String> outage = inContainers(folder);
+            inContainers(folder);
             checked = true;
             List<Op> ops = folder.merge();
             Verdict verdict = HistoryChecker.check(ops, EnumSet.noneOf(AnomalyKind.class));
-            String title = scenario + ", seed " + settings.seed()
-                    + outage.map(text -> ": FAILED " + text).orElse("");
-            HtmlReport.write(folder.report(), title, ops, verdict);
+            HtmlReport.write(folder.report(), scenario + ", seed " + settings.seed(), ops, verdict);
             out.printf("report      %s%n", folder.report());
-            if (outage.isPresent() && verdict.holds()) {
-                throw new IllegalStateException(outage.get());
-            }
             verdict.print(out);
             holds = verdict.holds();
             return verdict;
@@ -135,11 +136,13 @@ public final class ScenarioRun {
         return environment;
     }
 
-    /** Returns the outage that ended fault injection, if any. */
-    private Optional<String> inContainers(RunFolder folder) throws IOException, InterruptedException {
+    @SuppressWarnings("try") // the watch works on its own thread
+    private void inContainers(RunFolder folder) throws IOException, InterruptedException {
         long beganNanos = clock.nanos();
-        try (ContainerCluster cluster = new ContainerCluster(settings.roundTripMs())) {
-            try (HistoryWriter faults = new HistoryWriter(folder.faults(), clock)) {
+        try (ContainerCluster cluster = new ContainerCluster(settings.roundTripMs());
+                HistoryWriter faults = new HistoryWriter(folder.faults(), clock);
+                HostLoadWatch ignored = new HostLoadWatch(faults)) {
+            try {
                 faults.write(Nemesis.PROCESS, OpType.INFO, Act.EXPECT, List.of(expectation()));
                 int spares = scenario == Scenario.LOST_BROKER ? 1 : 0;
                 cluster.start(initialImage(), NODES + spares, scenario.fault().requires(), nodeEnvironment());
@@ -147,18 +150,46 @@ public final class ScenarioRun {
                 health.await();
                 createTopic(cluster);
                 health.await();
+                faults.write(Nemesis.PROCESS, OpType.INFO, Act.SETUP, setup(cluster));
                 DriverContainer driver = cluster.driver(initialImage(), folder.load(), driverArguments());
                 driver.start();
                 out.printf("ready       after %.1f s%n", (clock.nanos() - beganNanos) / 1e9);
-                Optional<String> outage = injectFaults(cluster, faults, folder.load());
+                injectFaults(cluster, faults, folder.load());
                 health.await();
                 driver.end();
                 compareReplicas(cluster, faults);
-                return outage;
             } finally {
-                cluster.forEachLog(folder::keepLog);
+                Set<Mop.Setting> builds = new LinkedHashSet<>();
+                cluster.forEachLog((name, log) -> {
+                    folder.keepLog(name, log);
+                    builds.addAll(builds(log));
+                });
+                faults.write(Nemesis.PROCESS, OpType.INFO, Act.SETUP, List.copyOf(builds));
             }
         }
+    }
+
+    /** The builds that a node announced at its starts. The image need not be of this checkout. */
+    private static List<Mop.Setting> builds(String log) {
+        return BUILD.matcher(log)
+                .results()
+                .map(match -> new Mop.Setting(Mop.Setting.BUILD, match.group(1)))
+                .toList();
+    }
+
+    private List<Mop.Setting> setup(ContainerCluster cluster) {
+        List<Mop.Setting> setup = new ArrayList<>();
+        String acks = settings.acks().equals("all") ? "all" : settings.acks() + " (producer and hasty; otherwise all)";
+        setup.add(new Mop.Setting(Mop.Setting.ACKS, acks));
+        try (Admin admin = cluster.newAdmin(ADMIN_TIMEOUT)) {
+            admin.describeConfigs(ConfigResource.topic(TOPIC)).stream()
+                    .filter(config -> REPORTED_CONFIGS.contains(config.key()))
+                    .forEach(config -> setup.add(new Mop.Setting(config.key(), config.value())));
+        }
+        if (settings.roundTripMs() > 0) {
+            setup.add(new Mop.Setting("added round trip", settings.roundTripMs() + " ms"));
+        }
+        return setup;
     }
 
     private List<String> driverArguments() {
@@ -199,7 +230,7 @@ public final class ScenarioRun {
     }
 
     @SuppressWarnings("try") // the watch works on its own thread
-    private Optional<String> injectFaults(ContainerCluster cluster, HistoryWriter faults, Path load)
+    private void injectFaults(ContainerCluster cluster, HistoryWriter faults, Path load)
             throws IOException, InterruptedException {
         try (Admin admin = cluster.newAdmin(ADMIN_TIMEOUT);
                 Admin watcher = cluster.newAdmin(WATCH_TIMEOUT);
@@ -216,7 +247,6 @@ public final class ScenarioRun {
             cluster.nodes().stream()
                     .filter(node -> !node.isRunning())
                     .forEach(node -> out.printf("dead        node %d exited unexpectedly%n", node.id()));
-            return nemesis.outage();
         }
     }
 

@@ -33,7 +33,7 @@ public final class GrpcBrokers implements AutoCloseable {
         return channel;
     }
 
-    /** Whether the API tells clients to retry on any broker. Such a failure is not a client error. */
+    /** Whether the API tells clients to retry on any broker. No scenario forbids such a failure. */
     public static boolean isRetriable(Throwable failure) {
         return RETRIABLE.contains(Status.fromThrowable(failure).getCode());
     }

@@ -73,7 +73,9 @@ final class GrpcConsumer {
             call.halfClose();
             receive(LEAVE_MS);
         } catch (StatusException e) {
-            if (!GrpcBrokers.isRetriable(e)) {
+            if (GrpcBrokers.isRetriable(e)) {
+                load.recordHandledError(process, e.toString());
+            } else {
                 load.recordError(process, e.toString());
             }
         } catch (InterruptedException e) {

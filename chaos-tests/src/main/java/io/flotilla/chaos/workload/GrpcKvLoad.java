@@ -3,6 +3,7 @@ package io.flotilla.chaos.workload;
 import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
+import io.flotilla.chaos.history.Workload;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.wire.StatusErrors;
@@ -17,6 +18,7 @@ import io.flotilla.sim.kv.KvPort;
 import io.flotilla.sim.rpc.StubMethod;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
@@ -59,7 +61,7 @@ final class GrpcKvLoad implements KvPort {
         this.brokers = brokers;
         this.clock = clock;
         this.random = random;
-        this.process = load.newProcess();
+        this.process = load.newProcess(Workload.KV);
         KvClient.startWitness(this);
         this.clients = KvClient.startAll(brokerCount, name -> this);
     }
@@ -109,7 +111,13 @@ final class GrpcKvLoad implements KvPort {
 
             @Override
             public void onError(Throwable failure) {
-                after(0, () -> onClose.accept(Optional.of(StatusErrors.ofFailure(failure))));
+                after(0, () -> {
+                    // The clients end their own streams by cancelling them.
+                    if (Status.fromThrowable(failure).getCode() != Status.Code.CANCELLED) {
+                        load.recordHandledError(process, failure.toString());
+                    }
+                    onClose.accept(Optional.of(StatusErrors.ofFailure(failure)));
+                });
             }
 
             @Override

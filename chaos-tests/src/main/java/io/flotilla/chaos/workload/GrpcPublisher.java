@@ -106,6 +106,7 @@ final class GrpcPublisher implements Runnable {
                     load.recordError(process, e.toString());
                     return Optional.empty();
                 }
+                load.recordHandledError(process, e.toString());
                 load.pause(RETRY_MS);
             }
         }

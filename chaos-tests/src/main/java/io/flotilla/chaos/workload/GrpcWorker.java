@@ -123,6 +123,7 @@ final class GrpcWorker implements Runnable {
         }
         List<Delivery<String>> confirmed = new ArrayList<>();
         List<Delivery<String>> unknown = new ArrayList<>();
+        List<FlotillaError> endedLocks = new ArrayList<>();
         FlotillaError failure = null;
         for (int i = 0; i < held.size(); i++) {
             if (!results.get(i).hasError()) {
@@ -130,12 +131,15 @@ final class GrpcWorker implements Runnable {
                 continue;
             }
             FlotillaError error = Errors.ofMessage(results.get(i).getError());
-            if (error.code() != ErrorCode.INVALID_RECORD_STATE) {
+            if (error.code() == ErrorCode.INVALID_RECORD_STATE) {
+                endedLocks.add(error);
+            } else {
                 unknown.add(held.get(i));
                 failure = failure == null ? error : failure;
             }
         }
         queue.onAcknowledged(process, failure == null ? OpType.OK : OpType.INFO, Delivery.acks(confirmed));
+        endedLocks.forEach(error -> load.recordHandledError(process, error.toString()));
         if (failure != null) {
             onFailure(failure.code().mayPass(), failure.toString());
         }
@@ -143,7 +147,9 @@ final class GrpcWorker implements Runnable {
     }
 
     private void onFailure(boolean retriable, String message) {
-        if (!retriable) {
+        if (retriable) {
+            load.recordHandledError(process, message);
+        } else {
             load.recordError(process, message);
         }
         broker++;

@@ -108,6 +108,11 @@ final class Load {
         history.write(process, OpType.INFO, Act.ERROR, List.of(new Mop.Failure(message)));
     }
 
+    /** Records an error after which the client goes on as the API prescribes. No scenario forbids it. */
+    void recordHandledError(int process, String message) {
+        history.write(process, OpType.INFO, Act.HANDLED_ERROR, List.of(new Mop.Failure(message)));
+    }
+
     /** Lists each partition in {@link #awaited} until the workload next makes progress on it. */
     void expectProgress(Workload workload) {
         partitions.forEach(partition -> awaited.add(workload + " " + partition));

@@ -90,6 +90,10 @@ record QueueConsumerWorker(JobQueue queue) implements Runnable {
                 .filter(error -> error.code() != ErrorCode.INVALID_RECORD_STATE)
                 .findFirst();
         queue.onAcknowledged(process, failure.isEmpty() ? OpType.OK : OpType.INFO, Delivery.acks(confirmed));
+        outcomes.stream()
+                .flatMap(outcome -> outcome.error().stream())
+                .filter(error -> error.code() == ErrorCode.INVALID_RECORD_STATE)
+                .forEach(error -> queue.load.recordHandledError(process, error.toString()));
         if (failure.isPresent()) {
             throw failure.get().exception();
         }

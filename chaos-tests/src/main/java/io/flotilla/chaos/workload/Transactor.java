@@ -166,6 +166,7 @@ final class Transactor implements AutoCloseable {
                     session.commitTransaction();
                     return OpType.OK;
                 } catch (RuntimeException expected) {
+                    load.recordHandledError(process, expected.toString());
                     return OpType.FAIL;
                 }
             }

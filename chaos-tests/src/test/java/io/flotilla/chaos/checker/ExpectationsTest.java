@@ -74,7 +74,8 @@ class ExpectationsTest {
         HistoryBuilder lossy = losesValue0(expecting(Mop.Rule.LOSS_EXPECTED));
         assertThat(HistoryChecker.check(lossy.ops(), Set.of(AnomalyKind.VACUOUS))
                         .summary())
-                .isEqualTo("HOLDS: 1 records lost, as the scenario expects");
+                .isEqualTo(
+                        "HOLDS only because these are allowed: {vacuous=3}: 1 records lost, as the scenario expects");
         assertThat(findings(lossy)).doesNotContain("no record was lost");
         assertThat(findings(expecting(Mop.Rule.LOSS_EXPECTED))).contains("no record was lost");
     }

@@ -153,17 +153,6 @@ class VacuityTest {
         assertVacuous(readAll(run, ENOUGH).equalDigests(0, ENOUGH), "no record had an unknown outcome during a fault");
     }
 
-    @Test
-    void longestGapIsMeasuredBetweenAcknowledgementsOfOnePartition() {
-        HistoryBuilder run = new HistoryBuilder()
-                .sent(1, 0, 0)
-                .leads(HistoryBuilder.KEY, 1)
-                .leads(HistoryBuilder.KEY, 2)
-                .sent(1, 1, 1);
-        assertThat(run.verdict().statistics().longestGap())
-                .isEqualTo(new Statistics.Gap(HistoryBuilder.KEY, 4_000_000, 1_000_000));
-    }
-
     private static void assertVacuous(HistoryBuilder run, String why) {
         Verdict verdict = run.verdict();
         assertThat(verdict.counts()).containsOnlyKeys(AnomalyKind.VACUOUS);

@@ -80,6 +80,17 @@ class ProgressTest {
     }
 
     @Test
+    void aPublisherThatOnlyRetriesIsStuck() {
+        accept(3, OpType.INFO, Act.CLIENT, new Mop.Client(Workload.PRODUCER), 0);
+        accept(3, OpType.INVOKE, Act.SEND, Mop.Send.unknown("t-0", 1), 90);
+        accept(3, OpType.INFO, Act.HANDLED_ERROR, new Mop.Failure("UNAVAILABLE"), 101);
+        write("t-0", 7, 101, 110);
+        write("t-1", 7, 111, 120);
+
+        assertThat(progress.stalled()).isEqualTo("process 3 (producer) is stalled");
+    }
+
+    @Test
     void aWorkingTransferDoesNotHideOneThatWaitsBetweenTransactions() {
         accept(3, OpType.INFO, Act.CLIENT, new Mop.Client(Workload.TRANSFER), 0);
         accept(4, OpType.INFO, Act.CLIENT, new Mop.Client(Workload.TRANSFER), 0);

@@ -40,7 +40,9 @@ class HistoryFileTest {
                 op(11, OpType.INFO, Act.CLIENT, 12, new Mop.Client(Workload.GROUP)),
                 op(12, OpType.INFO, Act.ERROR, 13, new Mop.Failure("two\nlines")),
                 op(13, OpType.OK, Act.RECEIVE, 14, new Mop.Read("t-0", 3, 7), new Mop.StateEpoch("t-0", 2)),
-                op(14, OpType.OK, Act.ACKNOWLEDGE, 15, new Mop.Ack("t-0", Mop.AckType.REJECT, List.of(3L, 5L))));
+                op(14, OpType.OK, Act.ACKNOWLEDGE, 15, new Mop.Ack("t-0", Mop.AckType.REJECT, List.of(3L, 5L))),
+                op(15, OpType.INFO, Act.SETUP, 16, new Mop.Setting("acks", "all")),
+                op(16, OpType.INFO, Act.HOST_LOAD, 17, new Mop.HostLoad(2, 350)));
         Path file = folder.resolve("history.jsonl");
         HistoryFile.write(file, ops);
         assertThat(HistoryFile.read(file)).isEqualTo(ops);

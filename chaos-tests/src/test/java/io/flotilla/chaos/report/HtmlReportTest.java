@@ -9,6 +9,7 @@ import io.flotilla.chaos.history.Mop;
 import io.flotilla.chaos.history.Op;
 import io.flotilla.chaos.history.Op.Act;
 import io.flotilla.chaos.history.OpType;
+import io.flotilla.chaos.history.Workload;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -64,6 +65,24 @@ class HtmlReportTest {
     }
 
     @Test
+    void reportShowsErrorsStallsAndTheAnomaliesSearchedFor() throws IOException {
+        add(INFO, Act.CLIENT, new Mop.Client(Workload.HASTY));
+        add(INFO, Act.ERROR, new Mop.Failure("timed out after 400 ms"));
+        add(INFO, Act.ERROR, new Mop.Failure("timed out after 401 ms"));
+        add(OK, Act.FAULT, new Mop.Fault("pause", List.of(1), "", true));
+        add(OpType.INVOKE, Act.SEND, Mop.Send.unknown("t-0", 7));
+        add(OK, Act.SEND, Mop.Send.acked("t-0", 7, 0));
+        ops.add(new Op(ops.size(), 2, INFO, Act.CLIENT, List.of(new Mop.Client(Workload.GROUP)), 5_000_000_000L));
+        ops.add(new Op(ops.size(), 2, OK, Act.POLL, List.of(new Mop.Read("t-0", 0, 7)), 20_000_000_000L));
+
+        assertThat(render("stalled"))
+                .contains("2: 2 of hasty", "timed out after 400 ms", "MISSED")
+                .contains("<td>group wait\n<td class='n slow'>15.0 s")
+                .containsPattern("<td>duplicate<td>.*>0\n")
+                .containsPattern("<td>lost-job<td>.*>not searched\n");
+    }
+
+    @Test
     void anEmptyHistoryIsVacuous() throws IOException {
         assertThat(render("empty")).contains("FAILS", "no final read").doesNotContain("NaN");
     }
@@ -85,6 +104,7 @@ class HtmlReportTest {
         assertThat(check.execute(history.toString(), "--report", report.toString()))
                 .isEqualTo(1);
         assertThat(Files.readString(report))
-                .contains("duplicate (1)", "t-0 value 7 at 3", "t-0 value 7 at 4", "kill of node 2");
+                .contains("duplicate (1)", "t-0 value 7 at 3", "t-0 value 7 at 4", "kill of node 2")
+                .contains("Build<dd>unknown", "acks unknown, replication factor 3", "errors</a><dd>unknown");
     }
 }

@@ -90,5 +90,6 @@ class ScenarioChaosTest {
         assertThat(verdict.holds())
                 .as("seed %d, history in %s: %s", seed, folder, verdict.examples())
                 .isTrue();
+        assertThat(verdict.setup().build()).contains("(commit ");
     }
 }

@@ -61,6 +61,7 @@ class GrpcConsumerTest {
         assertThat(Files.readAllLines(file))
                 .filteredOn(line -> line.contains("\"poll\""))
                 .hasSize(3);
+        assertThat(Files.readString(file)).containsPattern("handled_error.*UNAVAILABLE");
     }
 
     private static ConsumeResponse record(long offset) {

@@ -45,7 +45,8 @@ class BankWorkloadTest {
         Verdict verdict = check(ops);
         assertThat(verdict.examples()).isEmpty();
         // Half of the producers give up after 2 s, which a busy host reaches without any fault.
-        assertThat(verdict.clientErrors())
+        assertThat(ops)
+                .filteredOn(op -> op.f() == Act.ERROR)
                 .allSatisfy(error -> assertThat(error.toString()).containsPattern("max.block.ms 2000;|after 2000 ?ms"));
         assertThat(ops).anyMatch(op -> op.f() == Act.FINAL);
 

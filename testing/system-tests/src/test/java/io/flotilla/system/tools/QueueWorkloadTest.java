@@ -38,7 +38,8 @@ class QueueWorkloadTest {
 
         Verdict verdict = check(ops);
         assertThat(verdict.examples()).isEmpty();
-        assertThat(verdict.clientErrors()).isEmpty();
+        assertThat(ops).noneMatch(op -> op.f() == Act.ERROR);
+        assertThat(verdict.errors().kinds()).as("the restart fails requests").isNotEmpty();
         assertThat(ops).filteredOn(op -> op.f() == Act.DRAIN).hasSize(3);
 
         assertThat(check(ops.stream().filter(op -> op.f() != Act.DEAD_LETTERS).toList())
