@@ -3,12 +3,11 @@ package io.flotilla.cli;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
+import java.io.PrintWriter;
 import java.util.List;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import picocli.CommandLine;
-import picocli.CommandLine.IParameterExceptionHandler;
 import picocli.CommandLine.MissingParameterException;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -51,28 +50,7 @@ public final class CommandErrors {
     }
 
     private static void install(CommandLine root) {
-        IParameterExceptionHandler usage = root.getParameterExceptionHandler();
-        root.setParameterExceptionHandler((failure, args) -> {
-            // Explains --zookeeper instead of reporting "Missing required option: --bootstrap-server".
-            if (failure instanceof MissingParameterException
-                    && Stream.of(args).anyMatch(arg -> arg.split("=", 2)[0].equals(ClusterOptions.ZOOKEEPER))) {
-                return usage.handleParseException(
-                        new ParameterException(failure.getCommandLine(), ClusterOptions.NO_ZOOKEEPER), args);
-            }
-            if (mayHoldScramPassword(args)) {
-                String message = failure instanceof UnmatchedArgumentException
-                        ? "Unknown argument, not shown because it may hold a password; check the spelling, and give"
-                                + " each credential its own --add-scram, in single quotes"
-                        : String.valueOf(failure.getMessage()).replaceFirst("(?s)password=.*", "password=[hidden]");
-                return usage.handleParseException(new ParameterException(failure.getCommandLine(), message), args);
-            }
-            Matcher converter = CONVERTER_EXCEPTION.matcher(String.valueOf(failure.getMessage()));
-            return usage.handleParseException(
-                    converter.find()
-                            ? new ParameterException(failure.getCommandLine(), converter.replaceFirst(": $2"))
-                            : failure,
-                    args);
-        });
+        root.setParameterExceptionHandler(CommandErrors::printUsageError);
         root.setExecutionExceptionHandler((failure, command, parsed) -> {
             command.getOut().flush();
             command.getErr()
@@ -83,5 +61,40 @@ public final class CommandErrors {
             }
             return 1;
         });
+    }
+
+    /** Picocli's own handler appends the whole help, which scrolls the message off the screen. */
+    private static int printUsageError(ParameterException failure, String[] args) {
+        CommandLine command = failure.getCommandLine();
+        PrintWriter err = command.getErr();
+        if (args.length == 0) {
+            command.usage(err, command.getColorScheme());
+        } else {
+            err.println(command.getColorScheme().errorText(describe(failure, args)));
+            UnmatchedArgumentException.printSuggestions(failure, err);
+            err.println("See '" + command.getCommandSpec().qualifiedName() + " --help'.");
+        }
+        return command.getCommandSpec().exitCodeOnInvalidInput();
+    }
+
+    private static String describe(ParameterException failure, String[] args) {
+        // Explains --zookeeper instead of reporting "Missing required option: --bootstrap-server".
+        if (failure instanceof MissingParameterException
+                && Stream.of(args).anyMatch(arg -> arg.split("=", 2)[0].equals(ClusterOptions.ZOOKEEPER))) {
+            return ClusterOptions.NO_ZOOKEEPER;
+        }
+        String message = String.valueOf(failure.getMessage());
+        if (message.equals("Missing required subcommand")) {
+            return message + ": one of "
+                    + String.join(
+                            ", ", failure.getCommandLine().getSubcommands().keySet());
+        }
+        if (mayHoldScramPassword(args)) {
+            return failure instanceof UnmatchedArgumentException
+                    ? "Unknown argument, not shown because it may hold a password; check the spelling, and give"
+                            + " each credential its own --add-scram, in single quotes"
+                    : message.replaceFirst("(?s)password=.*", "password=[hidden]");
+        }
+        return CONVERTER_EXCEPTION.matcher(message).replaceFirst(": $2");
     }
 }

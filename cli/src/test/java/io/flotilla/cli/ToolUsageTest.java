@@ -6,9 +6,11 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 
@@ -46,7 +48,7 @@ class ToolUsageTest {
                     producer-perf-test --topic t --num-records 0 --record-size 1         | must be greater than 0
                     producer-perf-test --topic t --num-records 1 --record-size -1        | is negative
                     producer-perf-test --topic t --num-records 9 --record-size 1 --warmup-records 9 | less than --num
-                    consumer-perf-test --topic t                                         | --messages
+                    consumer-perf-test --topic t                                         | --num-records
                     verifiable-producer                                                  | --topic
                     verifiable-consumer --topic t                                        | --group-id
                     console-consumer                                                     | --topic
@@ -60,15 +62,68 @@ class ToolUsageTest {
                     """)
     void conflictingOrMissingOptionsAreRejected(String command, String message) {
         StringWriter err = new StringWriter();
-        CommandLine flotilla = Main.commandLine();
-        flotilla.setErr(new PrintWriter(err));
         List<String> words = new ArrayList<>(List.of(command.split(" ")));
+        CommandLine flotilla = Main.commandLine(words.getFirst());
+        flotilla.setErr(new PrintWriter(err));
         words.addAll(List.of("--bootstrap-server", "127.0.0.1:1"));
 
         assertThat(flotilla.execute(words.toArray(String[]::new)))
                 .as(err.toString())
                 .isEqualTo(2);
-        assertThat(err.toString()).contains(message);
+        assertThat(err.toString()).contains(message).doesNotContain("Usage:");
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
+                    topics --zookeeper zk:2181 --list                     | topics         | --bootstrap-server
+                    topics --list --bootstrap-controller c:9093           | topics         | use --bootstrap-server
+                    topics --list                                         | topics         | Missing required option
+                    topics --bootstrap-server b:1 --list --partitions one | topics         | 'one'
+                    storage format --add-scram SCRAM-SHA-256=[] --x       | storage format | --config
+                    storage                                               | storage        | random-uuid
+                    """)
+    void remedyIsFollowedOnlyByAPointerToTheHelp(String command, String tool, String remedy) {
+        assertThat(usageError(command))
+                .satisfiesExactly(
+                        first -> assertThat(first).contains(remedy),
+                        second -> assertThat(second).isEqualTo("See 'flotilla " + tool + " --help'."));
+    }
+
+    @ParameterizedTest
+    @MethodSource("commands")
+    void noCommandPrintsItsHelpAfterAnError(String command) {
+        assertThat(usageError(command + " --help=perhaps"))
+                .hasSize(2)
+                .endsWith("See 'flotilla " + command + " --help'.");
+    }
+
+    static Stream<String> commands() {
+        return Main.commandLine().getSubcommands().entrySet().stream()
+                .flatMap(tool -> Stream.concat(
+                        Stream.of(tool.getKey()),
+                        tool.getValue().getSubcommands().keySet().stream().map(name -> tool.getKey() + " " + name)));
+    }
+
+    @Test
+    void misspelledWordGetsSuggestions() {
+        assertThat(usageError("topics --bootstrap-server b:1 --list --topik t"))
+                .hasSize(3)
+                .anyMatch(line -> line.startsWith("Possible solutions: --topic"));
+        assertThat(usageError("topic")).hasSize(3).anyMatch(line -> line.startsWith("Did you mean: flotilla topics"));
+    }
+
+    @Test
+    void flotillaWithoutArgumentsListsItsCommands() {
+        assertThat(usageError("")).anyMatch(line -> line.startsWith("  consumer-groups "));
+    }
+
+    private static List<String> usageError(String command) {
+        String[] words = command.isEmpty() ? new String[0] : command.split(" ");
+        StringWriter output = new StringWriter();
+        PrintWriter both = new PrintWriter(output);
+        int exitCode = Main.commandLine(words).setOut(both).setErr(both).execute(words);
+        assertThat(exitCode).as(output.toString()).isEqualTo(2);
+        return output.toString().lines().toList();
     }
 
     @ParameterizedTest
