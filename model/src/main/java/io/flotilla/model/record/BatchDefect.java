@@ -2,6 +2,10 @@ package io.flotilla.model.record;
 
 /** Why a batch is invalid; the message names the value, the limit and the position. */
 public record BatchDefect(Kind kind, String message) {
+    /** Ends the message about a batch whose sender may have mistaken Produce for a call that takes plain values. */
+    public static final String PLAIN_VALUES_REMEDY =
+            ". LogService.Produce takes encoded batches; to send plain keys and values, call StreamService.Publish";
+
     public enum Kind {
         /** The bytes end before the batch does: a torn write, or a region cut inside a batch. */
         TRUNCATED,

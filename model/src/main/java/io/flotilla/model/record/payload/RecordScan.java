@@ -1,5 +1,6 @@
 package io.flotilla.model.record.payload;
 
+import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.ProtoCursor;
@@ -44,7 +45,9 @@ final class RecordScan {
         try {
             scan.records(0, records.limit());
         } catch (CorruptBatchException e) {
-            throw CorruptBatchException.records("record " + scan.count + ": " + e.getMessage());
+            // A payload that is no RecordSet fails at its first record. One with a delay header is a RecordSet.
+            String remedy = scan.count == 0 && !scan.delayed ? BatchDefect.PLAIN_VALUES_REMEDY : "";
+            throw CorruptBatchException.records("record " + scan.count + ": " + e.getMessage() + remedy);
         }
         if (scan.count != batch.recordCount()) {
             throw CorruptBatchException.records(

@@ -67,6 +67,14 @@ class BatchValidatorTest {
         }
     }
 
+    /** Text; JSON; text that starts with a newline; a protobuf message whose field 1 is a string. */
+    @ParameterizedTest
+    @ValueSource(strings = {"paid", "{\"id\":7}", "\npaid", "\n\4paid"})
+    void plainPayloadIsReferredToStreamService(String payload) {
+        byte[] bytes = payload.getBytes(StandardCharsets.UTF_8);
+        assertInvalid(batch(Codec.NONE, bytes, 1, bytes.length), LIMIT, "BAD_RECORDS", "StreamService.Publish");
+    }
+
     /** An empty record; reversed fields; an unknown field; a non-ASCII header key; an empty header; a padded length. */
     @ParameterizedTest
     @ValueSource(strings = {"0a00", "0a062201611a0162", "0a023001", "0a062a040a02c3a9", "0a022a00", "0a8000"})

@@ -59,10 +59,11 @@ final class CanonicalBatches {
             return canonical.entry();
         }
         BatchDefect defect = ((BatchCanonicalizer.Outcome.Refused) outcome).defect();
-        ErrorCode code =
-                defect.kind() == BatchDefect.Kind.TOO_LARGE ? ErrorCode.MESSAGE_TOO_LARGE : ErrorCode.CORRUPT_MESSAGE;
-        throw FlotillaError.notApplied(code, "batch " + index + ": " + defect.message())
-                .exception();
+        String message = "batch " + index + ": " + defect.message();
+        FlotillaError error = defect.kind() == BatchDefect.Kind.TOO_LARGE
+                ? FlotillaError.notApplied(ErrorCode.MESSAGE_TOO_LARGE, message)
+                : FlotillaError.notApplied(ErrorCode.CORRUPT_MESSAGE, message + BatchDefect.PLAIN_VALUES_REMEDY);
+        throw error.exception();
     }
 
     private static void append(ByteArrayOutputStream out, ByteBuffer entry) {

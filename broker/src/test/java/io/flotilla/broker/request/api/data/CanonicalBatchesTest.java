@@ -3,6 +3,7 @@ package io.flotilla.broker.request.api.data;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.flotilla.broker.request.rpc.StubBatches;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.proto.v1.RecordBatch;
@@ -33,6 +34,15 @@ class CanonicalBatchesTest {
         assertRefused(region(COMPLETE, RecordBatch.getDefaultInstance()), "batch 1");
         assertRefused(ByteBuffer.wrap(HexFormat.of().parseHex("0a03ffffff")), "batch 0");
         assertRefused(region(COMPLETE.toBuilder().clearPayload().build()), "payload");
+    }
+
+    @Test
+    void batchOfOnlyAPayloadIsReferredToStreamService() {
+        RecordBatch plain = RecordBatch.newBuilder()
+                .setPayload(ByteString.copyFromUtf8("paid"))
+                .build();
+        assertRefused(region(plain), "last_offset_delta is missing");
+        assertRefused(region(plain), "StreamService.Publish");
     }
 
     @Test
