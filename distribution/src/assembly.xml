@@ -53,6 +53,7 @@
         <include>ARCHITECTURE.md</include>
         <include>CHANGELOG.md</include>
         <include>SECURITY.md</include>
+        <include>proto/README.md</include>
         <include>docs/**</include>
         <include>monitoring/**</include>
       </includes>

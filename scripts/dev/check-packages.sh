@@ -50,6 +50,7 @@ check_tar() {
   install -d -o nobody "$home"
   # Owned by root, so the package is read-only.
   tar -xzf "$dist"/*.tar.gz -C "$home" --no-same-owner
+  unprivileged ls proto/README.md proto/flotilla/v1/stream.proto
   unprivileged bin/flotilla config check config/server.properties
   unprivileged bin/flotilla config check config/kraft/server.properties
   unprivileged bin/start-cluster.sh --base-port 11192 --timeout 180
