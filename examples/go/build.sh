@@ -3,8 +3,9 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 
+rm -rf target/go/src
 mkdir -p target/go/src
-protoc -I proto/src/main/proto --go_out=target/go/src --go-grpc_out=target/go/src proto/src/main/proto/flotilla/v1/*.proto
+protoc -I proto/src/main/proto --go_out=target/go/src --go-grpc_out=target/go/src flotilla/v1/{stream,error,kv,log,record}.proto
 export GO111MODULE=off GOPATH=$PWD/target/go:/usr/share/gocode
 go build -o target/go/ ./examples/go/...
 go vet ./examples/go/...

@@ -1,4 +1,4 @@
-// Prints records as a member of a consumer group. Arguments: BROKER TOPIC GROUP
+// Prints records as a member of a consumer group. Arguments: BROKERS TOPIC GROUP
 package main
 
 import (
@@ -6,9 +6,12 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 	"time"
 
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/backoff"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
 
 	pb "flotilla/v1"
@@ -16,15 +19,11 @@ import (
 
 func main() {
 	if len(os.Args) != 4 {
-		log.Fatal("usage: consumer BROKER TOPIC GROUP")
+		log.Fatal("usage: consumer BROKERS TOPIC GROUP")
 	}
-	connection, err := grpc.Dial(os.Args[1], grpc.WithInsecure())
-	if err != nil {
-		log.Fatal(err)
-	}
-	client := pb.NewStreamServiceClient(connection)
-	for {
-		trailers, err := consume(client, &pb.Subscribe{Topics: []string{os.Args[2]}, Group: os.Args[3]})
+	brokers := strings.Split(os.Args[1], ",")
+	for attempt := 0; ; attempt++ {
+		trailers, err := consume(brokers[attempt%len(brokers)], &pb.Subscribe{Topics: []string{os.Args[2]}, Group: os.Args[3]})
 		// A member that was removed from its group can subscribe again.
 		if has(trailers, "flotilla-retriable", "false") && !has(trailers, "flotilla-reason", "UNKNOWN_MEMBER_ID") {
 			log.Fatal(err)
@@ -35,10 +34,16 @@ func main() {
 }
 
 // consume runs one stream until it fails.
-func consume(client pb.StreamServiceClient, subscribe *pb.Subscribe) (metadata.MD, error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
-	stream, err := client.Consume(ctx)
+func consume(broker string, subscribe *pb.Subscribe) (metadata.MD, error) {
+	connection, err := grpc.Dial(broker, grpc.WithInsecure(),
+		// Without keepalive, a stream to a dead host waits forever. grpc-go pings at most every 10 s.
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 2 * time.Second}),
+		grpc.WithConnectParams(grpc.ConnectParams{Backoff: backoff.DefaultConfig, MinConnectTimeout: 5 * time.Second}))
+	if err != nil {
+		return nil, err
+	}
+	defer connection.Close()
+	stream, err := pb.NewStreamServiceClient(connection).Consume(context.Background())
 	if err != nil {
 		return nil, err
 	}

@@ -32,8 +32,8 @@ class ExampleRulesTest {
     @ParameterizedTest
     @MethodSource("programs")
     void isShort(Path program) throws IOException {
-        // With plain stubs, a consumer needs its own retry loop.
-        int linesMax = program.endsWith("Consumer.java") ? 35 : 25;
+        // With plain stubs, a program needs its own loop to retry on the next broker.
+        int linesMax = program.toString().endsWith(".java") ? 40 : 25;
         assertThat(Files.readAllLines(program))
                 .hasSizeLessThanOrEqualTo(linesMax)
                 .allMatch(line -> line.length() <= 120);

@@ -47,8 +47,8 @@ class QueueExamplesTest {
                 .filter(line -> line.contains(file.toString()))
                 .findFirst()
                 .orElseThrow()
-                .replace("127.0.0.1:9092 ", CLUSTER.bootstrapServers() + " ")
-                .replace("127.0.0.1:9095 ", CLUSTER.httpAddress(1) + " ")
+                .replaceFirst("127.0.0.1:9092\\S* ", CLUSTER.bootstrapServers() + " ")
+                .replaceFirst("127.0.0.1:9095\\S* ", CLUSTER.httpAddress(1) + " ")
                 .replace(" jobs", " " + name);
         try (var withoutTopic = new ClientProcess(command, folder.resolve("error"))) {
             assertThat(withoutTopic.awaitExit()).isNotZero();

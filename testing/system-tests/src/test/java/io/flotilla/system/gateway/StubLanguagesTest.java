@@ -364,8 +364,8 @@ class StubLanguagesTest {
     private static List<String> readmeCommands(String directory) throws IOException {
         return Files.readAllLines(Repository.ROOT.resolve("examples/README.md")).stream()
                 .filter(line -> line.matches(".*(examples|target)/" + directory + "/.* 127.0.0.1.*"))
-                .map(line -> line.replace("127.0.0.1:9092 orders", CLUSTER.client(1) + " " + directory)
-                        .replace("127.0.0.1:9095 orders", CLUSTER.http(1) + " " + directory))
+                .map(line -> line.replaceFirst("127.0.0.1:9092\\S* orders", CLUSTER.client(1) + " " + directory)
+                        .replaceFirst("127.0.0.1:9095\\S* orders", CLUSTER.http(1) + " " + directory))
                 .toList();
     }
 

@@ -37,7 +37,7 @@ class ElectionExampleTest {
                 .filter(line -> line.contains("election.py"))
                 .findFirst()
                 .orElseThrow()
-                .replace("127.0.0.1:9092", CLUSTER.bootstrapServers());
+                .replaceFirst("127.0.0.1:9092\\S*", CLUSTER.bootstrapServers());
         try (var alice = new ClientProcess(command, folder.resolve("alice"))) {
             awaitLines(alice, 2);
             signal("STOP", alice);
