@@ -15,7 +15,8 @@ import java.util.stream.Collectors;
 
 /** Every error that a client of a history saw, also those that its scenario allows. */
 public final class ClientErrors {
-    private static final Pattern NUMBER = Pattern.compile("\\d[\\d.,]*");
+    /** Also matches a UUID, such as a member's id. */
+    private static final Pattern NUMBER = Pattern.compile("[a-f]*\\d[\\da-f.,-]*");
 
     /**
      * Errors of one workload whose messages differ only in numbers.

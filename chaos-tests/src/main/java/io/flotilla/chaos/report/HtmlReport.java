@@ -157,9 +157,9 @@ public final class HtmlReport {
     }
 
     private void searched() {
-        html.add(
-                "<h2 id=searched>Anomalies searched for</h2><p class=note>The search for an anomaly needs the"
-                        + " workload, rule or operation that can show it.</p><table><tr><th>Anomaly<th>Meaning<th class=n>Found");
+        html.add("<h2 id=searched>Anomalies searched for</h2><p class=note>The search for an anomaly needs the"
+                + " workload, rule or operation that can show it.</p>");
+        html.add("<table><tr><th>Anomaly<th>Meaning<th class=n>Found");
         for (AnomalyKind kind : verdict.searched()) {
             String style = verdict.counts().containsKey(kind) ? "bad" : count(kind) > 0 ? "slow" : "";
             html.add("<tr><td>%s<td>%s<td class='n %s'>%,d", kind, kind.meaning(), style, count(kind));

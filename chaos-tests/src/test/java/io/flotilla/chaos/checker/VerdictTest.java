@@ -67,6 +67,14 @@ class VerdictTest {
     }
 
     @Test
+    void errorsThatDifferOnlyInAnIdAreOneKind() {
+        fails(WRITER, Act.ERROR, "no member 990fae9e-eed1-4d17-a022-ee74fcf55de2");
+        fails(WRITER, Act.ERROR, "no member fa1b7c20-03aa-4b6e-91cd-0d2f6a5b8e11");
+
+        assertThat(output()).contains("2 of producer: no member");
+    }
+
+    @Test
     void aGroupThatStallsMissesTheTargetWithoutFailingTheRun() {
         run.runs(READER, Workload.GROUP).isAssigned(READER).injects(PAUSE);
         writesFor(15);
