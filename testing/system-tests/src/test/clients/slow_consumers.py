@@ -19,7 +19,7 @@ def handle_each(records: Sized) -> None:
 def collect_records(stub: StreamServiceStub, topic: str, group: str) -> None:
     """Writes and acknowledges 1,000 records at a time. Prints when each batch was complete."""
     requests: Queue[ConsumeRequest] = Queue()
-    requests.put(ConsumeRequest(subscribe=Subscribe(group=group, topics=[topic])))
+    requests.put(ConsumeRequest(subscribe=Subscribe(group=group, topics=[topic], max_unacked_records=1000)))
     collected, assigned = 0, 0.0
     for response in stub.Consume(iter(requests.get, None)):
         assigned = assigned or time.monotonic()
@@ -35,7 +35,7 @@ def collect_records(stub: StreamServiceStub, topic: str, group: str) -> None:
 def collect_jobs(stub: StreamServiceStub, queue: str) -> None:
     """Accepts 100 jobs at a time."""
     requests: Queue[ReceiveStreamRequest] = Queue()
-    requests.put(ReceiveStreamRequest(subscribe=QueueSubscription(group=queue, topics=[queue])))
+    requests.put(ReceiveStreamRequest(subscribe=QueueSubscription(group=queue, topics=[queue], prefetch=100)))
     batch: list[Acknowledgement] = []
     for response in stub.ReceiveStream(iter(requests.get, None)):
         if response.confirmed_request:

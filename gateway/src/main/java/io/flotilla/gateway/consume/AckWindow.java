@@ -31,7 +31,6 @@ final class AckWindow {
     private final Map<PartitionName, Delivered> partitions = new LinkedHashMap<>();
 
     private long lastDeliveryId;
-    private int lastDeliveryRecords;
     private long unackedRecords;
     private long progressNanos;
     private long chargedBytes;
@@ -66,11 +65,7 @@ final class AckWindow {
             removeEmptyRanges(delivered);
         }
         updateCharge();
-        if (unackedRecords == before) {
-            return 0;
-        }
-        lastDeliveryRecords = (int) (unackedRecords - before);
-        return ++lastDeliveryId;
+        return unackedRecords == before ? 0 : ++lastDeliveryId;
     }
 
     /** @throws FlotillaException if there was no such delivery */
@@ -160,10 +155,6 @@ final class AckWindow {
     /** Counts from the oldest delivery that has an unacknowledged record. */
     long unackedDeliveries() {
         return lastDeliveryId - ackedDeliveryId();
-    }
-
-    int lastDeliveryRecords() {
-        return lastDeliveryRecords;
     }
 
     boolean hasUnacked(PartitionName partition) {

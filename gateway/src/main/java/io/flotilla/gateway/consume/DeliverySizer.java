@@ -70,9 +70,12 @@ final class DeliverySizer {
         return budget;
     }
 
-    /** The size of an ordinary delivery. */
-    int records() {
-        return (int) Math.min(budget, batchRecordsMax);
+    /**
+     * How many records may be unacknowledged. A client that acknowledges on a timer has samples of a whole window, so
+     * the smallest window has a probe too.
+     */
+    long windowRecords() {
+        return budget == 1 && stalledSamples % DELIVERIES_PER_PROBE == 4 ? 1 : 2 * budget;
     }
 
     /**
@@ -84,6 +87,7 @@ final class DeliverySizer {
         if (budget == 1) {
             return phase == 1 || phase == 2 ? 2 : 1;
         }
-        return phase == 1 && budget < batchRecordsMax ? records() / 2 : records();
+        int records = (int) Math.min(budget, batchRecordsMax);
+        return phase == 1 && budget < batchRecordsMax ? records / 2 : records;
     }
 }

@@ -130,8 +130,6 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
         }
         if (window.unackedRecords() < unacked) {
             member.pacer().onAck(unacked - window.unackedRecords(), window.ackedDeliveryId() - ackedId, elapsedNanos);
-        } else {
-            member.pacer().onEmptyAck(window, now);
         }
     }
 
@@ -165,8 +163,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
         long wait = sink.isReady() ? respond(current, now) : NEVER;
         wait = Math.min(wait, checkProgress(current, now));
         wait = Math.min(wait, current.advance(now));
-        wait = Math.min(wait, current.pacer().waitNanos(current.window(), now));
-        return Math.min(wait, current.feed().advance(now, room(current, now) == 0 || !sink.isReady()));
+        return Math.min(wait, current.feed().advance(now, room(current) == 0 || !sink.isReady()));
     }
 
     /** Enforces the join and ack timeouts. Throws a read failure once all delivered records are acked or overdue. */
@@ -186,24 +183,29 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             throw readFailure.exception();
         }
         if (left <= 0) {
+            String fullWindow = current.pacer().room(current.window()) > 0
+                    ? ""
+                    : ". Its window was full: if it collects records before it acknowledges them, set"
+                            + " max_unacked_records to at least its batch size";
             LOG.warn(
-                    "Removing a member of group '{}' at {}: it acknowledged none of {} records for {} ms",
+                    "Removing a member of group '{}' at {}: it acknowledged none of {} records for {} ms{}",
                     current.settings().group(),
                     caller.host(),
                     unacked,
-                    TimeUnit.NANOSECONDS.toMillis(now - current.window().progressNanos()));
+                    TimeUnit.NANOSECONDS.toMillis(now - current.window().progressNanos()),
+                    fullWindow);
             throw Limits.error(
                     ErrorCode.UNKNOWN_MEMBER_ID,
                     "the member was removed from the group because it acknowledged none of " + unacked
                             + " records within ack_timeout_ms="
                             + current.settings().ackTimeoutMs()
-                            + "; acknowledge sooner, raise ack_timeout_ms or lower max_batch_records");
+                            + "; acknowledge sooner, raise ack_timeout_ms or lower max_batch_records" + fullWindow);
         }
         return left;
     }
 
     /** How many records the next response may have. */
-    private int room(GatewayMember current, long now) {
+    private int room(GatewayMember current) {
         if (current.assignmentVersion() != sentAssignmentVersion
                 || current.hasUncommittedStart()
                 || current.isSuspended()
@@ -211,7 +213,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
                 || current.readFailure() != null) {
             return 0;
         }
-        return current.pacer().room(current.window(), now);
+        return current.pacer().room(current.window());
     }
 
     private long respond(GatewayMember current, long now) {
@@ -233,9 +235,9 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
         }
         RegionBytes records = RegionBytes.NONE;
         boolean hasRecords = false;
-        if (room(current, now) > 0) {
+        if (room(current) > 0) {
             Delivery delivery =
-                    current.feed().poll(room(current, now), current.settings().messageBytesMax());
+                    current.feed().poll(room(current), current.settings().messageBytesMax());
             hasRecords = delivery.recordCount() > 0;
             records = delivery.takeRecords();
             response.addAllRecords(delivery.largeRecord())
@@ -246,16 +248,11 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             }
         }
         boolean hasCommit = current.committedDeliveryId() > sentCommittedId;
-        if (hasRecords || hasCommit || pinged || now >= emptyResponseNanos(current)) {
+        if (hasRecords || hasCommit || pinged || now - sentNanos >= KEEPALIVE_NANOS) {
             pinged = false;
             send(current, response, records);
         }
-        return emptyResponseNanos(current) - now;
-    }
-
-    private long emptyResponseNanos(GatewayMember current) {
-        long pingNanos = current.pacer().pingNanos(current.window());
-        return Math.min(sentNanos + KEEPALIVE_NANOS, pingNanos > sentNanos ? pingNanos : NEVER);
+        return sentNanos + KEEPALIVE_NANOS - now;
     }
 
     private void send(GatewayMember current, ConsumeResponse.Builder builder, RegionBytes records) {

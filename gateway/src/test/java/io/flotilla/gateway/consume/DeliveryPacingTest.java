@@ -34,12 +34,17 @@ class DeliveryPacingTest {
     private int collected;
     private long firstBatchMs = -1;
     private long heldMax;
+    private long delivered;
 
     /** What a program that collects records does with a response that has none. */
     enum OnEmpty {
         IGNORE,
         ACK,
         ACK_UNLESS_IT_HOLDS_RECORDS
+    }
+
+    DeliveryPacingTest() {
+        sink.onSend = () -> delivered += sink.last().getRecordsCount();
     }
 
     @AfterEach
@@ -69,6 +74,7 @@ class DeliveryPacingTest {
             assertThat(committed()).isGreaterThanOrEqualTo(Math.min(20_000, nowMs() / recordMs));
         }
         assertThat(sink.responses).allMatch(response -> response.getRecordsCount() <= 70);
+        assertThat(heldMax * recordMs).isLessThanOrEqualTo(Math.max(60_000, 2 * recordMs));
     }
 
     @ParameterizedTest
@@ -157,20 +163,60 @@ class DeliveryPacingTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"IGNORE, 10", "IGNORE, 1000", "ACK, 10", "ACK, 1000"})
-    void programThatCollectsRecordsGetsItsFirstBatchWithinThreeSeconds(OnEmpty onEmpty, int batch) {
-        subscribe(30_000);
+    @EnumSource(OnEmpty.class)
+    void programThatCollectsRecordsGetsItsFirstBatchAtOnceWithAFixedWindow(OnEmpty onEmpty) {
+        subscribe(30_000, Subscribe.newBuilder().setMaxUnackedRecords(1_000));
 
-        run(190_000, collecting(batch, 8_000, onEmpty));
+        run(190_000, collecting(1_000, 8_000, onEmpty));
 
-        assertThat(firstBatchMs).isBetween(0L, 2_500L);
-        assertThat(committed()).isGreaterThanOrEqualTo(20L * batch);
+        assertThat(firstBatchMs).isZero();
+        assertThat(committed()).isGreaterThanOrEqualTo(20_000);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {-1, 0, 1, 5})
+    void windowDoesNotGrowWhileTheClientIsSilentAndItsTimeoutNamesTheSetting(long lastAck) {
+        subscribe(20_000);
+        LongStream.rangeClosed(0, lastAck).forEach(this::ack);
+        long before = delivered;
+
+        work(59_000);
+        assertThat(delivered).isEqualTo(before);
+        assertThat(sink.status).isEqualTo("open");
+        work(1_000);
+
+        assertThat(sink.status).startsWith("UNKNOWN_MEMBER_ID").contains("set max_unacked_records");
+    }
+
+    @Test
+    void timeoutWithRoomInTheWindowDoesNotBlameIt() {
+        subscribe(1);
+
+        work(60_000);
+
+        assertThat(sink.status).contains("ack_timeout_ms=60000").doesNotContain("max_unacked_records");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1_000, 5_000, 30_000, 55_000})
+    void windowGrowsForAProgramThatAcknowledgesOnATimer(int periodMs) {
+        subscribe(100_000);
+
+        for (int periods = 0; periods < 20; periods++) {
+            work(periodMs);
+            ack(sink.responses.stream()
+                    .mapToLong(ConsumeResponse::getDeliveryId)
+                    .max()
+                    .orElseThrow());
+        }
+
+        assertThat(committed()).isGreaterThan(5_000);
     }
 
     @ParameterizedTest
     @CsvSource({"true, 0, 100", "false, 0, 100", "true, 30000, 0", "false, 30000, 0"})
     void programThatCollectsRecordsAndAcknowledgesEachKeepsItsRate(boolean acksEmpty, int writeMs, int recordMs) {
-        subscribe(100_000);
+        subscribe(100_000, Subscribe.newBuilder().setMaxUnackedRecords(1_000));
         List<ConsumedRecord> batch = new ArrayList<>();
 
         run(1_500_000, response -> {
@@ -188,16 +234,6 @@ class DeliveryPacingTest {
         });
 
         assertThat(committed()).isGreaterThan(1_200_000L * 1_000 / (writeMs + 1_000 * recordMs));
-    }
-
-    @ParameterizedTest
-    @EnumSource(OnEmpty.class)
-    void brokersWaitDoesNotCountTowardsTheAckTimeout(OnEmpty onEmpty) {
-        subscribe(30_000);
-
-        run(240_000, collecting(5_000, 59_000, onEmpty));
-
-        assertThat(committed()).isGreaterThanOrEqualTo(15_000);
     }
 
     @Test
@@ -232,27 +268,15 @@ class DeliveryPacingTest {
     }
 
     @Test
-    void clientThatAcknowledgesSeveralDeliveriesAtOnceGetsTheWholeWindow() {
+    void slowHandlerThatAcknowledgesSeveralDeliveriesAtOnceKeepsASmallWindow() {
         subscribe(20_000);
-        work(3_000);
+        work(40_000);
 
-        ack(sink.last().getDeliveryId());
+        ack(2);
         work(100);
 
-        assertThat(committed()).isGreaterThan(1_000);
-        assertThat(delivered() - committed()).isEqualTo(5_000);
-    }
-
-    @ParameterizedTest
-    @ValueSource(longs = {0, 1})
-    void clientThatCollectsOnlyAfterItsFirstAcknowledgementIsServedBeforeItsTimeout(long first) {
-        subscribe(20_000);
-        ack(first);
-
-        work(first > 0 ? 12_000 : 58_000);
-
-        assertThat(delivered()).isGreaterThanOrEqualTo(5_000);
-        assertThat(sink.status).isEqualTo("open");
+        assertThat(committed()).isEqualTo(2);
+        assertThat(delivered).isEqualTo(4);
     }
 
     @ParameterizedTest
@@ -268,7 +292,7 @@ class DeliveryPacingTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"0, 60000", "20000, 72000"})
+    @CsvSource({"0, 60000", "20000, 60000"})
     void programThatNeverAcknowledgesIsRemovedWhileRecordsKeepArriving(int backlog, int limitMs) {
         subscribe(backlog + 1);
 
@@ -333,7 +357,7 @@ class DeliveryPacingTest {
             }
             ConsumeResponse response = sink.responses.get(nextResponse++);
             if (response.getRecordsCount() > 0) {
-                heldMax = Math.max(heldMax, delivered() - response.getRecords(0).getOffset());
+                heldMax = Math.max(heldMax, delivered - response.getRecords(0).getOffset());
             }
             program.accept(response);
             assertThat(sink.status).as("after %d ms", nowMs()).isEqualTo("open");
@@ -367,12 +391,6 @@ class DeliveryPacingTest {
     private void send(ConsumeRequest.Builder request) {
         session.onRequest(request.build(), () -> {});
         gateway.pass(0);
-    }
-
-    private long delivered() {
-        return sink.responses.stream()
-                .mapToLong(ConsumeResponse::getRecordsCount)
-                .sum();
     }
 
     private long committed() {

@@ -224,6 +224,7 @@ class CrossProtocolTest {
                         .setGroup(topic)
                         .addTopics(topic)
                         .setPosition(Position.POSITION_EARLIEST)
+                        .setMaxUnackedRecords(3)
                         .setMaxMessageBytes(Integer.MAX_VALUE))
                 .build());
         List<Shape> read = new ArrayList<>();

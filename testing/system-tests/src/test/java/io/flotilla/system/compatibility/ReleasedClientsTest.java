@@ -119,7 +119,7 @@ class ReleasedClientsTest extends MixedEncodingsCases {
 
     /** DeliveryPacingTest and QueueApiTest have the exact times. These bounds only exclude those of 1.0.0. */
     @Test
-    void programsThatWriteInBatchesAndSlowHandlersMakeProgressWithTheDefaultLimits(@TempDir Path folder)
+    void slowHandlersAndBulkWritersMakeProgressByDefaultAndCollectorsWithTheirSetting(@TempDir Path folder)
             throws Exception {
         createTopics("paced", "orders");
         cluster.admin().queues().createQueue("paced-jobs");

@@ -275,7 +275,7 @@ class GatewayConsumeTest {
     }
 
     private static Subscribe.Builder subscribe(String group, String topic) {
-        return Subscribe.newBuilder().setGroup(group).addTopics(topic);
+        return Subscribe.newBuilder().setGroup(group).addTopics(topic).setMaxUnackedRecords(100);
     }
 
     private Iterator<ReadResponse> open(int broker, ReadRequest.Builder request) {

@@ -203,7 +203,7 @@ class GatewayIsolationTest {
     }
 
     private Subscribe.Builder subscribe() {
-        return Subscribe.newBuilder().setGroup(name).addTopics(name);
+        return Subscribe.newBuilder().setGroup(name).addTopics(name).setMaxUnackedRecords(100);
     }
 
     private void publish(String value) {
