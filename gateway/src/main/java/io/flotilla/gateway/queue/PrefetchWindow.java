@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The outstanding records of a ReceiveStream, and their processing timeouts. Finishing a record restarts the timeouts
  * in its response and in later ones, since those records may have waited for it. Earlier ones are not restarted, or a
- * consumer's other threads would keep a stuck record locked for ever. One thread.
+ * consumer's other threads would keep a stuck record locked for ever. A worker starts its records in the order of their
+ * delivery. One thread.
  */
 final class PrefetchWindow {
     /** Bounds the cost of finishing a record. */
@@ -36,14 +37,32 @@ final class PrefetchWindow {
 
     private long responses;
 
+    /** The number of the next record. Records count from 0, in order of delivery. */
+    private long nextNumber;
+
+    /** The worker has started no record with a higher number. At most nextNumber. */
+    private long reachedNumber;
+
+    /** The highest number that has timed out, or -1. */
+    private long timedOutNumber = -1;
+
+    /** The records that have timed out at once: those that the worker has started, and those that waited for them. */
+    record Expired(List<Receipt> started, List<Receipt> waiting) {
+        boolean isEmpty() {
+            return started.isEmpty() && waiting.isEmpty();
+        }
+    }
+
     private static final class Outstanding {
+        final long number;
         final long response;
         final long deliveredNanos;
         final int windowSize;
         long lockedNanos;
         long startNanos;
 
-        Outstanding(long response, int windowSize, long nowNanos) {
+        Outstanding(long number, long response, int windowSize, long nowNanos) {
+            this.number = number;
             this.response = response;
             this.deliveredNanos = nowNanos;
             this.windowSize = windowSize;
@@ -64,13 +83,17 @@ final class PrefetchWindow {
         return locked.size() + timedOut.size();
     }
 
-    int lockedCount() {
-        return locked.size();
-    }
-
     /** How many more records may be delivered; negative after the limit has fallen. */
     int room() {
         return Math.min(limit.records() - locked.size(), limit.max() - size());
+    }
+
+    /**
+     * Whether the worker has yet to get past a record that has timed out. New records would wait behind it, and a new
+     * delivery of the same record would invalidate its receipt.
+     */
+    boolean isBehind() {
+        return timedOutNumber >= reachedNumber;
     }
 
     boolean hasLocks() {
@@ -84,13 +107,12 @@ final class PrefetchWindow {
     /** @param response at least one receipt, all of one partition */
     void onDelivered(List<Receipt> response, long nowNanos) {
         responses++;
-        limit.onDelivered(nowNanos);
         int windowSize = locked.size() + response.size();
         PartitionId partition = partitions.computeIfAbsent(response.get(0).partition(), id -> id);
         for (Receipt receipt : response) {
             locked.put(
                     new Receipt(partition, receipt.offset(), receipt.lockId(), receipt.groupHash()),
-                    new Outstanding(responses, windowSize, nowNanos));
+                    new Outstanding(nextNumber++, responses, windowSize, nowNanos));
         }
     }
 
@@ -99,7 +121,14 @@ final class PrefetchWindow {
         if (record != null) {
             record.lockedNanos = nowNanos;
             record.startNanos = nowNanos;
+            reachedNumber = Math.max(reachedNumber, record.number);
         }
+    }
+
+    /** The worker has started all its records, and waits for more. */
+    void onIdle() {
+        reachedNumber = nextNumber;
+        limit.onIdle(locked.size());
     }
 
     /** Frees the places of accepted, released and rejected records. Ignores those of other streams. */
@@ -111,7 +140,10 @@ final class PrefetchWindow {
             }
             Outstanding record = locked.remove(receipt);
             record = record == null ? timedOut.remove(receipt) : record;
-            first = record == null ? first : Math.min(first, record.response);
+            if (record != null) {
+                first = Math.min(first, record.response);
+                reachedNumber = Math.max(reachedNumber, record.number + 1);
+            }
         }
         restarts.tailMap(first).clear();
         restarts.put(first, nowNanos);
@@ -131,7 +163,7 @@ final class PrefetchWindow {
                 break;
             }
         }
-        limit.onFinished(nowNanos - record.deliveredNanos, record.windowSize, locked.size(), overtaken, nowNanos);
+        limit.onFinished(nowNanos - record.deliveredNanos, record.windowSize, overtaken, nowNanos);
     }
 
     private void applyRestarts() {
@@ -149,19 +181,18 @@ final class PrefetchWindow {
      *
      * @param renewable false if the locks end whatever the consumer's progress
      */
-    List<Receipt> timeOut(long cutoffNanos, boolean renewable) {
+    Expired timeOut(long cutoffNanos, boolean renewable) {
         applyRestarts();
-        List<Receipt> expired = new ArrayList<>();
+        var expired = new Expired(new ArrayList<>(), new ArrayList<>());
         locked.forEach((receipt, record) -> {
-            if ((renewable ? record.startNanos + limit.withheldNanos() : record.lockedNanos) <= cutoffNanos) {
-                expired.add(receipt);
+            if ((renewable ? record.startNanos : record.lockedNanos) <= cutoffNanos) {
+                (record.number <= reachedNumber ? expired.started() : expired.waiting()).add(receipt);
                 timedOut.put(receipt, record);
+                timedOutNumber = Math.max(timedOutNumber, record.number);
             }
         });
-        expired.forEach(locked::remove);
-        if (!expired.isEmpty()) {
-            limit.onTimedOut(cutoffNanos);
-        }
+        expired.started().forEach(locked::remove);
+        expired.waiting().forEach(locked::remove);
         return expired;
     }
 

@@ -32,11 +32,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Serves one ReceiveStream. It has one Receive in flight while its prefetch window has room, and any number of
@@ -44,9 +47,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         implements ConsumeSession<ReceiveStreamRequest> {
+    private static final Logger LOG = LoggerFactory.getLogger(QueueSession.class);
+
     private static final int PREFETCH_MAX = 10_000;
 
-    /** Where an explicit prefetch starts with several queues. An urgent job waits behind the jobs in the window. */
+    /**
+     * Where an explicit prefetch starts with several queues, if the worker can ask for more. An urgent job waits behind
+     * the jobs in the window.
+     */
     private static final int PRIORITY_PREFETCH = 8;
 
     private static final int RECEIVE_RECORDS_MAX = 1_000;
@@ -56,7 +64,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     private static final long RELEASE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
     /** Heap estimates: per outstanding record, per request in flight, and per topic in it. */
-    private static final int RECEIPT_BYTES = 168;
+    private static final int RECEIPT_BYTES = 176;
 
     private static final int REQUEST_BYTES = 1_024;
     private static final int TOPIC_BYTES = 256;
@@ -85,15 +93,16 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
     /** Shared by the stream's requests, since it remembers failed look-ups. */
     private @Nullable RecordDecoder decoder;
 
-    private boolean reportsIdle;
+    private boolean defaultPrefetch;
 
-    /** Whether no request has arrived since the last delivery. */
-    private boolean silent;
+    /** Whether the worker has reported that it is idle since the last delivery. */
+    private boolean idle;
 
-    /**
-     * A record has timed out at a silent worker that would have asked for more. It gets none until its next request.
-     */
-    private boolean stuck;
+    /** A record has timed out at a worker that was not idle, and no request has arrived since. */
+    private boolean unresponsive;
+
+    /** The requests in flight that may finish a record that has timed out. A Receive must not overtake them. */
+    private int lateRequests;
 
     private int processingTimeoutMs;
     private int unresolvedTopics;
@@ -144,8 +153,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 return;
             }
             readNext = handled;
-            silent = false;
-            stuck = false;
+            unresponsive = false;
             if (subscription == null) {
                 sink.memory().release(bytes);
                 subscribe(request);
@@ -153,7 +161,8 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 throw Limits.invalid("the stream is already subscribed; open a new stream to change the subscription");
             } else if (request.getIdle() && request.getAcknowledgementsCount() == 0) {
                 sink.memory().release(bytes);
-                window.limit().onIdle(window.lockedCount());
+                idle = true;
+                window.onIdle();
             } else {
                 acknowledge(subscription, request, bytes);
             }
@@ -192,10 +201,10 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         subscription = receive.toBuilder().setLockMs(lockMs).build();
         decoder = queues.decoder(subscription, loop, caller);
         processingTimeoutMs = isRenewable(receive) ? processingTimeoutMs : Math.min(processingTimeoutMs, lockMs);
-        int initial = given.getQueuesCount() > 1 ? Math.min(prefetch, PRIORITY_PREFETCH) : prefetch;
-        window = new PrefetchWindow(
-                new PrefetchLimit(given.getPrefetch() == 0 ? 1 : initial, prefetch, processingTimeoutMs));
-        reportsIdle = given.getReportsIdle();
+        defaultPrefetch = given.getPrefetch() == 0;
+        int initial =
+                given.getQueuesCount() > 1 && given.getReportsIdle() ? Math.min(prefetch, PRIORITY_PREFETCH) : prefetch;
+        window = new PrefetchWindow(new PrefetchLimit(defaultPrefetch ? 1 : initial, prefetch));
         unresolvedTopics = topics.size();
         topics.forEach(name -> requireTopic(name, 0, topic -> onTopicResolved(receive)));
     }
@@ -211,10 +220,13 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
 
     /** A record's place in the prefetch window is free at once, so that the next Receive overlaps with the write. */
     private void acknowledge(ReceiveRequest current, ReceiveStreamRequest request, long bytes) {
+        int late = window.isBehind() ? 1 : 0;
         CompletableFuture<AcknowledgeResponse> confirmed = forward(current, request);
+        lateRequests += late;
         long number = ++requests;
         inFlightBytes += bytes;
         var unused = confirmed.whenComplete((response, error) -> execute(() -> {
+            lateRequests -= late;
             inFlightBytes -= bytes;
             sink.memory().release(bytes);
             if (error != null) {
@@ -325,9 +337,6 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         } else if (now - sentNanos >= KEEPALIVE_NANOS) {
             send(ReceiveStreamResponse.newBuilder());
         }
-        if (!reportsIdle && window.hasLocks()) {
-            wait = Math.min(wait, window.limit().probe(window.lockedCount(), now));
-        }
         return Math.min(Math.min(wait, receive(current, now)), sentNanos + KEEPALIVE_NANOS - now);
     }
 
@@ -336,7 +345,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         if (now < receiveNanos) {
             return receiveNanos - now;
         } else if (room > 0
-                && !stuck
+                && !isStuck()
                 && !window.isLocked(lastAttempt)
                 && receiving == null
                 && receiveFailure == null
@@ -349,12 +358,16 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
                 receiving = null;
                 if (error == null) {
                     onReceived(response.getRecordsList());
-                } else if (!ending) {
+                } else if (!ending && !(error instanceof CancellationException)) {
                     onReceiveFailed(StatusErrors.ofFailure(error));
                 }
             }));
         }
         return NEVER;
+    }
+
+    private boolean isStuck() {
+        return unresponsive || window.isBehind() || lateRequests > 0;
     }
 
     private void onReceived(List<ReceivedRecord> records) {
@@ -364,17 +377,15 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             if (window.size() == 0) {
                 window.limit().onPause();
             }
-        } else if (ending) {
+        } else if (ending || isStuck()) {
             var unused = update(QueueApi.receipts(records), Acknowledgement.newBuilder(), now + RELEASE_TIMEOUT_NANOS);
         } else {
             List<Receipt> receipts = QueueApi.receipts(records);
             window.onDelivered(receipts, now);
-            silent = true;
+            idle = false;
             int count = records.get(0).getDeliveryCount();
             lastAttempt = count > 1 && count >= config(receipts.get(0)).deliveriesMax() ? receipts.get(0) : null;
-            send(ReceiveStreamResponse.newBuilder()
-                    .addAllRecords(records)
-                    .setAdaptive(window.limit().isAdaptive()));
+            send(ReceiveStreamResponse.newBuilder().addAllRecords(records).setAdaptive(true));
         }
     }
 
@@ -392,15 +403,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         long intervalNanos = TimeUnit.MILLISECONDS.toNanos(Math.min(current.getLockMs(), processingTimeoutMs)) / 4;
         if (now >= renewNanos) {
             renewNanos = now + intervalNanos;
-            List<Receipt> expired =
-                    window.timeOut(now - TimeUnit.MILLISECONDS.toNanos(processingTimeoutMs), isRenewable(current));
-            if (!expired.isEmpty()) {
-                stuck = silent && reportsIdle && window.limit().isAdaptive();
-                var unused = update(
-                        expired,
-                        release("not acknowledged within " + processingTimeoutMs + " ms"),
-                        now + RELEASE_TIMEOUT_NANOS);
-            }
+            timeOut(current, now);
             List<Receipt> renewed = window.lockedSince(now - intervalNanos);
             if (!renewed.isEmpty()) { // if this fails, the next run tries again
                 var unused = update(renewed, renewal(current.getLockMs()), renewNanos)
@@ -408,6 +411,35 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
             }
         }
         return window.hasLocks() ? renewNanos - now : NEVER;
+    }
+
+    /** Releases the overdue records that the worker has started as failed, and undoes the delivery of the others. */
+    private void timeOut(ReceiveRequest current, long now) {
+        boolean fullByDefault = defaultPrefetch && window.room() <= 0;
+        PrefetchWindow.Expired expired =
+                window.timeOut(now - TimeUnit.MILLISECONDS.toNanos(processingTimeoutMs), isRenewable(current));
+        if (expired.isEmpty()) {
+            return;
+        }
+        unresponsive = !idle;
+        if (isStuck()) {
+            cancelReceive();
+        }
+        if (!expired.waiting().isEmpty()) {
+            var unused = update(expired.waiting(), Acknowledgement.newBuilder(), now + RELEASE_TIMEOUT_NANOS);
+        }
+        if (!expired.started().isEmpty()) {
+            String reason = "not acknowledged within " + processingTimeoutMs + " ms";
+            if (fullByDefault) {
+                reason += ", with a full window; if the worker collects jobs before it acknowledges them, set prefetch"
+                        + " to at least its batch size";
+            }
+            LOG.warn("A job of {} at {} was {}", QueueApi.groups(current), caller.host(), reason);
+            send(ReceiveStreamResponse.newBuilder()
+                    .addWarnings("a job was " + reason
+                            + (isStuck() ? ". Acknowledge the outstanding jobs, or send idle, to get more" : "")));
+            var unused = update(expired.started(), release(reason), now + RELEASE_TIMEOUT_NANOS);
+        }
     }
 
     /** Frees the places of records that were acknowledged elsewhere, or whose locks were lost. */
@@ -434,7 +466,9 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         if (!receipts.isEmpty()) {
             CompletableFuture<AcknowledgeResponse> released = update(
                     receipts,
-                    cancelled ? release("its consumer disconnected").setDelayMs(0) : Acknowledgement.newBuilder(),
+                    cancelled && !window.isBehind()
+                            ? release("its consumer disconnected").setDelayMs(0)
+                            : Acknowledgement.newBuilder(),
                     now + RELEASE_TIMEOUT_NANOS);
             releasing = true;
             var unused = released.whenComplete((response, error) -> execute(() -> releasing = false));
@@ -511,12 +545,16 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         if (subscription == null) {
             close(failure);
         } else {
-            releaseResources();
+            cancelReceive();
         }
     }
 
     @Override
     protected void releaseResources() {
+        cancelReceive();
+    }
+
+    private void cancelReceive() {
         if (receiving != null) {
             receiving.cancel(false);
         }

@@ -8,6 +8,7 @@ import io.flotilla.model.id.TopicId;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class PrefetchWindowTest {
@@ -24,7 +25,7 @@ class PrefetchWindowTest {
     void recordsThatWaitForTheirTurnAreRenewedAndDoNotTimeOut() {
         for (int done = 1; done <= 100; done++) {
             long now = done * 3_100L;
-            assertThat(window.timeOut(now - 3_101, true)).isEmpty();
+            assertThat(timeOut(now - 3_101, true)).isEmpty();
             window.onFinished(records(done - 1, done), now);
             assertThat(window.lockedSince(0)).isEqualTo(records(done, 100));
         }
@@ -35,8 +36,8 @@ class PrefetchWindowTest {
         window.onFinished(records(1, 50), 10);
         window.onFinished(records(50, 51), 20);
 
-        assertThat(window.timeOut(9, true)).isEmpty();
-        assertThat(window.timeOut(19, true)).containsExactly(FIRST);
+        assertThat(timeOut(9, true)).isEmpty();
+        assertThat(timeOut(19, true)).containsExactly(FIRST);
         assertThat(window.size()).isEqualTo(50);
     }
 
@@ -45,8 +46,8 @@ class PrefetchWindowTest {
         window.onFinished(records(50, 51), 10);
         window.onFinished(records(0, 1), 20);
 
-        assertThat(window.timeOut(19, true)).isEmpty();
-        assertThat(window.timeOut(20, true)).hasSize(98);
+        assertThat(timeOut(19, true)).isEmpty();
+        assertThat(timeOut(20, true)).hasSize(98);
     }
 
     @Test
@@ -54,23 +55,23 @@ class PrefetchWindowTest {
         window.onRenewed(FIRST, 10);
         window.onFinished(records(100, 101), 10);
 
-        assertThat(window.timeOut(0, true)).isEqualTo(records(1, 100));
+        assertThat(timeOut(0, true)).isEqualTo(records(1, 100));
     }
 
     @Test
     void progressDoesNotKeepLocksThatCannotBeRenewed() {
         window.onFinished(records(0, 1), 10);
 
-        assertThat(window.timeOut(0, false)).isEqualTo(records(1, 100));
+        assertThat(timeOut(0, false)).isEqualTo(records(1, 100));
     }
 
     @Test
     void timedOutRecordLeavesRoomAtTheSmallestAdaptiveLimit() {
-        var adaptive = new PrefetchWindow(new PrefetchLimit(1, 100, 300_000));
+        var adaptive = new PrefetchWindow(new PrefetchLimit(1, 100));
         adaptive.onDelivered(records(0, 1), 0);
         adaptive.onDelivered(records(1, 9), 1);
         adaptive.onFinished(records(1, 2), 1_000_000_000L);
-        assertThat(adaptive.timeOut(0, true)).containsExactly(FIRST);
+        assertThat(adaptive.timeOut(0, true).started()).containsExactly(FIRST);
         for (int job = 2; job < 9; job++) {
             adaptive.onFinished(records(job, job + 1), job * 1_000_000_000L);
         }
@@ -80,15 +81,22 @@ class PrefetchWindowTest {
     }
 
     @Test
-    void stuckWorkerFillsItsWindowOnceInsteadOfRetryingTheSameRecords() {
-        var adaptive = new PrefetchWindow(new PrefetchLimit(1, 100, 300_000));
-        adaptive.onDelivered(records(0, 1), 0);
-        adaptive.timeOut(0, true);
-        assertThat(adaptive.room()).isEqualTo(99);
+    void onlyRecordsUpToTheOneThatTheWorkerHasReachedCountAsStarted() {
+        window.onFinished(records(2, 3), 0);
+        window.onRenewed(FIRST.at(5), 0);
 
-        adaptive.onDelivered(records(1, 100), 1);
-        adaptive.timeOut(1, true);
-        assertThat(adaptive.room()).isZero();
+        assertThat(window.timeOut(0, true).started())
+                .extracting(Receipt::offset)
+                .containsExactly(0L, 1L, 3L, 4L, 5L);
+        assertThat(window.isBehind()).isTrue();
+        window.onIdle();
+        assertThat(window.isBehind()).isFalse();
+    }
+
+    private List<Receipt> timeOut(long cutoffNanos, boolean renewable) {
+        PrefetchWindow.Expired expired = window.timeOut(cutoffNanos, renewable);
+        return Stream.concat(expired.started().stream(), expired.waiting().stream())
+                .toList();
     }
 
     private static List<Receipt> records(long from, long to) {

@@ -122,6 +122,11 @@ class QueueApiTest {
             return response;
         }
 
+        /** The reasons of the deliveries that were released as failed. */
+        List<String> failures() {
+            return reasons.stream().filter(reason -> !reason.isEmpty()).toList();
+        }
+
         void thawWith(int available) {
             frozen = false;
             records = available;
@@ -569,20 +574,12 @@ class QueueApiTest {
     }
 
     @ParameterizedTest
-    @CsvSource({
-        "500, 0, false",
-        "500, 300, false",
-        "1400, 3000, false",
-        "30000, 0, false",
-        "3000, 2000, true",
-        "30000, 3000, true"
-    })
-    void defaultStreamsShareSlowJobsEvenIfTheyJoinLater(int jobMs, int joinMs, boolean reportsIdle) {
+    @CsvSource({"500, 0", "500, 300", "1400, 3000", "30000, 0", "3000, 2000", "30000, 3000"})
+    void defaultStreamsShareSlowJobsEvenIfTheyJoinLater(int jobMs, int joinMs) {
         leaders.get(0).records = 40;
         List<Worker> workers = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
-            var subscription = QueueSubscription.newBuilder().setGroup("jobs").setReportsIdle(reportsIdle);
-            workers.add(new Worker(subscription).working(1, 1, () -> jobMs));
+            workers.add(defaultWorker().working(1, 1, () -> jobMs));
             loop.pass(i == 0 ? joinMs : 0);
         }
 
@@ -659,9 +656,12 @@ class QueueApiTest {
 
     @ParameterizedTest
     @CsvSource({"10, 1, 0", "10, 300, 0", "100, 5, 0", "100, 1, 2000"})
-    void workerThatCollectsJobsBeforeItAcknowledgesAnyKeepsItsRate(int batch, int jobMs, int timeoutMs) {
+    void workerThatCollectsJobsKeepsItsRateWithAPrefetch(int batch, int jobMs, int timeoutMs) {
         leaders.get(0).records = 10 * batch;
-        var worker = new Worker(QueueSubscription.newBuilder().setGroup("jobs").setProcessingTimeoutMs(timeoutMs))
+        var worker = new Worker(QueueSubscription.newBuilder()
+                        .setGroup("jobs")
+                        .setPrefetch(batch)
+                        .setProcessingTimeoutMs(timeoutMs))
                 .working(1, batch, () -> jobMs);
 
         loop.pass(25_000 + 10L * batch * jobMs);
@@ -670,31 +670,92 @@ class QueueApiTest {
         assertThat(leaders.get(0).reasons).as("timeouts").containsOnly("");
     }
 
-    @ParameterizedTest
-    @CsvSource({"10, 0", "100, 0", "100, 9000"})
-    void workerThatCollectsJobsGetsItsFirstBatchWithinThreeSecondsAndItsWholeTimeout(int batch, int timeoutMs) {
-        leaders.get(0).records = batch;
-        var worker = new Worker(QueueSubscription.newBuilder().setGroup("jobs").setProcessingTimeoutMs(timeoutMs))
-                .working(batch, batch, () -> 8_900);
+    @Test
+    void workerThatCollectsJobsOfSeveralQueuesGetsItsPrefetch() {
+        leaders.get(0).records = 1_000;
 
-        loop.pass(2_500);
-        assertThat(worker.held()).isEqualTo(batch);
-        loop.pass(9_000);
+        var worker = new Worker(QueueSubscription.newBuilder()
+                .addQueues("high")
+                .addQueues("jobs")
+                .setPrefetch(100));
 
-        assertThat(worker.finished).isEqualTo(batch);
-        assertThat(leaders.get(0).reasons).as("timeouts").containsOnly("");
+        assertThat(worker.held()).isEqualTo(100);
     }
 
     @Test
-    void workerThatCollectsJobsGetsItsNextBatchAtOnceAfterAPause() {
-        leaders.get(0).records = 100;
-        var worker = defaultWorker().working(100, 100, () -> 8_000);
-        loop.pass(60_000);
+    void windowDoesNotGrowWhileTheWorkerIsSilentAndItsTimeoutNamesTheSetting() {
+        leaders.get(0).records = 1_000;
+        var worker = defaultWorker();
 
-        leaders.get(0).thawWith(100);
+        loop.pass(3_600_000);
+
+        assertThat(worker.received).hasSize(1);
+        assertThat(worker.warnings).last().asString().contains("300000 ms", "set prefetch");
+        assertThat(leaders.get(0).failures()).singleElement().asString().contains("300000 ms", "set prefetch");
+    }
+
+    @Test
+    void jobsThatWaitBehindAStuckOneLoseNoAttemptWheneverTheyArrived() {
+        leaders.get(0).records = 3;
+        var worker = new Worker();
+        loop.pass(200_000);
+        leaders.get(1).thawWith(2);
+
+        loop.pass(3_600_000);
+
+        assertThat(worker.received).hasSize(5);
+        assertThat(leaders.get(0).failures()).containsExactly("not acknowledged within 300000 ms");
+        assertThat(leaders.get(1).failures()).isEmpty();
+        assertThat(leaders).extracting(leader -> leader.undone).containsExactly(2, 2, 0);
+    }
+
+    @Test
+    void killingAWorkerThatHasTimedOutCostsItsWaitingJobsNoAttempt() {
+        leaders.get(0).records = 1;
+        var worker = new Worker();
+        loop.pass(200_000);
+        leaders.get(1).thawWith(2);
+        loop.pass(150_000);
+
+        worker.session.cancel();
         loop.pass(0);
 
-        assertThat(worker.held()).isEqualTo(100);
+        assertThat(leaders.get(1).undone).isEqualTo(2);
+    }
+
+    @Test
+    void workerThatHasTimedOutGetsNoJobUntilItHasAcknowledgedThoseThatItHolds() {
+        leaders.get(0).records = 3;
+        var worker = new Worker();
+        worker.accept(0);
+        loop.pass(310_000);
+
+        leaders.get(1).thawWith(1);
+        loop.pass(60_000);
+        worker.accept(1);
+        assertThat(worker.received).hasSize(3);
+        worker.accept(2);
+
+        assertThat(worker.received).hasSize(4);
+        assertThat(worker.status).isEqualTo("open");
+    }
+
+    @Test
+    void stuckJobOfAConcurrentWorkerStopsDeliveriesOnlyUntilItsNextAcknowledgement() {
+        leaders.get(0).records = 2;
+        var worker = new Worker();
+        worker.accept(1);
+        loop.pass(200_000);
+        leaders.get(1).thawWith(1);
+        loop.pass(110_000);
+
+        leaders.get(2).thawWith(1);
+        loop.pass(1_000);
+        assertThat(worker.received).hasSize(3);
+        worker.accept(2);
+
+        assertThat(worker.received).hasSize(4);
+        assertThat(leaders.get(0).failures()).hasSize(1);
     }
 
     @Test
@@ -714,12 +775,15 @@ class QueueApiTest {
         leaders.get(0).records = 40;
         var worker = new Worker(QueueSubscription.newBuilder().setGroup("jobs").setReportsIdle(true));
         loop.pass(3_600_000);
-        assertThat(leaders.get(0).reasons).containsOnlyOnce("not acknowledged within 300000 ms");
+        assertThat(leaders.get(0).failures())
+                .singleElement()
+                .asString()
+                .startsWith("not acknowledged within 300000 ms");
         assertThat(worker.received).hasSize(1);
 
         worker.send(ReceiveStreamRequest.newBuilder().setIdle(true));
 
-        assertThat(worker.received).hasSize(40);
+        assertThat(worker.received).hasSize(2);
     }
 
     @Test
@@ -732,7 +796,36 @@ class QueueApiTest {
         leaders.get(0).thawWith(5);
         loop.pass(1_000);
 
-        assertThat(worker.received).hasSize(6);
+        assertThat(worker.received).hasSize(3);
+    }
+
+    @Test
+    void jobThatTimesOutAndIsAcknowledgedTwiceMakesRoomForOne() {
+        leaders.get(0).records = 100;
+        var worker = new Worker(QueueSubscription.newBuilder().setGroup("jobs").setPrefetch(1));
+        loop.pass(310_000);
+
+        worker.accept(0);
+        worker.accept(0);
+
+        assertThat(worker.received).hasSize(2);
+    }
+
+    @Test
+    void lateAcknowledgementIsAppliedBeforeTheStreamAsksForJobsAgain() {
+        leaders.get(0).records = 1;
+        var worker = new Worker();
+        loop.pass(310_000);
+        leaders.get(0).frozen = true;
+        leaders.get(1).records = 1;
+
+        worker.accept(0);
+        loop.pass(2_000);
+        assertThat(worker.received).hasSize(1);
+        leaders.get(0).thawWith(0);
+        loop.pass(1_000);
+
+        assertThat(worker.received).hasSize(2);
     }
 
     @Test
@@ -748,6 +841,7 @@ class QueueApiTest {
         var worker = new Worker(QueueSubscription.newBuilder()
                         .addQueues("high")
                         .addQueues("jobs")
+                        .setReportsIdle(true)
                         .setPrefetch(1_000))
                 .working(1, 1, () -> 500);
         loop.pass(100_000);
@@ -817,6 +911,12 @@ class QueueApiTest {
             };
             startJobs.run();
             return this;
+        }
+
+        void accept(int job) {
+            send(ReceiveStreamRequest.newBuilder()
+                    .addAcknowledgements(Acknowledgement.newBuilder()
+                            .setReceipt(received.get(job).getReceipt())));
         }
 
         int held() {

@@ -40,7 +40,7 @@ final class StreamWorker extends StubWorker {
                     .setSubscribe(QueueSubscription.newBuilder()
                             .setGroup(group.name())
                             .addAllTopics(topics())
-                            .setPrefetch(1 + random.nextInt(10))
+                            .setPrefetch((1 + random.nextInt(10)) % 10) // 0 adapts
                             .setLockMs(LOCK_MS)
                             .setProcessingTimeoutMs(3_000))
                     .build());

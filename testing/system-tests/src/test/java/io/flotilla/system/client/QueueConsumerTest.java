@@ -86,6 +86,17 @@ class QueueConsumerTest {
     }
 
     @Test
+    void consumerWithAFixedPrefetchThatKeepsPollingGetsATimedOutJobAgain() {
+        publish("forgotten", 1, 1);
+        try (QueueConsumer consumer =
+                consumer("forgotten", Map.of("queue.prefetch.records", 10, "queue.processing.timeout.ms", 1_000))) {
+            poll(consumer, 1);
+
+            assertThat(describe(poll(consumer, 1))).containsExactly("0#2");
+        }
+    }
+
+    @Test
     void acknowledgementIsSentWithoutAPollAndTheNextCommitReportsIt() {
         publish("background", 1, 1);
         try (QueueConsumer consumer = consumer("background", Map.of());

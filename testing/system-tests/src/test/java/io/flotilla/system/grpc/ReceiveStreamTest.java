@@ -129,7 +129,7 @@ class ReceiveStreamTest {
     @Test
     void cancelledStreamReleasesItsRecordsAsFailed() throws Exception {
         publish("crash", 2, 1);
-        var stream = open(subscription("crash").setLockMs(600_000));
+        var stream = open(subscription("crash").setPrefetch(2).setLockMs(600_000));
         read(stream, 2);
 
         stream.cancel("the worker crashed", null);
@@ -146,8 +146,52 @@ class ReceiveStreamTest {
         assertThat(receive("stuck", 3_500)).isEmpty();
         assertThat(describe(receive("stuck", 20_000))).containsExactly("0#2");
 
+        assertThat(stream.read().getWarningsList()).singleElement().asString().contains("within 6000 ms", "send idle");
         stream.write(acknowledgement(held.getReceipt()));
         assertThat(stream.read().getResults(0).getError().getMessage()).contains("has expired");
+    }
+
+    @Test
+    void stuckWorkerCostsOneJobOneAttemptAndLeavesTheRestToAnIdleWorker() throws Exception {
+        publish("hung", 3, 1);
+        var stuck = open(subscription("hung").setPrefetch(100).setProcessingTimeoutMs(1_000));
+        read(stuck, 3);
+
+        var idle = open(subscription("hung").setPrefetch(100));
+
+        assertThat(describe(read(idle, 3))).containsExactlyInAnyOrder("0#2", "1#1", "2#1");
+    }
+
+    @Test
+    void jobsBehindOneThatTimedOutRunOnceIfNoOtherWorkerTakesThem() throws Exception {
+        publish("late", 3, 1);
+        var stream = open(subscription("late").setPrefetch(100).setProcessingTimeoutMs(1_000));
+        List<ReceivedRecord> jobs = read(stream, 3);
+        assertThat(stream.read().getWarningsCount()).isOne();
+
+        for (ReceivedRecord job : jobs) {
+            stream.write(acknowledgement(job.getReceipt()));
+
+            ReceiveStreamResponse response = stream.read();
+            assertThat(response.getRecordsList()).isEmpty();
+            assertThat(response.getResults(0).hasError()).isFalse();
+        }
+    }
+
+    @Test
+    void releaseAfterTheTimeoutCountsNoSecondAttemptAndResumesTheStream() throws Exception {
+        publish("twice", 1, 1);
+        var stream = open(subscription("twice").setProcessingTimeoutMs(1_000));
+        ReceivedRecord job = read(stream, 1).get(0);
+        assertThat(stream.read().getWarningsList()).singleElement().asString().contains("set prefetch");
+
+        stream.write(ReceiveStreamRequest.newBuilder()
+                .addAcknowledgements(Acknowledgement.newBuilder()
+                        .setReceipt(job.getReceipt())
+                        .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_RELEASE))
+                .build());
+
+        assertThat(describe(read(stream, 1))).containsExactly("0#2");
     }
 
     @Test
@@ -185,6 +229,7 @@ class ReceiveStreamTest {
         var stream = open(subscription("unrenewed").setPrefetch(1).setLockMs(1_000));
         read(stream, 1);
 
+        assertThat(stream.read().getWarningsCount()).isOne();
         assertThatThrownBy(() -> stream.read(3, TimeUnit.SECONDS)).isInstanceOf(TimeoutException.class);
         assertThat(describe(receive("unrenewed", 20_000))).containsExactly("0#2");
     }
