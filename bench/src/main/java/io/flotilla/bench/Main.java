@@ -20,6 +20,7 @@ import java.nio.charset.StandardCharsets;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.UnmatchedArgumentException;
 
 /** The bench command, which scripts/bench.sh runs. */
 @Command(
@@ -69,10 +70,32 @@ public final class Main {
         };
         commandLine.setCaseInsensitiveEnumValuesAllowed(true);
         commandLine.setOut(new PrintWriter(System.out, true, StandardCharsets.UTF_8));
+        // Picocli's own handler appends the whole help, which scrolls the message off the screen.
+        commandLine.setParameterExceptionHandler((failure, args) -> {
+            CommandLine command = failure.getCommandLine();
+            command.getErr().println(failure.getMessage() + choices(failure));
+            UnmatchedArgumentException.printSuggestions(failure, command.getErr());
+            if (command.getCommandSpec().findOption("--help") != null) {
+                command.getErr().println("See '" + command.getCommandSpec().qualifiedName() + " --help'.");
+            }
+            return command.getCommandSpec().exitCodeOnInvalidInput();
+        });
         commandLine.setExecutionExceptionHandler((failure, command, parsed) -> {
             command.getErr().println("bench " + command.getCommandName() + ": " + failure);
             return 1;
         });
         return commandLine;
+    }
+
+    /** Picocli does not name the choices of a positional parameter that takes any number of values. */
+    private static String choices(ParameterException failure) {
+        if (!(failure instanceof UnmatchedArgumentException unmatched) || unmatched.isUnknownOption()) {
+            return "";
+        }
+        return failure.getCommandLine().getCommandSpec().positionalParameters().stream()
+                .filter(parameter -> parameter.completionCandidates() != null)
+                .map(parameter -> "; expected one of " + String.join(", ", parameter.completionCandidates()))
+                .findFirst()
+                .orElse("");
     }
 }

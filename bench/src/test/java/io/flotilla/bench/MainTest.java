@@ -62,7 +62,7 @@ class MainTest {
 
         assertThat(Main.commandLine().setErr(new PrintWriter(err)).execute(all.toArray(String[]::new)))
                 .isEqualTo(2);
-        assertThat(err.toString()).contains(message);
+        assertThat(err.toString()).contains(message).hasLineCount(2);
         assertThat(work).isEmptyDirectory();
     }
 
