@@ -12,6 +12,7 @@ import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.BrokersImage;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.time.Clock;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -58,13 +59,18 @@ public record GatewayContext(
 
     /** This broker's rack; empty if it has none or has not registered yet. */
     public String rack() {
-        BrokersImage brokers = image.get().brokers();
-        return brokers.all().stream()
-                .filter(broker -> !broker.fenced()
-                        && brokers.internalEndpoint(broker.brokerId()).equals(Optional.of(self)))
-                .findFirst()
+        return registration()
+                .filter(broker -> !broker.fenced())
                 .flatMap(BrokerRegistration::rack)
                 .orElse("");
+    }
+
+    /** The latest registration at this broker's address; empty if there is none yet. */
+    public Optional<BrokerRegistration> registration() {
+        BrokersImage brokers = image.get().brokers();
+        return brokers.all().stream()
+                .filter(broker -> brokers.internalEndpoint(broker.brokerId()).equals(Optional.of(self)))
+                .max(Comparator.comparingLong(BrokerRegistration::epoch));
     }
 
     /** Equal hashes get the same loop. */

@@ -60,6 +60,7 @@ final class GatewayMember implements RecordFeed.Listener {
     private final AckWindow window;
     private final DeliveryPacer pacer;
     private final LeaderCheck leaders;
+    private final DeliveryLease lease;
     /** Null unless the stream is transactional. */
     private final @Nullable TransactionalOffsets transactional;
 
@@ -87,6 +88,7 @@ final class GatewayMember implements RecordFeed.Listener {
     private boolean committing;
     private boolean commitFailed;
     private boolean leaving;
+    private boolean leased;
     private @Nullable FlotillaError readFailure;
 
     GatewayMember(AbstractSession<?> session, SubscribeSettings settings, @Nullable JsonContext json) {
@@ -109,6 +111,7 @@ final class GatewayMember implements RecordFeed.Listener {
                         new PollDeadline(Long.MAX_VALUE),
                         this::onSnapshot,
                         context.newRandom()));
+        this.lease = new DeliveryLease(context, group.membership());
     }
 
     void join() {
@@ -148,6 +151,7 @@ final class GatewayMember implements RecordFeed.Listener {
         if (snapshot.incarnation() != LIFE) {
             throw unavailable("the member was removed from the group or lost contact with its coordinator");
         }
+        leased = lease.check(feed.hasBuffered());
         Set<GroupPartition> target = snapshot.target();
         if (target == null || snapshot.revision() == followedRevision) {
             return;
@@ -433,8 +437,9 @@ final class GatewayMember implements RecordFeed.Listener {
         return assignmentVersion;
     }
 
+    /** Whether the member's partitions may have another owner, as of the last {@link #reconcile}. */
     boolean isSuspended() {
-        return snapshot.suspended();
+        return snapshot.suspended() || !leased;
     }
 
     boolean hasJoined() {

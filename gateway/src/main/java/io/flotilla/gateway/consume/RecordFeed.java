@@ -159,6 +159,10 @@ final class RecordFeed {
         return buffered.isEmpty() ? transport.corruptOnlyCopy() : null;
     }
 
+    boolean hasBuffered() {
+        return !buffered.isEmpty();
+    }
+
     /** The partitions that are known to have undelivered records. */
     Stream<PartitionName> backlogged() {
         return assigned.values().stream()

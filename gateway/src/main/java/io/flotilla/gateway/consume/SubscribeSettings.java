@@ -8,6 +8,7 @@ import io.flotilla.client.internal.group.GroupSubscription;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
+import io.flotilla.model.retry.Backoff;
 import io.flotilla.proto.v1.Position;
 import io.flotilla.proto.v1.Subscribe;
 import java.util.Optional;
@@ -30,6 +31,9 @@ record SubscribeSettings(
 
     /** The default of max.poll.interval.ms, which the Java consumer sends as its rebalance timeout. */
     private static final int REBALANCE_TIMEOUT_MS_MIN = 300_000;
+
+    /** Short, because a member that has lost its coordinator soon stops delivering. */
+    private static final Backoff.Limits COORDINATOR_BACKOFF = new Backoff.Limits(20, 200);
 
     /** @throws FlotillaException if the request is invalid */
     static SubscribeSettings of(Subscribe request) {
@@ -79,6 +83,6 @@ record SubscribeSettings(
                 new GroupSettings.Place(Optional.empty(), "", ""),
                 Optional.empty(),
                 Math.max(REBALANCE_TIMEOUT_MS_MIN, 2 * ackTimeoutMs),
-                Limits.RETRY_BACKOFF);
+                COORDINATOR_BACKOFF);
     }
 }

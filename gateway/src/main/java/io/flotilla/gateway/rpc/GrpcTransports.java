@@ -1,5 +1,6 @@
 package io.flotilla.gateway.rpc;
 
+import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.peer.GrpcChannels;
@@ -25,11 +26,12 @@ import io.flotilla.proto.v1.GroupsServiceGrpc;
 import io.grpc.Channel;
 import io.grpc.ClientInterceptors;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
+import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 
 /**
  * Forwards over gRPC. It uses internal listeners because advertised client endpoints may be unreachable from brokers,
@@ -46,7 +48,8 @@ public record GrpcTransports(
         GrpcChannels channels,
         MetadataApi metadata,
         Supplier<MetadataImage> image,
-        CoordinatorLocator coordinators)
+        CoordinatorLocator coordinators,
+        InFlightCalls calls)
         implements Transports {
     private static final long COMMIT_TIMEOUT_MS = 5_000;
 
@@ -63,8 +66,7 @@ public record GrpcTransports(
 
     @Override
     public FetchTransport fetch(CallContext caller, Executor loop, boolean readCommitted) {
-        var remote = new GrpcFetchTransport(
-                new CallerChannels(channels, caller, UnaryOperator.identity()), loop, true, readCommitted);
+        var remote = new GrpcFetchTransport(new CallerChannels(channels, caller), loop, true, readCommitted);
         // As a remote leader would see the caller: a replica is selected whatever client listeners it has.
         var forwarded = new CallContext(
                 caller.principal(),
@@ -83,7 +85,7 @@ public record GrpcTransports(
 
     @Override
     public GroupTransport group(String group, CallContext caller, Executor loop) {
-        return new GrpcGroupTransport(new CallerChannels(channels, caller, ignored -> coordinator(group)), loop);
+        return new GrpcGroupTransport(new CoordinatorChannels(this, group, caller, loop), loop);
     }
 
     @Override
@@ -134,17 +136,39 @@ public record GrpcTransports(
         }
     }
 
-    private record CallerChannels(GrpcChannels shared, CallContext caller, UnaryOperator<Endpoint> route)
-            implements BrokerChannels {
+    private record CallerChannels(GrpcChannels shared, CallContext caller) implements BrokerChannels {
         @Override
         public Channel to(Endpoint broker) {
-            Endpoint target = route.apply(broker);
-            return ClientInterceptors.intercept(shared.to(target), new ForwardingInterceptor(caller));
+            return ClientInterceptors.intercept(shared.to(broker), new ForwardingInterceptor(caller));
         }
 
         @Override
         public void discardUnlessReady(Endpoint broker) {
-            shared.discardIfFailed(route.apply(broker));
+            shared.discardIfFailed(broker);
+        }
+    }
+
+    /** Leads to the group's coordinator. Its calls fail when it is replaced, since a frozen one never ends them. */
+    private record CoordinatorChannels(GrpcTransports transports, String group, CallContext caller, Executor loop)
+            implements BrokerChannels {
+        @Override
+        public Channel to(Endpoint ignored) {
+            // Located first, so that a move between the two lookups fails the call.
+            Optional<InFlightCalls.Target> target = transports
+                    .coordinators
+                    .locate(group)
+                    .map(location -> new InFlightCalls.Target(location.state().leader(), List.of(location.id())));
+            Channel channel = ClientInterceptors.intercept(
+                    transports.channels.to(transports.coordinator(group)), new ForwardingInterceptor(caller));
+            return target.isEmpty()
+                    ? channel
+                    : ClientInterceptors.intercept(
+                            channel, new FailOnMoveInterceptor(transports.calls, target.get(), loop));
+        }
+
+        @Override
+        public void discardUnlessReady(Endpoint ignored) {
+            transports.channels.discardIfFailed(transports.coordinator(group));
         }
     }
 }

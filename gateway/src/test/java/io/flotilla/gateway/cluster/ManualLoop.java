@@ -11,6 +11,7 @@ public class ManualLoop implements ControlLoop, Clock {
     private final PriorityQueue<Task> tasks =
             new PriorityQueue<>(Comparator.comparingLong(Task::atNanos).thenComparingLong(Task::order));
     private long nowNanos;
+    private long suspendedMs;
     private long order;
 
     private record Task(long atNanos, long order, Runnable action) {}
@@ -26,6 +27,11 @@ public class ManualLoop implements ControlLoop, Clock {
     }
 
     protected void afterTask() {}
+
+    /** Advances only the wall clock, as when a machine is suspended. */
+    public void suspend(long ms) {
+        suspendedMs += ms;
+    }
 
     public boolean hasTimers() {
         return !tasks.isEmpty();
@@ -50,6 +56,6 @@ public class ManualLoop implements ControlLoop, Clock {
 
     @Override
     public long wallMs() {
-        return 1_000_000 + TimeUnit.NANOSECONDS.toMillis(nowNanos);
+        return 1_000_000 + suspendedMs + TimeUnit.NANOSECONDS.toMillis(nowNanos);
     }
 }

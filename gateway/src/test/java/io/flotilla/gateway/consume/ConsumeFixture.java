@@ -57,7 +57,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
 
     public final MemoryBudget budget = new MemoryBudget(64 << 20, 10_000, this);
     final FakeLeader leader = new FakeLeader(this);
-    final FakeCoordinator coordinator = new FakeCoordinator();
+    final FakeCoordinator coordinator = new FakeCoordinator(this);
     public final GatewayContext context;
     public long peakBytes;
     List<String> watchedTopics = List.of();

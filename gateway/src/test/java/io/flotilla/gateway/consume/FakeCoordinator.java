@@ -1,5 +1,6 @@
 package io.flotilla.gateway.consume;
 
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.client.internal.group.GroupPartition;
 import io.flotilla.client.internal.group.GroupTransport;
 import io.flotilla.client.internal.routing.PartitionName;
@@ -7,6 +8,7 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +18,7 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,8 +33,17 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
     boolean unstable;
 
     boolean loading;
+    /** How long the response to a heartbeat takes. */
+    long heartbeatMs;
+
+    final List<Integer> leasesMs = new ArrayList<>();
     Executor loop = Runnable::run;
+    private final ControlLoop timers;
     private @Nullable JoinListener member;
+
+    FakeCoordinator(ControlLoop timers) {
+        this.timers = timers;
+    }
 
     record Commit(Map<GroupPartition, Committed> offsets, ResponseListener<CommitErrors> listener) {}
 
@@ -116,7 +128,12 @@ final class FakeCoordinator implements GroupTransport, GroupTransport.JoinStream
                 .owned()
                 .ifPresent(all ->
                         owned = all.stream().map(one -> one.name().partition()).toList());
-        toMember(listener -> listener.alive(1));
+        heartbeat.lease().ifPresent(lease -> leasesMs.add(lease.durationMs()));
+        if (heartbeatMs == 0) {
+            toMember(listener -> listener.alive(1));
+        } else {
+            timers.after(TimeUnit.MILLISECONDS.toNanos(heartbeatMs), () -> toMember(listener -> listener.alive(1)));
+        }
     }
 
     @Override

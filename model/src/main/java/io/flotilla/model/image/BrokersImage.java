@@ -42,6 +42,13 @@ public record BrokersImage(PMap<Integer, BrokerRegistration> byId) {
         return broker(id).map(BrokerRegistration::eligible).orElse(false);
     }
 
+    /** Whether the incarnation with this epoch is fenced or has a successor; false if this image does not know it. */
+    public boolean isFenced(int id, long epoch) {
+        return broker(id)
+                .filter(broker -> broker.epoch() > epoch || (broker.epoch() == epoch && broker.fenced()))
+                .isPresent();
+    }
+
     public BrokersImage with(BrokerRegistration broker) {
         return new BrokersImage(byId.plus(broker.brokerId(), broker));
     }

@@ -197,6 +197,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: queues can be bound to a topic or paused, and a filter can name the fields of a key. */
     public static final int BOUND_QUEUES = 18;
 
+    /** From this level on: a group's coordinator stores which broker serves a stream's member, or holds its lock. */
+    public static final int STREAM_BROKERS = 18;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

@@ -69,9 +69,12 @@ final class MemberRequests {
                     stream.end(error);
                 }
             });
+            ResultCallback<Integer> respond =
+                    callback(shard, groups, heartbeat.stream(), stream, stream::onHeartbeatAccepted);
+            // A successor waits only for the leases that began before it did (R15).
             shard.submitUnchecked(
                     loaded -> loaded.run((core, now) -> core.heartbeat(heartbeat, now)),
-                    callback(shard, groups, heartbeat.stream(), stream, stream::onHeartbeatAccepted));
+                    heartbeat.lease().isPresent() ? shard.afterConfirmation(respond) : respond);
         });
     }
 

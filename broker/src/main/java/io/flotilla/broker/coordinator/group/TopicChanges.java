@@ -14,11 +14,12 @@ final class TopicChanges {
     private TopicChanges() {}
 
     /**
-     * Whether the feature level or a group config changed, or a topic was created, deleted, restored or given more
-     * partitions.
+     * Whether the feature level, a broker or a group config changed, or a topic was created, deleted, restored or given
+     * more partitions.
      */
     static boolean affectGroups(MetadataChange change) {
         return change.before().featureLevel() != change.after().featureLevel()
+                || !change.before().brokers().equals(change.after().brokers())
                 || !change.before().groupConfigs().equals(change.after().groupConfigs())
                 || change.delta()
                         .map(delta -> delta.records().stream().anyMatch(record -> changesTopics(record, change)))

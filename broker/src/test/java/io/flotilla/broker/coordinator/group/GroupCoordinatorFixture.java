@@ -8,6 +8,7 @@ import io.flotilla.broker.coordinator.group.core.classic.MemberIdentity;
 import io.flotilla.broker.coordinator.group.core.request.FetchedOffset;
 import io.flotilla.broker.coordinator.group.core.request.Heartbeat;
 import io.flotilla.broker.coordinator.group.core.request.JoinParams;
+import io.flotilla.broker.coordinator.group.core.request.MemberLease;
 import io.flotilla.broker.coordinator.group.core.request.MemberStreamId;
 import io.flotilla.broker.coordinator.group.core.request.NamedTopic;
 import io.flotilla.broker.coordinator.group.core.request.OffsetCommit;
@@ -84,6 +85,12 @@ final class GroupCoordinatorFixture {
 
     GroupCoordinatorFixture heartbeat(Member member) {
         Heartbeat heartbeat = new Heartbeat(member.from(), Optional.empty(), Optional.empty());
+        return send(() -> coordinator.heartbeat(heartbeat, member.stream()));
+    }
+
+    GroupCoordinatorFixture requestLease(Member member) {
+        var lease = Optional.of(new MemberLease(2, 20, 500));
+        Heartbeat heartbeat = new Heartbeat(member.from(), Optional.empty(), Optional.empty(), lease);
         return send(() -> coordinator.heartbeat(heartbeat, member.stream()));
     }
 

@@ -179,6 +179,19 @@ class GroupCoordinatorServiceTest {
     }
 
     @Test
+    void leaseIsGrantedAfterLeadershipIsConfirmed() {
+        Member member = groups.join("m1");
+        groups.log.holdConfirmations();
+
+        groups.heartbeat(member).requestLease(member);
+        assertThat(member.stream().acceptedHeartbeats()).isOne();
+
+        groups.log.confirm();
+        groups.runLoop();
+        assertThat(member.stream().acceptedHeartbeats()).isEqualTo(2);
+    }
+
+    @Test
     void deposedCoordinatorRejectsAReconnectingMember() {
         Member member = groups.join("m1");
         groups.advanceMs(1_000);

@@ -11,9 +11,14 @@ final class RecordingStream implements MemberStream {
     private final List<Assignment> assignments = new ArrayList<>();
     private Optional<FlotillaError> end = Optional.empty();
     private int joins;
+    private int heartbeats;
 
     boolean hasJoined() {
         return joins > 0;
+    }
+
+    int acceptedHeartbeats() {
+        return heartbeats;
     }
 
     Optional<FlotillaError> ended() {
@@ -49,7 +54,9 @@ final class RecordingStream implements MemberStream {
     }
 
     @Override
-    public void onHeartbeatAccepted(int memberEpoch) {}
+    public void onHeartbeatAccepted(int memberEpoch) {
+        heartbeats++;
+    }
 
     @Override
     public void onLeft() {}

@@ -71,7 +71,13 @@ public interface GroupTransport {
             Collection<GroupPartition> owned) {}
 
     /** A heartbeat. The owned partitions and the subscription are present only if they changed. */
-    record Heartbeat(Optional<Collection<GroupPartition>> owned, Optional<GroupSubscription> subscription) {}
+    record Heartbeat(
+            Optional<Collection<GroupPartition>> owned,
+            Optional<GroupSubscription> subscription,
+            Optional<Lease> lease) {}
+
+    /** What a member that runs in a broker asks for before it delivers records. */
+    record Lease(int brokerId, long brokerEpoch, int durationMs) {}
 
     /** A member's target assignment. {@code pending} means that it is empty only until the rebalance completes. */
     record Assignment(

@@ -4,6 +4,7 @@ import io.flotilla.client.internal.group.GroupTransport.Assignment;
 import io.flotilla.client.internal.group.GroupTransport.Heartbeat;
 import io.flotilla.client.internal.group.GroupTransport.JoinParams;
 import io.flotilla.client.internal.group.GroupTransport.JoinStream;
+import io.flotilla.client.internal.group.GroupTransport.Lease;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import java.util.ArrayDeque;
@@ -31,17 +32,20 @@ final class JoinLink implements GroupTransport.JoinListener {
     private final Endpoint coordinator;
     private final Member member;
     private final long openedNanos;
-    /** The send times of the join and heartbeats that await a response. */
-    private final Deque<Long> outstanding = new ArrayDeque<>();
+    /** The join and the heartbeats that await a response. */
+    private final Deque<Request> outstanding = new ArrayDeque<>();
 
     private @Nullable JoinStream stream;
     private boolean responded;
     private boolean ownedSent = true;
     private boolean subscriptionSent = true;
+    private Optional<Lease> unsentLease = Optional.empty();
     /** The partitions owned by or offered to the member since it last reported its owned partitions. */
     private final Set<GroupPartition> claims = new TreeSet<>();
 
     private long sentNanos;
+
+    private record Request(long sentNanos, boolean hasLease) {}
 
     /** Receives the stream's events for as long as this is the member's current link. */
     interface Member {
@@ -50,6 +54,9 @@ final class JoinLink implements GroupTransport.JoinListener {
 
         /** @param requestNanos the send time of the heartbeat that this responds to */
         void alive(int memberEpoch, long requestNanos);
+
+        /** @param requestNanos the send time of the heartbeat that asked for the lease */
+        void leased(long requestNanos);
 
         void rejected(JoinLink link, FlotillaError error);
 
@@ -67,7 +74,7 @@ final class JoinLink implements GroupTransport.JoinListener {
     }
 
     void open(GroupTransport transport, JoinParams hello) {
-        outstanding.add(openedNanos);
+        outstanding.add(new Request(openedNanos, false));
         stream = transport.join(coordinator, hello, this);
     }
 
@@ -103,12 +110,17 @@ final class JoinLink implements GroupTransport.JoinListener {
         subscriptionSent = false;
     }
 
+    /** Schedules a heartbeat that asks for the lease. */
+    void requestLease(Lease lease) {
+        unsentLease = Optional.of(lease);
+    }
+
     /** Nanoseconds until the oldest outstanding request times out; Long.MAX_VALUE if there is none. */
     long untilTimeout(long nowNanos) {
-        Long asked = outstanding.peek();
+        Request asked = outstanding.peek();
         return asked == null
                 ? Long.MAX_VALUE
-                : asked + (responded ? HEARTBEAT_TIMEOUT_NANOS : JOIN_TIMEOUT_NANOS) - nowNanos;
+                : asked.sentNanos() + (responded ? HEARTBEAT_TIMEOUT_NANOS : JOIN_TIMEOUT_NANOS) - nowNanos;
     }
 
     /** Nanoseconds until the next heartbeat; 0 or less if it is due. */
@@ -116,7 +128,7 @@ final class JoinLink implements GroupTransport.JoinListener {
         if (!responded) {
             return Long.MAX_VALUE;
         }
-        return ownedSent && subscriptionSent ? sentNanos + intervalNanos - nowNanos : 0;
+        return ownedSent && subscriptionSent && unsentLease.isEmpty() ? sentNanos + intervalNanos - nowNanos : 0;
     }
 
     /**
@@ -126,21 +138,23 @@ final class JoinLink implements GroupTransport.JoinListener {
     void send(Collection<GroupPartition> owned, GroupSubscription subscription, long nowNanos) {
         if (!owned.containsAll(claims)) {
             claims.addAll(owned);
-            send(new Heartbeat(Optional.of(new TreeSet<>(claims)), Optional.empty()), nowNanos);
+            send(new Heartbeat(Optional.of(new TreeSet<>(claims)), Optional.empty(), Optional.empty()), nowNanos);
         }
         send(
                 new Heartbeat(
                         ownedSent ? Optional.empty() : Optional.of(owned),
-                        subscriptionSent ? Optional.empty() : Optional.of(subscription)),
+                        subscriptionSent ? Optional.empty() : Optional.of(subscription),
+                        unsentLease),
                 nowNanos);
         claims.clear();
+        unsentLease = Optional.empty();
         ownedSent = true;
         subscriptionSent = true;
     }
 
     private void send(Heartbeat heartbeat, long nowNanos) {
         sentNanos = nowNanos;
-        outstanding.add(nowNanos);
+        outstanding.add(new Request(nowNanos, heartbeat.lease().isPresent()));
         stream().heartbeat(heartbeat);
     }
 
@@ -171,13 +185,17 @@ final class JoinLink implements GroupTransport.JoinListener {
     @Override
     public void alive(int memberEpoch) {
         if (member.has(this) && responded) {
+            Request asked = outstanding.peek();
             member.alive(memberEpoch, requestNanos());
+            if (asked != null && asked.hasLease()) {
+                member.leased(asked.sentNanos());
+            }
         }
     }
 
     private long requestNanos() {
-        Long asked = outstanding.poll();
-        return asked == null ? UNSOLICITED : asked;
+        Request asked = outstanding.poll();
+        return asked == null ? UNSOLICITED : asked.sentNanos();
     }
 
     @Override

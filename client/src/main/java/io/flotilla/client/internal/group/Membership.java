@@ -2,6 +2,7 @@ package io.flotilla.client.internal.group;
 
 import io.flotilla.client.internal.group.GroupTransport.Assignment;
 import io.flotilla.client.internal.group.GroupTransport.JoinParams;
+import io.flotilla.client.internal.group.GroupTransport.Lease;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -12,6 +13,7 @@ import java.util.OptionalInt;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -55,6 +57,7 @@ public final class Membership {
     private final Offers offers = new Offers();
     private @Nullable JoinLink link;
     private @Nullable Runnable whenLeft;
+    private @Nullable LeaseRequest leaseRequest;
     /** The send time of the last request that got a response. The session timeout runs from here. */
     private long lastAckedNanos;
 
@@ -71,6 +74,8 @@ public final class Membership {
     private long pauseNanos;
 
     private long notBeforeNanos = Long.MIN_VALUE;
+
+    private record LeaseRequest(Lease lease, LongConsumer granted) {}
 
     private enum Phase {
         /** Not subscribed, idle or permanently rejected. */
@@ -140,6 +145,18 @@ public final class Membership {
             link.ownedChanged(owned, offered);
         }
         owned = new TreeSet<>(partitions);
+    }
+
+    /**
+     * Asks for a lease, also on later streams, until it is granted or this incarnation ends. One request at a time.
+     *
+     * @param granted gets the time from which the lease counts
+     */
+    public void requestLease(Lease lease, LongConsumer granted) {
+        leaseRequest = new LeaseRequest(lease, granted);
+        if (link != null) {
+            link.requestLease(lease);
+        }
     }
 
     /** Leaves the group and then runs the callback; immediately if there is no stream. */
@@ -261,6 +278,9 @@ public final class Membership {
         }
         JoinLink fresh = new JoinLink(coordinator, listener, now);
         link = fresh;
+        if (leaseRequest != null) {
+            fresh.requestLease(leaseRequest.lease());
+        }
         fresh.open(transport, new JoinParams(settings, memberId, epoch, wanted, new TreeSet<>(owned)));
         return fresh.untilTimeout(now);
     }
@@ -320,6 +340,15 @@ public final class Membership {
                 if (memberEpoch > epoch) {
                     epoch = memberEpoch;
                 }
+            }
+        }
+
+        @Override
+        public void leased(long requestNanos) {
+            LeaseRequest request = leaseRequest;
+            leaseRequest = null;
+            if (request != null) {
+                request.granted().accept(requestNanos);
             }
         }
 
@@ -420,6 +449,7 @@ public final class Membership {
         loadingNanos = 0;
         suspended = false;
         epoch = 0;
+        leaseRequest = null;
         owned = new TreeSet<>();
         offers.clear();
     }

@@ -132,6 +132,12 @@ final class GroupMessages {
                 .ifPresent(
                         owned -> message.setOwned(OwnedPartitions.newBuilder().addAllPartitions(grouped(owned))));
         heartbeat.subscription().ifPresent(wanted -> message.setSubscription(subscription(wanted)));
+        heartbeat
+                .lease()
+                .ifPresent(lease -> message.getLeaseBuilder()
+                        .setBrokerId(lease.brokerId())
+                        .setBrokerEpoch(lease.brokerEpoch())
+                        .setDurationMs(lease.durationMs()));
         return JoinRequest.newBuilder().setHeartbeat(message).build();
     }
 

@@ -82,7 +82,10 @@ public final class NoEarlyFormat implements Predicate {
                     "SchemaRecord.subject",
                     "ShareProgress.skipped",
                     "ShareProgress.inherited_end" -> 17;
-            case "ShareProgress.unreadable", "ShareProgress.keeps_failed" -> 18;
+            case "GroupMemberValue.lease",
+                    "ShareRun.stream_broker_epoch",
+                    "ShareProgress.unreadable",
+                    "ShareProgress.keeps_failed" -> 18;
             default -> 0;
         };
     }

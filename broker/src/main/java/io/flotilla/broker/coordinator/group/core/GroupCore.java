@@ -117,8 +117,8 @@ public final class GroupCore {
     }
 
     /**
-     * Ends the replay. Every member gets its session timeout to reconnect, and changes that the previous coordinator
-     * logged only in part are completed.
+     * Ends the replay. Every member gets time to reconnect, and changes that the previous coordinator logged only in
+     * part are completed.
      *
      * @param topics from a metadata revision no older than the one that made this broker the leader, so that a missing
      *     topic is known to be deleted
@@ -137,11 +137,15 @@ public final class GroupCore {
         return builder.done();
     }
 
-    /** Applies new metadata. Cheap unless topics were created or deleted, or gained partitions. */
+    /** Applies new metadata. Cheap unless brokers changed, or topics were created or deleted, or gained partitions. */
     public Decision<Nothing> topicsChanged(GroupTopics topics, EventTime now) {
         GroupTopics before = context.topics();
         context = context.with(topics);
         DecisionBuilder builder = new DecisionBuilder(context.groups());
+        if (!topics.brokers().equals(before.brokers())) {
+            var membership = new Membership(context, builder, now);
+            context.groups().all().forEach(group -> membership.brokersChanged(group, before.brokers()));
+        }
         if (!topics.sameAs(before)) {
             List<TopicId> deleted = before.deletedIn(topics);
             for (Group group : List.copyOf(context.groups().all())) {

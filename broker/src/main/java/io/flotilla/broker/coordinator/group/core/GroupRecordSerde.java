@@ -2,6 +2,7 @@ package io.flotilla.broker.coordinator.group.core;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.flotilla.broker.coordinator.group.core.request.MemberLease;
 import io.flotilla.broker.coordinator.group.core.request.Subscription;
 import io.flotilla.broker.coordinator.group.core.request.TransactionRef;
 import io.flotilla.model.coordinator.CoordinatorRecord;
@@ -19,6 +20,7 @@ import io.flotilla.proto.internal.v1.GroupTargetValue;
 import io.flotilla.proto.internal.v1.GroupValue;
 import io.flotilla.proto.internal.v1.PendingOffsetKey;
 import io.flotilla.proto.internal.v1.PendingOffsetValue;
+import io.flotilla.proto.internal.v1.StoredMemberLease;
 import io.flotilla.proto.internal.v1.StoredPartitions;
 import java.util.ArrayList;
 import java.util.List;
@@ -177,6 +179,11 @@ final class GroupRecordSerde {
                 .addAllRevoking(messages(member.revoking()));
         config.instanceId().ifPresent(message::setInstanceId);
         config.rack().ifPresent(message::setRack);
+        config.lease()
+                .ifPresent(lease -> message.getLeaseBuilder()
+                        .setBrokerId(lease.brokerId())
+                        .setBrokerEpoch(lease.brokerEpoch())
+                        .setDurationMs(lease.durationMs()));
         config.subscription().regex().ifPresent(message::setSubscribedRegex);
         return message.build();
     }
@@ -192,13 +199,18 @@ final class GroupRecordSerde {
                 message.getAssignor(),
                 message.getSessionTimeoutMs(),
                 message.getRebalanceTimeoutMs(),
-                message.getClassic());
+                message.getClassic(),
+                message.hasLease() ? Optional.of(lease(message.getLease())) : Optional.empty());
         return new StoredMember(
                 config,
                 message.getEpoch(),
                 message.getPreviousEpoch(),
                 partitions(message.getAssignedList()),
                 partitions(message.getRevokingList()));
+    }
+
+    private static MemberLease lease(StoredMemberLease message) {
+        return new MemberLease(message.getBrokerId(), message.getBrokerEpoch(), message.getDurationMs());
     }
 
     private static GroupOffsetValue message(StoredOffset offset) {

@@ -34,6 +34,9 @@ public record GroupSettings(
 
     /** How long a dynamic member may take to reconnect after its stream breaks. */
     public static final int RECONNECT_GRACE_MS = 2_000;
+    /** Added to a member's lease, for clocks that run at different rates and a delivery that is being sent. */
+    static final int LEASE_MARGIN_MS = 100;
+
     /** The default for how long a member may take to revoke partitions. */
     public static final int REBALANCE_TIMEOUT_MS = 300_000;
     /** A tick defers its remaining work after this many records. It always finishes the group that it has started. */

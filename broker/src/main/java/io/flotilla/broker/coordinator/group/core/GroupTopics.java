@@ -8,6 +8,7 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.BrokersImage;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionState;
@@ -22,7 +23,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** The topics and group configs at one metadata revision. Immutable, and shared by a coordinator's partitions. */
+/**
+ * The topics, brokers and group configs at one metadata revision. Immutable, and shared by a coordinator's partitions.
+ */
 public final class GroupTopics {
     /** Used until the first metadata arrives. */
     public static final GroupTopics NONE = new GroupTopics(MetadataImage.EMPTY, 0, List.of());
@@ -54,6 +57,10 @@ public final class GroupTopics {
     /** The cluster's feature level, which determines the record types that the coordinator may write. */
     int featureLevel() {
         return image.featureLevel();
+    }
+
+    BrokersImage brokers() {
+        return image.brokers();
     }
 
     /** The value of an integer config that is set on the group, else the default. */

@@ -3,9 +3,12 @@ package io.flotilla.broker.coordinator.group.core;
 import io.flotilla.broker.coordinator.group.core.request.Assignment;
 import io.flotilla.broker.coordinator.group.core.request.Heartbeat;
 import io.flotilla.broker.coordinator.group.core.request.JoinParams;
+import io.flotilla.broker.coordinator.group.core.request.MemberLease;
 import io.flotilla.broker.coordinator.group.core.request.MemberNotification;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BrokersImage;
+import io.flotilla.model.image.FeatureRange;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -46,7 +49,7 @@ final class Membership {
             if (owner != null) {
                 remove(before, owner, replaced(owner));
             }
-            rejoin(before, memberId, known, config);
+            rejoin(before, memberId, known, config.withLease(known.config().lease()));
         } else {
             join(group, before, memberId, config);
         }
@@ -62,6 +65,7 @@ final class Membership {
                 .filter(subscription -> !subscription.equals(member.config().subscription()))
                 .map(member.config()::withSubscription);
         config.ifPresent(changed -> rejoin(group, session.memberId(), member, changed));
+        heartbeat.lease().ifPresent(lease -> grantLease(group, session, lease));
         heartbeat
                 .owned()
                 .ifPresent(owned ->
@@ -70,6 +74,45 @@ final class Membership {
             Reconciliation.run(builder, group, context, now.nanos());
         }
         context.sessions().schedule(session);
+    }
+
+    /** Stores the lease if it differs from the last, so that the next coordinator knows its broker and duration. */
+    private void grantLease(Group group, Session session, MemberLease lease) {
+        extendLease(session, lease);
+        if (context.topics().featureLevel() >= FeatureRange.STREAM_BROKERS) {
+            StoredMember member = member(group, session);
+            rejoin(group, session.memberId(), member, member.config().withLease(Optional.of(lease)));
+        }
+    }
+
+    private void extendLease(Session session, MemberLease lease) {
+        session.extendLease(deadlineAfter(lease.durationMs() + GroupSettings.LEASE_MARGIN_MS));
+    }
+
+    /**
+     * Gives the members of newly fenced brokers until the end of their leases to send a heartbeat. A broker in
+     * controlled shutdown ends its open streams itself, after it has committed their offsets.
+     */
+    void brokersChanged(Group group, BrokersImage before) {
+        BrokersImage brokers = context.topics().brokers();
+        group.members().forEach((memberId, member) -> {
+            if (isOnFencedBroker(member, brokers) && !isOnFencedBroker(member, before)) {
+                Session session = Objects.requireNonNull(context.sessions().of(group.name(), memberId));
+                int brokerId = member.config().lease().orElseThrow().brokerId();
+                if (!session.isConnected()
+                        || !brokers.broker(brokerId).orElseThrow().shuttingDown()) {
+                    session.expireBy(now.nanos());
+                    context.sessions().schedule(session);
+                }
+            }
+        });
+    }
+
+    private static boolean isOnFencedBroker(StoredMember member, BrokersImage brokers) {
+        return member.config()
+                .lease()
+                .filter(lease -> brokers.isFenced(lease.brokerId(), lease.brokerEpoch()))
+                .isPresent();
     }
 
     /** Handles a KIP-848 heartbeat, which is the only time at which such a member can be reconciled. */
@@ -100,16 +143,25 @@ final class Membership {
     void disconnect(Session session) {
         StoredMember member = member(group(session), session);
         session.disconnect();
-        if (!member.isStatic()) {
-            session.expireAt(Math.min(session.expiryNanos(), deadlineAfter(GroupSettings.RECONNECT_GRACE_MS)));
+        if (isOnFencedBroker(member, context.topics().brokers())) {
+            session.expireBy(now.nanos());
+        } else if (!member.isStatic()) {
+            session.expireBy(deadlineAfter(GroupSettings.RECONNECT_GRACE_MS));
         }
         context.sessions().schedule(session);
     }
 
-    /** Starts a session for a stored member, which then has its session timeout to reconnect. */
+    /**
+     * Starts a session for a stored member, which then has its session timeout to reconnect. If its broker is fenced,
+     * it has only as long as a lease from the previous coordinator can last.
+     */
     Session restoreSession(Group group, String memberId, StoredMember member) {
         Session session = context.sessions().begin(group.name(), memberId, now.nanos());
         session.expireAt(deadlineAfter(member.config().sessionTimeoutMs()));
+        member.config().lease().ifPresent(stored -> extendLease(session, stored));
+        if (isOnFencedBroker(member, context.topics().brokers())) {
+            session.expireBy(now.nanos());
+        }
         context.sessions().schedule(session);
         return session;
     }
@@ -119,10 +171,7 @@ final class Membership {
         Group group = group(session);
         StoredMember member = member(group, session);
         if (session.expiryNanos() <= now.nanos()) {
-            String reason = session.isLive()
-                    ? "sent no heartbeat for " + member.config().sessionTimeoutMs() + " ms"
-                    : "disconnected and did not reconnect";
-            remove(group, session.memberId(), removed(session, reason));
+            remove(group, session.memberId(), removed(session, expiryReason(session, member)));
         } else if (session.revocationDeadlineNanos() <= now.nanos()) {
             String reason =
                     "did not revoke its partitions within " + member.config().rebalanceTimeoutMs() + " ms";
@@ -130,6 +179,15 @@ final class Membership {
         } else {
             context.sessions().schedule(session);
         }
+    }
+
+    private String expiryReason(Session session, StoredMember member) {
+        if (isOnFencedBroker(member, context.topics().brokers())) {
+            return "ran in broker " + member.config().lease().orElseThrow().brokerId() + ", which is fenced";
+        }
+        return session.isLive()
+                ? "sent no heartbeat for " + member.config().sessionTimeoutMs() + " ms"
+                : "disconnected and did not reconnect";
     }
 
     private Assignment connect(JoinParams join, String memberId, StoredMember.MemberConfig config) {

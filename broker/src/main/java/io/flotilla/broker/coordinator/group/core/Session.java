@@ -24,6 +24,9 @@ final class Session {
     private long expiryNanos;
     /** The member is removed at this time unless it completes its revocation; {@link #NEVER} if none is pending. */
     private long revocationDeadlineNanos = NEVER;
+    /** The member's leases, also those from an earlier coordinator, end by this time. */
+    private long leaseEndNanos = Long.MIN_VALUE;
+
     /** The partitions that the member last reported as owned on this stream. */
     private PartitionSet owned = PartitionSet.EMPTY;
     /** The assignment last sent on this stream; null before the first. */
@@ -183,6 +186,15 @@ final class Session {
 
     void expireAt(long nanos) {
         expiryNanos = nanos;
+    }
+
+    /** Moves the expiry forward to this time, but not to before the end of the member's lease. */
+    void expireBy(long nanos) {
+        expiryNanos = Math.min(expiryNanos, Math.max(nanos, leaseEndNanos));
+    }
+
+    void extendLease(long endNanos) {
+        leaseEndNanos = Math.max(leaseEndNanos, endNanos);
     }
 
     /** Sets the revocation deadline, unless an earlier one is set. */

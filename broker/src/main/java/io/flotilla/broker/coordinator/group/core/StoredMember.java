@@ -3,6 +3,7 @@ package io.flotilla.broker.coordinator.group.core;
 import io.flotilla.broker.coordinator.group.core.classic.ClassicMember;
 import io.flotilla.broker.coordinator.group.core.classic.ConsumerProtocol;
 import io.flotilla.broker.coordinator.group.core.request.JoinParams;
+import io.flotilla.broker.coordinator.group.core.request.MemberLease;
 import io.flotilla.broker.coordinator.group.core.request.Subscription;
 import java.util.Optional;
 
@@ -20,6 +21,7 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
      *
      * @param assignor empty if the member has no preference
      * @param classic whether it uses Kafka's classic protocol; see {@link MixedGroup}
+     * @param lease the latest one, if the member runs in a broker; a join does not change it
      */
     record MemberConfig(
             Optional<String> instanceId,
@@ -29,7 +31,8 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
             String assignor,
             int sessionTimeoutMs,
             int rebalanceTimeoutMs,
-            boolean classic) {
+            boolean classic,
+            Optional<MemberLease> lease) {
         static MemberConfig of(JoinParams join, GroupSettings settings) {
             return new MemberConfig(
                     join.instanceId(),
@@ -39,7 +42,8 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
                     join.assignor(),
                     join.sessionTimeoutMs() == 0 ? settings.sessionTimeoutMs() : join.sessionTimeoutMs(),
                     join.rebalanceTimeoutMs() == 0 ? GroupSettings.REBALANCE_TIMEOUT_MS : join.rebalanceTimeoutMs(),
-                    false);
+                    false,
+                    Optional.empty());
         }
 
         static MemberConfig of(ClassicMember member, ConsumerProtocol.Subscription sent) {
@@ -51,7 +55,8 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
                     "",
                     member.sessionTimeoutMs(),
                     member.rebalanceTimeoutMs(),
-                    true);
+                    true,
+                    Optional.empty());
         }
 
         /** Whether the two configs agree in everything that affects the target assignment. */
@@ -64,12 +69,25 @@ record StoredMember(MemberConfig config, int epoch, int previousEpoch, Partition
 
         MemberConfig withSessionTimeoutMs(int timeoutMs) {
             return new MemberConfig(
-                    instanceId, rack, clientId, subscription, assignor, timeoutMs, rebalanceTimeoutMs, classic);
+                    instanceId, rack, clientId, subscription, assignor, timeoutMs, rebalanceTimeoutMs, classic, lease);
         }
 
         MemberConfig withSubscription(Subscription now) {
             return new MemberConfig(
-                    instanceId, rack, clientId, now, assignor, sessionTimeoutMs, rebalanceTimeoutMs, classic);
+                    instanceId, rack, clientId, now, assignor, sessionTimeoutMs, rebalanceTimeoutMs, classic, lease);
+        }
+
+        MemberConfig withLease(Optional<MemberLease> now) {
+            return new MemberConfig(
+                    instanceId,
+                    rack,
+                    clientId,
+                    subscription,
+                    assignor,
+                    sessionTimeoutMs,
+                    rebalanceTimeoutMs,
+                    classic,
+                    now);
         }
     }
 

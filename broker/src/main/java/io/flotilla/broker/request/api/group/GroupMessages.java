@@ -4,6 +4,7 @@ import io.flotilla.broker.coordinator.group.core.request.Assignment;
 import io.flotilla.broker.coordinator.group.core.request.FetchedOffset;
 import io.flotilla.broker.coordinator.group.core.request.Heartbeat;
 import io.flotilla.broker.coordinator.group.core.request.JoinParams;
+import io.flotilla.broker.coordinator.group.core.request.MemberLease;
 import io.flotilla.broker.coordinator.group.core.request.MemberStreamId;
 import io.flotilla.broker.coordinator.group.core.request.NamedPartitions;
 import io.flotilla.broker.coordinator.group.core.request.NamedTopic;
@@ -59,7 +60,16 @@ public final class GroupMessages {
         return new Heartbeat(
                 stream,
                 message.hasOwned() ? Optional.of(partitions(message.getOwned().getPartitionsList())) : Optional.empty(),
-                message.hasSubscription() ? Optional.of(subscription(message.getSubscription())) : Optional.empty());
+                message.hasSubscription() ? Optional.of(subscription(message.getSubscription())) : Optional.empty(),
+                message.hasLease() ? Optional.of(lease(message.getLease())) : Optional.empty());
+    }
+
+    private static MemberLease lease(io.flotilla.proto.v1.MemberLease message) {
+        if (message.getDurationMs() < 1 || message.getDurationMs() > MemberLease.DURATION_MS_MAX) {
+            throw invalid("lease.duration_ms is " + message.getDurationMs() + "; set it to between 1 and "
+                    + MemberLease.DURATION_MS_MAX);
+        }
+        return new MemberLease(message.getBrokerId(), message.getBrokerEpoch(), message.getDurationMs());
     }
 
     private static Subscription subscription(io.flotilla.proto.v1.Subscription message) {

@@ -1,6 +1,8 @@
 package io.flotilla.broker.coordinator.group.core;
 
+import io.flotilla.model.id.IncarnationId;
 import io.flotilla.model.id.TopicId;
+import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.PartitionPlan;
@@ -47,6 +49,22 @@ final class ClusterTopics {
 
     ClusterTopics atFeatureLevel(int level) {
         return become(image.withFeatureLevel(level));
+    }
+
+    ClusterTopics register(int brokerId, long epoch, boolean fenced, boolean shuttingDown) {
+        return become(image.withBrokers(image.brokers()
+                .with(new BrokerRegistration(
+                        brokerId,
+                        new IncarnationId(new UUID(brokerId, epoch)),
+                        epoch,
+                        Optional.empty(),
+                        Map.of(),
+                        FeatureRange.CURRENT,
+                        List.of(),
+                        List.of(),
+                        fenced,
+                        shuttingDown,
+                        false))));
     }
 
     ClusterTopics configure(String group, Map<String, String> overrides) {

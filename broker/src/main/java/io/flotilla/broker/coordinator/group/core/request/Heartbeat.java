@@ -8,6 +8,15 @@ import java.util.Optional;
  *
  * @param owned the partitions that the member owns; absent if unchanged
  * @param subscription absent if unchanged
+ * @param lease present if the member asks for one
  */
 public record Heartbeat(
-        MemberStreamId stream, Optional<List<NamedPartitions>> owned, Optional<Subscription> subscription) {}
+        MemberStreamId stream,
+        Optional<List<NamedPartitions>> owned,
+        Optional<Subscription> subscription,
+        Optional<MemberLease> lease) {
+    public Heartbeat(
+            MemberStreamId stream, Optional<List<NamedPartitions>> owned, Optional<Subscription> subscription) {
+        this(stream, owned, subscription, Optional.empty());
+    }
+}
