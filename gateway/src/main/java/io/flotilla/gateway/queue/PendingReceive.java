@@ -119,6 +119,7 @@ final class PendingReceive {
     private ControlLoop.Timer waitTimer = ControlLoop.Timer.NONE;
     private final Backoff backoff = new Backoff(BACKOFF);
     private int rotation;
+    private long streamBrokerEpoch;
     private List<String> warnings = List.of();
 
     /** A call to a leader is for one group. */
@@ -193,6 +194,14 @@ final class PendingReceive {
                 this::fail);
         var unused = result.whenComplete((response, failure) -> loop.execute(this::cancelWaits));
         return result;
+    }
+
+    /**
+     * Like {@link #start}. The locks end soon after this broker is fenced, since nothing would renew or release them.
+     */
+    CompletableFuture<ReceiveResponse> startForStream(int number, long brokerEpoch) {
+        streamBrokerEpoch = brokerEpoch;
+        return start(number, List::of);
     }
 
     /** @param ready a leader that has records, and is asked before the topic's other leaders */
@@ -318,6 +327,7 @@ final class PendingReceive {
                                 : Math.min(recordBytesMax, request.getMaxMessageBytes()))
                 .setMaxBytes(context.budget().responseAllowance())
                 .setLockMs(request.getLockMs())
+                .setStreamBrokerEpoch(streamBrokerEpoch)
                 // Below that level, the acknowledgements could reach a broker that ignores their offsets.
                 .setCompact(request.getCompact() && context.image().get().featureLevel() >= FeatureRange.QUEUES)
                 .setWaitMs(waitMs);

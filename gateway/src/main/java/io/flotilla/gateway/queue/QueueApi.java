@@ -20,6 +20,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.PartitionId;
+import io.flotilla.model.image.BrokerRegistration;
 import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicImage;
@@ -130,7 +131,15 @@ public final class QueueApi {
             @Nullable RecordDecoder decoder,
             ControlLoop loop,
             CallContext caller) {
-        return pending(request, rankings, decoder, loop, caller).start(calls.getAndIncrement(), List::of);
+        return pending(request, rankings, decoder, loop, caller)
+                .startForStream(calls.getAndIncrement(), streamBrokerEpoch());
+    }
+
+    /** Tells a leader which broker holds a stream's locks; 0 while the leader could not store that. */
+    private long streamBrokerEpoch() {
+        return context.image().get().featureLevel() < FeatureRange.STREAM_BROKERS
+                ? 0
+                : context.registration().map(BrokerRegistration::epoch).orElse(0L);
     }
 
     /** Null unless the request asks for JSON. */
@@ -237,7 +246,7 @@ public final class QueueApi {
         }
         var acks = RecordAcknowledgement.decode(request.getAcknowledgementsList());
         var retrier = new Retrier(context, nextLoop(), deadlineNanos(caller), code -> giveUp.getAsBoolean());
-        return sendAll(request.getGroup(), acks, defaultType, false, retrier, caller);
+        return sendAll(request.getGroup(), acks, defaultType, AcknowledgeRecords.getDefaultInstance(), retrier, caller);
     }
 
     /**
@@ -257,14 +266,17 @@ public final class QueueApi {
             ControlLoop loop,
             CallContext caller) {
         var retrier = new Retrier(context, loop, deadlineNanos(caller), code -> giveUp.getAsBoolean());
-        return sendAll(group, acks, defaultType, deferrable, retrier, caller);
+        var options =
+                AcknowledgeRecords.newBuilder().setDeferrable(deferrable).setStreamBrokerEpoch(streamBrokerEpoch());
+        return sendAll(group, acks, defaultType, options.build(), retrier, caller);
     }
 
+    /** @param options the fields that the requests to all leaders share */
     private CompletableFuture<AcknowledgeResponse> sendAll(
             String group,
             List<RecordAcknowledgement> acks,
             AcknowledgeType defaultType,
-            boolean deferrable,
+            AcknowledgeRecords options,
             Retrier retrier,
             CallContext caller) {
         if (!group.isEmpty()) {
@@ -292,7 +304,7 @@ public final class QueueApi {
                 batches.computeIfAbsent(receipt, Batch::new).add(i, receipt, ack, defaultType);
             }
         }
-        batches.values().forEach(batch -> batch.records.setDeferrable(deferrable));
+        batches.values().forEach(batch -> batch.records.mergeFrom(options));
         List<CompletableFuture<Batch>> sent = new ArrayList<>();
         batches.values()
                 .forEach(batch -> sent.add(send(group, batch, retrier, caller).handle((response, failure) -> {

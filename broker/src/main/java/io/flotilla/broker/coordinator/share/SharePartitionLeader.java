@@ -60,6 +60,10 @@ final class SharePartitionLeader {
     private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
 
     private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Bounds how late a partition with locks learns that the broker of their stream is fenced. */
+    private static final long LOCKED_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
     private static final long NO_LOG_RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
     private static final long NO_LOG_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long NO_MEMORY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
@@ -402,6 +406,7 @@ final class SharePartitionLeader {
     private void run(Running loaded, ShareLogReader reader, EventTime now) {
         SharePartition state = loaded.state();
         configure(state);
+        state.locks().setBrokers(context.ports.image().get().brokers(), now);
         state.locks().tick(uncommitted.isEmpty() ? now : uncommitted.element());
         for (Update update : takeUpdates()) {
             loaded.writer().afterCommit(update.operation().apply(state, now), update.onFailure(), update.deferrable());
@@ -444,7 +449,8 @@ final class SharePartitionLeader {
         } else {
             long waitNanos = TimeUnit.MILLISECONDS.toNanos(
                     state.locks().nextDeadlineMs() - (uncommitted.isEmpty() ? now : uncommitted.element()).wallMs());
-            long tickNanos = reservations.isEmpty() ? TICK_NANOS : reservations.element() - now.nanos();
+            long pollNanos = state.locks().hasLocks() ? LOCKED_TICK_NANOS : TICK_NANOS;
+            long tickNanos = reservations.isEmpty() ? pollNanos : reservations.element() - now.nanos();
             schedule(now, Math.min(writeNanos, now.nanos() + Math.min(waitNanos, tickNanos)));
         }
     }

@@ -123,7 +123,8 @@ final class PendingShareFetch {
                 (int) (bytesMax - lockedBytes),
                 0,
                 isBatchOptimized(),
-                caller.principal());
+                caller.principal(),
+                0);
         CompletableFuture<AcquireResult> next =
                 context.shares().acquire(session.group, remaining, params, waitMs, caller);
         acquiring = next;

@@ -11,10 +11,17 @@ import org.jspecify.annotations.Nullable;
  * @param lockMs 0 means the group's lock duration
  * @param wholeBatches whether to exceed both limits up to the end of a batch
  * @param principal which a new group counts against; empty for none
+ * @param streamBrokerEpoch of the broker whose ReceiveStream will hold the locks; 0 for any other consumer
  */
 public record AcquireParams(
-        @Nullable String member, int recordsMax, int bytesMax, int lockMs, boolean wholeBatches, String principal) {
+        @Nullable String member,
+        int recordsMax,
+        int bytesMax,
+        int lockMs,
+        boolean wholeBatches,
+        String principal,
+        long streamBrokerEpoch) {
     public AcquireParams(@Nullable String member, int recordsMax, int bytesMax, int lockMs, boolean wholeBatches) {
-        this(member, recordsMax, bytesMax, lockMs, wholeBatches, "");
+        this(member, recordsMax, bytesMax, lockMs, wholeBatches, "", 0);
     }
 }

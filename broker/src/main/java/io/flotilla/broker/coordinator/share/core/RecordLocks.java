@@ -4,18 +4,24 @@ import io.flotilla.broker.coordinator.group.core.EventTime;
 import io.flotilla.broker.coordinator.share.core.RemovalCounts.Kind;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.BrokersImage;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.proto.internal.v1.DeadLetterCause;
 import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.internal.v1.ShareState;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
@@ -33,6 +39,9 @@ public final class RecordLocks {
 
     private static final long RECONNECT_MS = 10_000;
 
+    /** How long the worker of a fenced broker's stream has to acknowledge or renew its records on another broker. */
+    private static final long FENCED_STREAM_MS = 1_000;
+
     private final UnfinishedRecords records;
     private final PartitionProgress progress;
     private final RecordFailures failures;
@@ -46,6 +55,11 @@ public final class RecordLocks {
     /** The locks that ended last without an ACCEPT, oldest first. Tells a stale acknowledgement from a repeated one. */
     private final Map<DeliveryId, LockAction> revoked = new LinkedHashMap<>();
 
+    /** By the epoch of a fenced broker, when the locks of its streams end. */
+    private final Map<Long, Long> fencedStreams = new TreeMap<>();
+
+    private BrokersImage brokers = BrokersImage.EMPTY;
+    private Set<Long> unfencedEpochs = new TreeSet<>();
     private long lastLockId;
     private long lastTickMs = Long.MAX_VALUE;
 
@@ -129,6 +143,7 @@ public final class RecordLocks {
             countDelivery(record);
             record.lock = lock;
             record.member = params.member();
+            setStream(record, params.streamBrokerEpoch());
             records.move(record, Transition.ACQUIRE, deadlineMs);
             acquired.add(new Acquisition.Delivery(record.offset, record.deliveries, record.sizeBytes));
             bytes += record.sizeBytes;
@@ -213,7 +228,7 @@ public final class RecordLocks {
             return Optional.of(
                     ShareErrors.notLocked(ack.offset(), "the group was reset or deleted since its delivery"));
         } else if (record != null && record.isLocked() && record.lock.isUnexpired(ack.lockId())) {
-            apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
+            apply(record, ack, now);
             return Optional.empty();
         } else if (record != null && appliesAfterLock(ack, record)) {
             records.makeResident(record);
@@ -221,7 +236,7 @@ public final class RecordLocks {
             if (revoked.remove(new DeliveryId(ack.offset(), ack.lockId())) == LockAction.UNDO) {
                 countDelivery(record); // it has reached its consumer after all
             }
-            apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
+            apply(record, ack, now);
             return Optional.empty();
         } else if (record != null && ack.action() == LockAction.POSTPONE && isRepeated(ack, record)) {
             ensurePostponed(record, ack, now);
@@ -344,6 +359,13 @@ public final class RecordLocks {
                 .forEach(record -> revoke(record, 0, now));
     }
 
+    private void apply(ShareRecord record, LockAck ack, EventTime now) {
+        if (ack.action() == LockAction.RENEW) {
+            setStream(record, ack.streamBrokerEpoch());
+        }
+        apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
+    }
+
     private void apply(ShareRecord record, LockAction action, long delayMs, String reason, EventTime now) {
         progress.onClientChange();
         switch (action) {
@@ -375,6 +397,7 @@ public final class RecordLocks {
 
     private void unlock(ShareRecord record, LockAction action) {
         record.member = null;
+        record.streamBrokerEpoch = 0;
         if (revoked.put(new DeliveryId(record.offset, record.lock.id()), action) == null
                 && revoked.size() > REVOKED_MAX) {
             revoked.remove(revoked.keySet().iterator().next());
@@ -426,11 +449,60 @@ public final class RecordLocks {
         }
     }
 
+    // ---- streams of fenced brokers -------------------------------------------------------------------------------
+
+    /** Call it after the load, and when the brokers may have changed. A broker that returns in time keeps its locks. */
+    public void setBrokers(BrokersImage current, EventTime now) {
+        if (current.equals(brokers)) {
+            return;
+        }
+        brokers = current;
+        unfencedEpochs = new TreeSet<>(current.all().stream()
+                .filter(broker -> !broker.fenced())
+                .map(BrokerRegistration::epoch)
+                .toList());
+        Set<Long> epochs = new TreeSet<>();
+        records.locked.forEach(record -> epochs.add(record.streamBrokerEpoch));
+        epochs.removeIf(epoch -> !isFenced(epoch));
+        fencedStreams.keySet().retainAll(epochs);
+        epochs.forEach(epoch -> fencedStreams.putIfAbsent(epoch, now.wallMs() + FENCED_STREAM_MS));
+    }
+
+    /**
+     * An ordered record outlasts its stream, because its worker may still be running. A broker that asks while it is
+     * fenced is running too, and must not lose every lock that it takes.
+     */
+    private void setStream(ShareRecord record, long brokerEpoch) {
+        record.streamBrokerEpoch = record.isOrdered() || isFenced(brokerEpoch) ? 0 : brokerEpoch;
+    }
+
+    /** An epoch identifies its broker, because it is the revision of the registration. */
+    private boolean isFenced(long brokerEpoch) {
+        return brokerEpoch != 0 && !unfencedEpochs.contains(brokerEpoch);
+    }
+
+    /** The broker has failed and not the job, so the delivery does not count. The receipt does, until the next one. */
+    private void endFencedStreams(EventTime now) {
+        if (fencedStreams.isEmpty() || Collections.min(fencedStreams.values()) > now.wallMs()) {
+            return;
+        }
+        for (ShareRecord record : List.copyOf(records.locked)) {
+            if (fencedStreams.getOrDefault(record.streamBrokerEpoch, Long.MAX_VALUE) <= now.wallMs()) {
+                unlock(record, LockAction.UNDO);
+                makeAvailable(record, 0, now);
+                uncountDelivery(record);
+                record.lock = record.lock.expire();
+            }
+        }
+        fencedStreams.values().removeIf(endMs -> endMs <= now.wallMs());
+    }
+
     // ---- timers --------------------------------------------------------------------------------------------------
 
     /** When the next lock or wait ends, in milliseconds since the Unix epoch; Long.MAX_VALUE if there is none. */
     public long nextDeadlineMs() {
         long residentMs = Math.min(firstDeadlineMs(records.locked), firstDeadlineMs(records.waiting));
+        residentMs = fencedStreams.values().stream().reduce(residentMs, Math::min);
         long parkedMs = records.parked.nextDueMs(); // a page that is already due waits for a request or for memory
         return parkedMs > lastTickMs ? Math.min(parkedMs, residentMs) : residentMs;
     }
@@ -445,6 +517,7 @@ public final class RecordLocks {
             endDeadlinesOfWrongClock(now);
         }
         lastTickMs = now.wallMs();
+        endFencedStreams(now);
         while (firstDeadlineMs(records.locked) <= now.wallMs()) {
             onLockExpired(records.locked.first(), now);
         }

@@ -87,6 +87,7 @@ public final class SharePages {
                 && next.deadlineMs == previous.deadlineMs
                 && next.lock.equals(previous.lock)
                 && (next.member == null) == (previous.member == null)
+                && next.streamBrokerEpoch == previous.streamBrokerEpoch
                 && next.sizeBytes == previous.sizeBytes
                 && next.isOrdered() == previous.isOrdered()
                 && next.reopened == previous.reopened
@@ -102,6 +103,7 @@ public final class SharePages {
                 .setDeadlineMs(first.deadlineMs)
                 .setLockId(first.lock.encode())
                 .setSessionLock(first.member != null)
+                .setStreamBrokerEpoch(first.streamBrokerEpoch)
                 .setRecordBytes(first.sizeBytes)
                 .setReopened(first.reopened)
                 .setCause(first.cause)
@@ -115,6 +117,7 @@ public final class SharePages {
                 run.getFirstOffset() + index, run.getFirstOffset(), run.getSinceMs(), keyHash, run.getRecordBytes());
         record.deliveries = run.getDeliveries();
         record.lock = AcquisitionLock.decode(run.getLockId());
+        record.streamBrokerEpoch = run.getStreamBrokerEpoch();
         record.reopened = run.getReopened();
         record.cause = run.getCause();
         record.reason = run.getReason();

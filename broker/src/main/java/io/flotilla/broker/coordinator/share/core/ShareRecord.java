@@ -26,6 +26,9 @@ final class ShareRecord {
     @Nullable
     String member;
 
+    /** While it is locked, the epoch of the broker whose ReceiveStream holds it; 0 for any other lock. */
+    long streamBrokerEpoch;
+
     DeadLetterCause cause = DeadLetterCause.DEAD_LETTER_CAUSE_UNSPECIFIED;
     String reason = "";
 

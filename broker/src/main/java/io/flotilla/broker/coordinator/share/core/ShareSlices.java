@@ -8,7 +8,6 @@ import io.flotilla.proto.internal.v1.ShareHead;
 import io.flotilla.proto.internal.v1.ShareOrigin;
 import io.flotilla.proto.internal.v1.SharePage;
 import io.flotilla.proto.internal.v1.SharePosition;
-import io.flotilla.proto.internal.v1.ShareRun;
 import io.flotilla.proto.internal.v1.ShareSlice;
 import java.util.List;
 import java.util.Map;
@@ -50,7 +49,7 @@ final class ShareSlices {
     /** A lock keeps its deadline, since its holder may still be working. */
     private static SharePage.Builder withoutReceipts(SharePage stored) {
         SharePage.Builder page = stored.toBuilder();
-        page.getRunsBuilderList().forEach(ShareRun.Builder::clearLockId);
+        page.getRunsBuilderList().forEach(run -> run.clearLockId().clearStreamBrokerEpoch());
         return page;
     }
 

@@ -112,7 +112,8 @@ public record PeerShareHandler(
                                                 ack.getLockId(),
                                                 action(ack.getType()),
                                                 ack.hasDelayMs() ? ack.getDelayMs() : LockAck.DEFAULT_DELAY,
-                                                ack.getReason()),
+                                                ack.getReason(),
+                                                request.getStreamBrokerEpoch()),
                                         now)
                                 .map(error -> AcknowledgeResult.newBuilder()
                                         .setError(Errors.toMessage(error))

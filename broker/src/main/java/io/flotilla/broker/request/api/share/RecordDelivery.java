@@ -73,7 +73,8 @@ final class RecordDelivery {
                                 request.getMaxRecordBytes()),
                         request.getLockMs(),
                         false,
-                        request.getPrincipal()),
+                        request.getPrincipal(),
+                        request.getStreamBrokerEpoch()),
                 request.getWaitMs(),
                 request.hasWokenBy() ? ShareGroups.partitionId(request.getWokenBy()) : null);
         var unused = response.whenComplete((done, failure) -> acquired.cancel(false));
