@@ -254,6 +254,12 @@ public final class GroupChecker implements RunObserver {
         return stableTopics.id(name).filter(this::isIntact);
     }
 
+    void sent(ConsumeStream stream, PartitionId partition, long sentNanos) {
+        runChecks(
+                stream.group,
+                (predicate, steady) -> predicate.sent(history(stream.group), stream, partition, sentNanos));
+    }
+
     void delivered(ConsumeStream stream, PartitionId partition, long offset) {
         stream.delivered.put(partition, offset + 1);
         read(stream.group, partition, offset);

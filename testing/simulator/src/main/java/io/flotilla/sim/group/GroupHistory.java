@@ -16,6 +16,7 @@ final class GroupHistory {
     private final String group;
     private final TreeMap<String, GroupRecord.Member> members = new TreeMap<>();
     private final Map<PartitionId, List<Commit>> offsets = new TreeMap<>();
+    private final Map<String, Long> removedNanos = new TreeMap<>();
     private int epoch;
 
     /**
@@ -53,6 +54,11 @@ final class GroupHistory {
         return others;
     }
 
+    /** When a member with this client id was first removed; Long.MAX_VALUE if none was. */
+    long removedNanos(String clientId) {
+        return removedNanos.getOrDefault(clientId, Long.MAX_VALUE);
+    }
+
     /** Every commit of the partition, oldest first. */
     List<Commit> commits(PartitionId partition) {
         return Collections.unmodifiableList(offsets.getOrDefault(partition, List.of()));
@@ -69,7 +75,10 @@ final class GroupHistory {
             epoch = header.epoch();
         } else if (record instanceof GroupRecord.Member member) {
             if (member.removed()) {
-                members.remove(member.id());
+                GroupRecord.Member removed = members.remove(member.id());
+                if (removed != null) {
+                    removedNanos.putIfAbsent(removed.clientId(), nowNanos);
+                }
             } else {
                 members.put(member.id(), member);
             }

@@ -45,6 +45,9 @@ interface GroupPredicate {
     /** A member read the record at the offset. */
     default void read(GroupHistory history, PartitionId partition, long offset, long logStart) {}
 
+    /** A Consume call received a record that its broker sent at the given time. The history may lag. */
+    default void sent(GroupHistory history, ConsumeStream stream, PartitionId partition, long sentNanos) {}
+
     /** A Consume call received a record. Called only while the history is up to date. */
     default void delivered(GroupHistory history, ConsumeStream stream, PartitionId partition, long offset) {}
 

@@ -6,7 +6,8 @@ import java.util.TreeSet;
 
 /**
  * A partition has at most one owner. The committed records never assign it to two members, and no member starts to read
- * it while another current member still does. Removed members are ignored.
+ * it while another current member still does. A removed client cannot be stopped, and is ignored, but a broker sends no
+ * record for a removed member.
  */
 final class OneOwner implements GroupPredicate {
     @Override
@@ -36,5 +37,17 @@ final class OneOwner implements GroupPredicate {
                 history.group(),
                 partition,
                 unfenced);
+    }
+
+    @Override
+    public void sent(GroupHistory history, ConsumeStream stream, PartitionId partition, long sentNanos) {
+        long removedNanos = history.removedNanos(stream.clientId);
+        check(
+                sentNanos <= removedNanos,
+                "the gateway of %s sent a record of %s, %d ns after its member was removed from %s",
+                stream.clientId,
+                partition,
+                sentNanos - removedNanos,
+                history.group());
     }
 }

@@ -125,6 +125,7 @@ final class StubMember implements Member {
             checker.checked(record.partition()).ifPresent(partition -> {
                 check(assigned.contains(record.partition()), record, "is not assigned");
                 check(previous == null || previous < record.offset(), record, "is out of order");
+                checker.sent(history, partition, context.wire().responseSentNanos());
                 checker.delivered(history, partition, record.offset());
             });
         }

@@ -21,7 +21,7 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
     private final MethodDescriptor<Q, A> method;
     private final CallOptions options;
     private final ArrayDeque<Runnable> beforeConnected = new ArrayDeque<>();
-    private final ArrayDeque<Payload> inbox = new ArrayDeque<>();
+    private final ArrayDeque<Response> inbox = new ArrayDeque<>();
     private @Nullable Listener<A> listener;
     private @Nullable WireConnection connection;
     private @Nullable ServerEnd<?, ?> peer;
@@ -30,6 +30,8 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
     private boolean delivering;
     private boolean over;
     private @Nullable Runnable ending;
+
+    private record Response(Payload payload, long sentNanos) {}
 
     ClientEnd(WireChannel channel, MethodDescriptor<Q, A> method, CallOptions options) {
         this.channel = channel;
@@ -204,9 +206,9 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
     }
 
     /** Receives a response. */
-    void arrived(Payload payload) {
+    void arrived(Payload payload, long sentNanos) {
         if (!over) {
-            inbox.add(payload);
+            inbox.add(new Response(payload, sentNanos));
             deliver();
         }
     }
@@ -229,7 +231,9 @@ final class ClientEnd<Q, A> extends ClientCall<Q, A> {
         delivering = true;
         while (!over && requested > 0 && !inbox.isEmpty()) {
             requested--;
-            Payload next = inbox.remove();
+            Response response = inbox.remove();
+            Payload next = response.payload();
+            channel.wire().onResponse(response.sentNanos());
             ServerEnd<?, ?> end = peer;
             if (end != null) {
                 end.read(next.sizeBytes());

@@ -89,7 +89,8 @@ final class ServerEnd<Q, A> extends ServerCall<Q, A> {
         Payload payload = Payload.of(method.getResponseMarshaller(), message);
         if (!cancelled && !closed) {
             unreadBytes += payload.sizeBytes();
-            connection.toClient(() -> peer.arrived(payload));
+            long sentNanos = process().world().nowNanos();
+            connection.toClient(() -> peer.arrived(payload, sentNanos));
         }
     }
 

@@ -30,6 +30,8 @@ public final class Wire {
     private final Set<WireConnection> connections = new LinkedHashSet<>();
     private final List<ServerInterceptor> interceptors = new ArrayList<>();
 
+    private long responseSentNanos;
+
     public Wire(World world, Links links) {
         this.world = world;
         this.links = links;
@@ -138,6 +140,15 @@ public final class Wire {
 
     void closed(WireConnection connection) {
         connections.remove(connection);
+    }
+
+    void onResponse(long sentNanos) {
+        responseSentNanos = sentNanos;
+    }
+
+    /** When the server sent the response that a client's listener is now handling. */
+    public long responseSentNanos() {
+        return responseSentNanos;
     }
 
     public LateCalls lateCalls() {
