@@ -7,6 +7,7 @@
 #        bench.sh NAME... [OPTION]...
 #        bench.sh report FILE [--update PAGE]...
 #        bench.sh silent-failover [broker|controller] [--rounds N] [--warm-up S] [--base-port PORT]
+#        bench.sh consumer-failover [kill|freeze] [--rounds N] [--warm-up S] [--flotilla-only] [--base-port PORT]
 #        bench.sh scale [OPERATION...] [--size N] [--one-size] [--flotilla-only] [--nodes 1|3] [--heap-mib N]
 #                 [--timeout S] [--config KEY=VALUE]... [--flame-graph DIR] [--base-port PORT]
 #        bench.sh distance [ROW...] [--round-trip-ms MS]
@@ -30,6 +31,8 @@
 #                     does not repeat is inconclusive
 #   silent-failover   freeze a node that leads, follows and coordinates, and print how long producers, stubs,
 #                     transactions, queues and locks wait (default: both victims, 4 rounds each, 12 s apart)
+#   consumer-failover kill or freeze a broker, a group's coordinator, and one that is also the controller; print the longest
+#                     wait of any partition in a group of three stubs, and in one of Kafka (default: both faults, 3 rounds)
 #   scale             run operations at --size (default 1000) and ten times that (at most 100000), and Kafka at
 #                     --size, beside a bystander. OPERATION is connections, grpc-connections, watchers,
 #                     segments, create, fill, metadata, failover, restart, leaders, read, delete-records or retention
@@ -125,7 +128,7 @@ fi
 command -v ss >/dev/null || ensure_debian_packages iproute2 >&2
 with_kafka=true
 case $1 in backlog | distance | kv | queue-latency | silent-failover) with_kafka=false ;; esac
-if [ "$1" = scale ] && [[ " $* " == *" --flotilla-only "* ]]; then with_kafka=false; fi
+if [[ $1 =~ ^(scale|consumer-failover)$ && " $* " == *" --flotilla-only "* ]]; then with_kafka=false; fi
 kafka=$target/kafka profile=()
 [ "$1" != mirror ] || kafka=$target/kafka-mirror profile=(-Pmirror)
 if $with_kafka; then
@@ -258,6 +261,6 @@ case $1 in
     export AWS_ACCESS_KEY_ID=dummykey AWS_SECRET_ACCESS_KEY=dummysecret AWS_EC2_METADATA_DISABLED=true
     bench "$@" --weed "$FLOTILLA_ROOT/target/seaweedfs/bin/weed" "${paths[@]}" ;;
   kv) install_kv_peers; bench "$@" --peers "$target/kv" "${paths[@]}" ;;
-  mirror | queue-latency | scale | silent-failover) bench "$@" "${paths[@]}" ;;
+  consumer-failover | mirror | queue-latency | scale | silent-failover) bench "$@" "${paths[@]}" ;;
   *) bench run "$@" "${certificates[@]}" "${paths[@]}" ;;
 esac

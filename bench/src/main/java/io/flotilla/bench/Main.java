@@ -1,6 +1,7 @@
 package io.flotilla.bench;
 
 import io.flotilla.bench.drive.DriveCommand;
+import io.flotilla.bench.failover.ConsumerFailoverCommand;
 import io.flotilla.bench.failover.SilentFailoverCommand;
 import io.flotilla.bench.queue.QueueLatencyCommand;
 import io.flotilla.bench.queue.QueuesCommand;
@@ -31,6 +32,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
             RunCommand.class,
             TableCommand.class,
             SilentFailoverCommand.class,
+            ConsumerFailoverCommand.class,
             ScaleCommand.class,
             DistanceCommand.class,
             BacklogCommand.class,

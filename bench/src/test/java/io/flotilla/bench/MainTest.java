@@ -45,6 +45,7 @@ class MainTest {
         "scale delete, delete-records",
         "silent-failover --rounds=0, between 1 and 1000",
         "silent-failover --warm-up=601, between 0 and 600",
+        "consumer-failover --rounds=0, between 1 and 1000",
         "backlog --warm-up=601, between 0 and 600",
         "distance far --delay-script=., unknown row",
         "kv redis --peers=., unknown service",

@@ -22,6 +22,7 @@ import picocli.CommandLine.Command;
             AdminCommand.class,
             CreateAclsCommand.class,
             SteadyLoadCommand.class,
+            GroupLoadCommand.class,
             CreateTopicCommand.class,
             DeleteTopicCommand.class,
             ShellCommand.class,

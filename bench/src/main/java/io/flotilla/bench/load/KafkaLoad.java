@@ -27,6 +27,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
@@ -90,6 +91,18 @@ public final class KafkaLoad implements LoadClient {
         }
         consumer.assignment().forEach(consumer::position);
         return adapt(consumer, listener);
+    }
+
+    /** Runs a member with Kafka's defaults, until the thread is interrupted. */
+    public static void runMember(String bootstrap, String topic, String group, PartitionListener listener) {
+        try (KafkaConsumer<byte[], byte[]> consumer = newConsumer(bootstrap, Map.of("group.id", group))) {
+            consumer.subscribe(List.of(topic));
+            while (true) {
+                consumer.poll(GROUP_POLL).forEach(record -> listener.onRecord(record.partition(), record.offset()));
+            }
+        } catch (InterruptException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     private static LoadConsumer adapt(KafkaConsumer<byte[], byte[]> consumer, LoadConsumer.Listener listener) {
