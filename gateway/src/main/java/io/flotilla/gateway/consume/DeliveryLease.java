@@ -14,9 +14,9 @@ final class DeliveryLease {
     static final int DURATION_MS_MIN = 500;
 
     /** The duration doubles after a renewal that took more than this part of it, and halves after one far below. */
-    private static final int SLOW_PART = 3;
+    private static final int SLOW_PART = 2;
 
-    private static final int FAST_PART = 16;
+    private static final int FAST_PART = 8;
 
     private final GatewayContext context;
     private final Membership membership;
