@@ -437,9 +437,9 @@ final class GatewayMember implements RecordFeed.Listener {
         return assignmentVersion;
     }
 
-    /** Whether the member's partitions may have another owner, as of the last {@link #reconcile}. */
+    /** An empty feed is polled even without a lease: it fetches only on demand, and only records renew the lease. */
     boolean isSuspended() {
-        return snapshot.suspended() || !leased;
+        return snapshot.suspended() || (!leased && feed.hasBuffered());
     }
 
     boolean hasJoined() {

@@ -77,6 +77,20 @@ class DeliveryLeaseTest {
     }
 
     @Test
+    void aMemberWhoseLeaseHasEndedStillFetchesANewPartition() {
+        for (int i = 0; i < 20; i++) {
+            ack();
+        }
+        gateway.pass(2_000);
+        gateway.leader.append(1, 1, 1);
+
+        coordinator.assign(0, 1);
+        gateway.pass(1_000);
+
+        assertThat(delivered()).isEqualTo(21);
+    }
+
+    @Test
     void theLeaseGrowsForASlowCoordinatorAndShrinksAgain() {
         coordinator.heartbeatMs = 1_500;
         gateway.pass(1_000);

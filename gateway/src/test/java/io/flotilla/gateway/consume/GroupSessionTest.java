@@ -78,13 +78,14 @@ class GroupSessionTest {
     }
 
     @Test
-    void aStreamSurvivesALongLoadButDeliversNothingBeyondItsSession() {
+    void aStreamSurvivesALongLoadButDeliversNothingBeyondItsLease() {
         join(subscribe);
         coordinator.reload();
-        gateway.pass(40_000);
+        gateway.pass(DeliveryLease.DURATION_MS_MIN / 2);
         leader.append(0, 1, 1);
-        gateway.pass(20_000);
+        gateway.pass(DeliveryLease.DURATION_MS_MIN);
         leader.append(0, 1, 1);
+        gateway.pass(55_000);
         coordinator.loading = false;
         gateway.pass(2_000);
         assertThat(sink.status).isEqualTo("open");
