@@ -210,12 +210,14 @@ class GroupResult(_message.Message):
     def __init__(self, group: _Optional[str] = ..., error: _Optional[_Union[_error_pb2.Error, _Mapping]] = ...) -> None: ...
 
 class JoinHeartbeat(_message.Message):
-    __slots__ = ["owned", "subscription"]
+    __slots__ = ["lease", "owned", "subscription"]
+    LEASE_FIELD_NUMBER: _ClassVar[int]
     OWNED_FIELD_NUMBER: _ClassVar[int]
     SUBSCRIPTION_FIELD_NUMBER: _ClassVar[int]
+    lease: MemberLease
     owned: OwnedPartitions
     subscription: Subscription
-    def __init__(self, owned: _Optional[_Union[OwnedPartitions, _Mapping]] = ..., subscription: _Optional[_Union[Subscription, _Mapping]] = ...) -> None: ...
+    def __init__(self, owned: _Optional[_Union[OwnedPartitions, _Mapping]] = ..., subscription: _Optional[_Union[Subscription, _Mapping]] = ..., lease: _Optional[_Union[MemberLease, _Mapping]] = ...) -> None: ...
 
 class JoinHello(_message.Message):
     __slots__ = ["assignor", "group", "instance_id", "member_epoch", "member_id", "owned", "rack", "rebalance_timeout_ms", "session_timeout_ms", "subscription"]
@@ -312,6 +314,16 @@ class MemberDescription(_message.Message):
     subscription: Subscription
     target: _containers.RepeatedCompositeFieldContainer[GroupPartitions]
     def __init__(self, member_id: _Optional[str] = ..., instance_id: _Optional[str] = ..., rack: _Optional[str] = ..., client_id: _Optional[str] = ..., host: _Optional[str] = ..., member_epoch: _Optional[int] = ..., subscription: _Optional[_Union[Subscription, _Mapping]] = ..., assigned: _Optional[_Iterable[_Union[GroupPartitions, _Mapping]]] = ..., target: _Optional[_Iterable[_Union[GroupPartitions, _Mapping]]] = ..., connected: bool = ...) -> None: ...
+
+class MemberLease(_message.Message):
+    __slots__ = ["broker_epoch", "broker_id", "duration_ms"]
+    BROKER_EPOCH_FIELD_NUMBER: _ClassVar[int]
+    BROKER_ID_FIELD_NUMBER: _ClassVar[int]
+    DURATION_MS_FIELD_NUMBER: _ClassVar[int]
+    broker_epoch: int
+    broker_id: int
+    duration_ms: int
+    def __init__(self, broker_id: _Optional[int] = ..., broker_epoch: _Optional[int] = ..., duration_ms: _Optional[int] = ...) -> None: ...
 
 class OffsetToCommit(_message.Message):
     __slots__ = ["expected", "leader_epoch", "metadata", "offset", "partition", "topic"]

@@ -6,7 +6,9 @@ from flotilla.v1 import log_pb2 as flotilla_dot_v1_dot_log__pb2
 
 
 class LogServiceStub(object):
-    """Reads and writes partition logs. Send requests to the partition leader; other brokers return NOT_LEADER_OR_FOLLOWER
+    """For authors of client libraries. To produce and consume plain records, call Publish and Consume of StreamService.
+
+    Reads and writes partition logs. Send requests to the partition leader; other brokers return NOT_LEADER_OR_FOLLOWER
     with a hint. A request for a partition that was just created waits until its leader is ready: a produce within its
     timeout_ms, a fetch up to 2 s beyond its max_wait_ms, neither longer than 30 s.
     """
@@ -45,7 +47,9 @@ class LogServiceStub(object):
 
 
 class LogServiceServicer(object):
-    """Reads and writes partition logs. Send requests to the partition leader; other brokers return NOT_LEADER_OR_FOLLOWER
+    """For authors of client libraries. To produce and consume plain records, call Publish and Consume of StreamService.
+
+    Reads and writes partition logs. Send requests to the partition leader; other brokers return NOT_LEADER_OR_FOLLOWER
     with a hint. A request for a partition that was just created waits until its leader is ready: a produce within its
     timeout_ms, a fetch up to 2 s beyond its max_wait_ms, neither longer than 30 s.
     """
@@ -124,7 +128,9 @@ def add_LogServiceServicer_to_server(servicer, server):
 
  # This class is part of an EXPERIMENTAL API.
 class LogService(object):
-    """Reads and writes partition logs. Send requests to the partition leader; other brokers return NOT_LEADER_OR_FOLLOWER
+    """For authors of client libraries. To produce and consume plain records, call Publish and Consume of StreamService.
+
+    Reads and writes partition logs. Send requests to the partition leader; other brokers return NOT_LEADER_OR_FOLLOWER
     with a hint. A request for a partition that was just created waits until its leader is ready: a produce within its
     timeout_ms, a fetch up to 2 s beyond its max_wait_ms, neither longer than 30 s.
     """
