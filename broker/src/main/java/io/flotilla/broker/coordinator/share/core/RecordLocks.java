@@ -465,7 +465,14 @@ public final class RecordLocks {
         records.locked.forEach(record -> epochs.add(record.streamBrokerEpoch));
         epochs.removeIf(epoch -> !isFenced(epoch));
         fencedStreams.keySet().retainAll(epochs);
-        epochs.forEach(epoch -> fencedStreams.putIfAbsent(epoch, now.wallMs() + FENCED_STREAM_MS));
+        epochs.forEach(epoch -> fencedStreams.putIfAbsent(epoch, now.wallMs() + graceMs(epoch)));
+    }
+
+    /** If the broker has already restarted, the whole cluster may have been down, and its workers must reconnect. */
+    private long graceMs(long brokerEpoch) {
+        return brokers.all().stream().anyMatch(broker -> broker.epoch() == brokerEpoch)
+                ? FENCED_STREAM_MS
+                : RECONNECT_MS;
     }
 
     /**
