@@ -96,6 +96,11 @@ final class PrefetchWindow {
         return timedOutNumber >= reachedNumber;
     }
 
+    /** Whether the worker has not got past a timeout, and so has started none of the locked records. */
+    boolean areLockedWaiting() {
+        return isBehind() && locked.values().stream().allMatch(record -> record.number > reachedNumber);
+    }
+
     boolean hasLocks() {
         return !locked.isEmpty();
     }

@@ -456,6 +456,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
 
     /** Returns the outstanding records, and closes the stream once nothing is in flight. Locks that remain expire. */
     private void finish(long now) {
+        boolean failed = cancelled && !window.areLockedWaiting();
         List<Receipt> receipts = new ArrayList<>(window.removeLocked());
         if (cancelled || failure != null) {
             // The consumer may still be processing them, so their keys stay blocked until the locks expire.
@@ -466,9 +467,7 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
         if (!receipts.isEmpty()) {
             CompletableFuture<AcknowledgeResponse> released = update(
                     receipts,
-                    cancelled && !window.isBehind()
-                            ? release("its consumer disconnected").setDelayMs(0)
-                            : Acknowledgement.newBuilder(),
+                    failed ? release("its consumer disconnected").setDelayMs(0) : Acknowledgement.newBuilder(),
                     now + RELEASE_TIMEOUT_NANOS);
             releasing = true;
             var unused = released.whenComplete((response, error) -> execute(() -> releasing = false));

@@ -34,6 +34,7 @@ import io.flotilla.proto.internal.v1.ShareRequest;
 import io.flotilla.proto.internal.v1.ShareResponse;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeResponse;
+import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.Acknowledgement;
 import io.flotilla.proto.v1.QueueSubscription;
 import io.flotilla.proto.v1.ReceiveRequest;
@@ -721,6 +722,24 @@ class QueueApiTest {
         loop.pass(0);
 
         assertThat(leaders.get(1).undone).isEqualTo(2);
+    }
+
+    @Test
+    void longJobThatCrashesItsWorkerLosesAnAttemptEvenIfTheNextOneHasTimedOut() {
+        leaders.get(0).records = 2;
+        var worker = new Worker();
+        loop.pass(200_000);
+        worker.send(ReceiveStreamRequest.newBuilder()
+                .addAcknowledgements(Acknowledgement.newBuilder()
+                        .setReceipt(worker.received.getFirst().getReceipt())
+                        .setType(AcknowledgeType.ACKNOWLEDGE_TYPE_RENEW)));
+        loop.pass(150_000);
+
+        worker.session.cancel();
+        loop.pass(0);
+
+        assertThat(leaders.get(0).failures()).containsExactly("its consumer disconnected");
+        assertThat(leaders.get(0).undone).isOne();
     }
 
     @Test
