@@ -229,10 +229,9 @@ final class QueueConsumerCore implements ClientLoop.Body {
             failCommits(error, commit -> true);
             buffer.fail(error);
         } else if (!unpolled.isEmpty()) {
-            // Their locks may have ended with the stream. If its broker failed, they would have to expire.
+            // Their locks may have outlasted the stream. The application never saw them, so they lose no attempt.
             var release = new QueueCommit();
-            unpolled.forEach(
-                    record -> release.add(record, AcknowledgeType.RELEASE, Duration.ZERO, "its consumer disconnected"));
+            unpolled.forEach(record -> release.add(record, AcknowledgeType.POSTPONE, Duration.ZERO, ""));
             commit(release, clock.nanos() + apiTimeoutNanos, false);
         }
     }

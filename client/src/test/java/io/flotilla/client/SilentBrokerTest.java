@@ -3,6 +3,8 @@ package io.flotilla.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.client.fake.FakeCluster;
+import io.flotilla.proto.v1.AcknowledgeResult;
+import io.flotilla.proto.v1.Acknowledgement;
 import io.flotilla.proto.v1.DescribeStoreRequest;
 import io.flotilla.proto.v1.DescribeStoreResponse;
 import io.flotilla.proto.v1.GrantLeaseRequest;
@@ -14,6 +16,7 @@ import io.flotilla.proto.v1.LockToken;
 import io.flotilla.proto.v1.ReceiveStreamRequest;
 import io.flotilla.proto.v1.ReceiveStreamResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import java.time.Duration;
 import java.util.List;
@@ -35,6 +38,9 @@ class SilentBrokerTest {
 
     /** The broker of each lock request or queue stream. */
     private final BlockingQueue<Integer> called = new LinkedBlockingQueue<>();
+
+    private final BlockingQueue<StreamObserver<ReceiveStreamResponse>> streams = new LinkedBlockingQueue<>();
+    private final BlockingQueue<Acknowledgement> acknowledgements = new LinkedBlockingQueue<>();
 
     private final FakeCluster cluster = new FakeCluster(3, id -> List.of(new Store(id), new Queues(id)));
 
@@ -72,6 +78,27 @@ class SilentBrokerTest {
             cluster.fence(SILENT);
 
             assertThat(nextCall()).isEqualTo(2);
+        }
+    }
+
+    @Test
+    void jobThatWasNotPolledWhenItsBrokerFailedLosesNoAttempt() throws Exception {
+        cluster.topic("jobs", 1);
+        try (var consumer = new QueueConsumer(Map.of("bootstrap.servers", cluster.bootstrap(), "group.id", "jobs"))) {
+            consumer.subscribe(List.of("jobs"));
+            assertThat(consumer.poll(Duration.ZERO)).isEmpty();
+            var delivery = ReceiveStreamResponse.newBuilder();
+            delivery.addRecordsBuilder()
+                    .setReceipt("receipt")
+                    .getRecordBuilder()
+                    .setTopic("jobs");
+
+            StreamObserver<ReceiveStreamResponse> stream = streams.take();
+            stream.onNext(delivery.build());
+            stream.onError(Status.UNAVAILABLE.asException());
+
+            assertThat(acknowledgements.poll(20, TimeUnit.SECONDS).getType().name())
+                    .isEqualTo("ACKNOWLEDGE_TYPE_POSTPONE");
         }
     }
 
@@ -128,9 +155,21 @@ class SilentBrokerTest {
         @Override
         public StreamObserver<ReceiveStreamRequest> receiveStream(StreamObserver<ReceiveStreamResponse> responses) {
             called.add(broker);
+            streams.add(responses);
             return new StreamObserver<>() {
+                private long requests = -1; // the subscription does not count
+
                 @Override
-                public void onNext(ReceiveStreamRequest request) {}
+                public void onNext(ReceiveStreamRequest request) {
+                    acknowledgements.addAll(request.getAcknowledgementsList());
+                    requests++;
+                    if (request.getAcknowledgementsCount() > 0) {
+                        responses.onNext(ReceiveStreamResponse.newBuilder()
+                                .setConfirmedRequest(requests)
+                                .addResults(AcknowledgeResult.getDefaultInstance())
+                                .build());
+                    }
+                }
 
                 @Override
                 public void onError(Throwable failure) {}
