@@ -30,6 +30,7 @@ import java.util.random.RandomGenerator;
  * @param controllerLost whether the controller has been silent for longer than its failover takes, so that the image
  *     may be stale
  * @param cutOff whether all other nodes are silent, which is known sooner and implies {@code controllerLost}
+ * @param recovering whether this broker was paused, cut off or fenced, and has not confirmed its metadata since (R22)
  * @param unreachable the unfenced brokers that have not responded to this broker's replica fetcher for longer than
  *     their fencing would take
  * @param isolatedLeader whether the image names this broker as the leader, although it may have been replaced (R13)
@@ -42,6 +43,7 @@ public record GatewayContext(
         Supplier<MetadataImage> image,
         BooleanSupplier controllerLost,
         BooleanSupplier cutOff,
+        BooleanSupplier recovering,
         Supplier<List<Integer>> unreachable,
         Predicate<PartitionName> isolatedLeader,
         TopicResolver topics,

@@ -14,6 +14,8 @@ import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.BrokerRegistration;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.ShareGroupConfig;
 import io.flotilla.model.wire.Errors;
 import io.flotilla.model.wire.StatusErrors;
@@ -456,9 +458,17 @@ public final class QueueSession extends AbstractSession<ReceiveStreamResponse>
 
     /** Returns the outstanding records, and closes the stream once nothing is in flight. Locks that remain expire. */
     private void finish(long now) {
-        boolean failed = cancelled && !window.areLockedWaiting();
+        // A worker that leaves a silent or stopping broker has not failed.
+        boolean stopping =
+                context.registration().filter(BrokerRegistration::shuttingDown).isPresent();
+        boolean failed = cancelled
+                && !window.areLockedWaiting()
+                && !stopping
+                && !context.recovering().getAsBoolean();
         List<Receipt> receipts = new ArrayList<>(window.removeLocked());
-        if (cancelled || failure != null) {
+        if (cancelled && stopping && context.image().get().featureLevel() >= FeatureRange.STREAM_BROKERS) {
+            receipts.clear(); // the leaders end the locks after this broker's fencing, unless the worker renews them
+        } else if (cancelled || failure != null) {
             // The consumer may still be processing them, so their keys stay blocked until the locks expire.
             Map<Integer, Boolean> ordered = new TreeMap<>();
             receipts.removeIf(receipt -> ordered.computeIfAbsent(

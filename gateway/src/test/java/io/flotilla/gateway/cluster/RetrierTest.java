@@ -25,6 +25,7 @@ class RetrierTest {
             null,
             null,
             null,
+            () -> false,
             null,
             null,
             null,

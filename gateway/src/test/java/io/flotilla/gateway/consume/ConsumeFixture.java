@@ -146,6 +146,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
                 () -> image,
                 () -> controllerLost,
                 () -> false,
+                () -> false,
                 () -> unreachable,
                 name -> isolatedPartitions.contains(name.partition()),
                 topics,

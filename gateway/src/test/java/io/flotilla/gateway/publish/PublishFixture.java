@@ -113,6 +113,7 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
                 () -> image,
                 () -> controllerLost,
                 () -> false,
+                () -> false,
                 List::of,
                 name -> false,
                 topics,

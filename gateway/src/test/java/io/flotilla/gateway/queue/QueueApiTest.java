@@ -1031,6 +1031,7 @@ class QueueApiTest {
                 () -> image,
                 () -> false,
                 () -> false,
+                () -> false,
                 () -> unreachable,
                 name -> false,
                 topics,

@@ -56,6 +56,7 @@ class FilterCheckerTest {
             () -> image,
             () -> false,
             null,
+            () -> false,
             null,
             null,
             null,

@@ -27,6 +27,7 @@ class RegistryCallsTest {
             null,
             () -> false,
             null,
+            () -> false,
             null,
             null,
             null,

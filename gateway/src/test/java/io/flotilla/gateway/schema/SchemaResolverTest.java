@@ -32,6 +32,7 @@ class SchemaResolverTest {
             null,
             () -> false,
             null,
+            () -> false,
             null,
             null,
             null,

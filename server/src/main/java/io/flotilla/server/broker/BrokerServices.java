@@ -1,6 +1,7 @@
 package io.flotilla.server.broker;
 
 import io.flotilla.broker.peer.GrpcChannels;
+import io.flotilla.broker.replication.isr.LastContactTimes;
 import io.flotilla.broker.request.api.admin.AdminApi;
 import io.flotilla.broker.request.api.admin.LogLevels;
 import io.flotilla.broker.request.api.admin.RestoreApi;
@@ -225,6 +226,7 @@ final class BrokerServices {
                 base.applied::image, // not base.image, which is updated separately and can lag behind this one
                 () -> cutOff.isCutOff() || isolation.isControllerLost(),
                 cutOff::isCutOff,
+                () -> base.incarnation.confirmedGeneration() == LastContactTimes.UNCONFIRMED,
                 () -> engine.fetcher().unreachableBrokers(2 * isolation.sessionNanos()),
                 name -> isolation.isIsolatedLeader(base.applied.image(), name.topic(), name.partition()),
                 topics,

@@ -28,6 +28,7 @@ final class QueueCalls {
                 image,
                 () -> false,
                 () -> false,
+                () -> false,
                 List::of,
                 name -> false,
                 new TopicResolver(

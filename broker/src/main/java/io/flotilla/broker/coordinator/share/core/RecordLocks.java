@@ -143,6 +143,7 @@ public final class RecordLocks {
             countDelivery(record);
             record.lock = lock;
             record.member = params.member();
+            record.formerStreamBrokerEpoch = 0;
             setStream(record, params.streamBrokerEpoch());
             records.move(record, Transition.ACQUIRE, deadlineMs);
             acquired.add(new Acquisition.Delivery(record.offset, record.deliveries, record.sizeBytes));
@@ -360,8 +361,16 @@ public final class RecordLocks {
     }
 
     private void apply(ShareRecord record, LockAck ack, EventTime now) {
-        if (ack.action() == LockAction.RENEW) {
-            setStream(record, ack.streamBrokerEpoch());
+        long sender = ack.streamBrokerEpoch();
+        boolean fromFormerStream =
+                sender != 0 && sender == record.formerStreamBrokerEpoch && !isFenced(record.streamBrokerEpoch);
+        if (ack.action() == LockAction.UNDO && fromFormerStream) {
+            return; // a broker that resumes must not take the record from a worker that has renewed it elsewhere
+        } else if (ack.action() == LockAction.RENEW && !fromFormerStream) {
+            if (record.streamBrokerEpoch != 0 && record.streamBrokerEpoch != sender) {
+                record.formerStreamBrokerEpoch = record.streamBrokerEpoch;
+            }
+            setStream(record, sender);
         }
         apply(record, ack.action(), ack.delayMs(), ack.reason(), now);
     }
@@ -495,6 +504,7 @@ public final class RecordLocks {
         }
         for (ShareRecord record : List.copyOf(records.locked)) {
             if (fencedStreams.getOrDefault(record.streamBrokerEpoch, Long.MAX_VALUE) <= now.wallMs()) {
+                record.formerStreamBrokerEpoch = record.streamBrokerEpoch;
                 unlock(record, LockAction.UNDO);
                 makeAvailable(record, 0, now);
                 uncountDelivery(record);

@@ -29,6 +29,9 @@ final class ShareRecord {
     /** While it is locked, the epoch of the broker whose ReceiveStream holds it; 0 for any other lock. */
     long streamBrokerEpoch;
 
+    /** The epoch of the broker whose stream the current delivery has left; 0 if it has left none. Not stored. */
+    long formerStreamBrokerEpoch;
+
     DeadLetterCause cause = DeadLetterCause.DEAD_LETTER_CAUSE_UNSPECIFIED;
     String reason = "";
 
