@@ -101,7 +101,7 @@ record QueueBinding(QueueCall call, CreateQueueRequest request) {
                 .topics()
                 .named(request.getSource())
                 .orElseThrow(() -> QueueCall.error(
-                        ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                        ErrorCode.RESOURCE_NOT_FOUND,
                         TopicName.validate(request.getSource())
                                 .orElse("there is no topic '" + request.getSource()
                                         + "' to bind the queue to; create it first")));

@@ -405,7 +405,8 @@ class BoundQueueTest {
         createOrders(1, Map.of());
 
         assertThat(client.run(code, "queues --create " + options.replace("Q", orders)))
-                .contains(message.replace("Q", orders));
+                .contains(message.replace("Q", orders))
+                .doesNotContain("still waiting");
 
         assertThat(client.run(0, "topics --list")).doesNotContain(eu, orders + ".dlq");
         assertThat(retainedFor()).isEmpty();
