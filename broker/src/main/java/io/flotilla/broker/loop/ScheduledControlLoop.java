@@ -39,7 +39,7 @@ public final class ScheduledControlLoop implements ControlLoop {
     }
 
     /** A scheduled executor swallows exceptions, so pass them to the thread's uncaught exception handler. */
-    private static Runnable guarded(Runnable task) {
+    public static Runnable guarded(Runnable task) {
         return () -> {
             try {
                 task.run();

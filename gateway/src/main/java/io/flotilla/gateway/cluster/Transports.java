@@ -1,5 +1,6 @@
 package io.flotilla.gateway.cluster;
 
+import io.flotilla.broker.request.api.data.LocalReplica;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.group.GroupTransport;
@@ -8,7 +9,7 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.proto.v1.CommitOffsetsRequest;
 import io.flotilla.proto.v1.CommitOffsetsResponse;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
@@ -24,8 +25,8 @@ public interface Transports {
 
     FetchTransport fetch(CallContext caller, Executor loop, boolean readCommitted);
 
-    /** This broker's id, if {@link #fetch} can read the partition from it as a follower. */
-    OptionalInt ownFollower(PartitionId partition);
+    /** This broker's replica of the partition, which a stream can read without {@link #fetch}. */
+    Optional<LocalReplica> localReplica(PartitionId partition, CallContext caller);
 
     /** Sends to the group's coordinator according to this broker's metadata, whatever endpoint is passed. */
     GroupTransport group(String group, CallContext caller, Executor loop);

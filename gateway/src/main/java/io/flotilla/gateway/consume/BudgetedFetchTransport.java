@@ -339,7 +339,6 @@ final class BudgetedFetchTransport implements FetchTransport {
         public void onResponse(FetchResult response) {
             InFlight sent = inFlight.remove(response.correlationId());
             if (sent == null) {
-                response.release().run();
                 return;
             }
             responded = true;
@@ -358,10 +357,7 @@ final class BudgetedFetchTransport implements FetchTransport {
                     listener.onResponse(response);
                 }
             } finally {
-                onResponse.accept(() -> {
-                    response.release().run();
-                    lease.release();
-                });
+                onResponse.accept(lease::release);
             }
         }
 

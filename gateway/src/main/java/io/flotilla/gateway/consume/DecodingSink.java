@@ -8,6 +8,8 @@ import io.flotilla.model.error.FlotillaError;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /** Parses responses for a receiver in this process. An {@link EncodedRecord} stays encoded. */
 record DecodingSink<R extends MessageLite>(ResponseSink<R> target, Parser<R> parser)
@@ -43,6 +45,11 @@ record DecodingSink<R extends MessageLite>(ResponseSink<R> target, Parser<R> par
     @Override
     public void fail(FlotillaError error) {
         target.fail(error);
+    }
+
+    @Override
+    public @Nullable Executor eventLoop() {
+        return target.eventLoop();
     }
 
     @Override

@@ -36,10 +36,13 @@ final class Delivery {
     /** gRPC buffers this much for a stream whatever the size of its responses. */
     private static final int TARGET_BYTES_MIN = 32 << 10;
 
-    private static final int TARGET_BYTES_MAX = ResponseArrays.ARRAY_BYTES;
+    private static final int TARGET_BYTES_MAX = RecordChunk.TARGET_BYTES;
+
+    /** The loop's other streams run after this much is read or decompressed, even if little of it is delivered. */
+    private static final int READ_BYTES_MAX = 1 << 20;
 
     /** Headers that take more than this in the log are never decoded into objects. */
-    private static final int DECODED_HEADERS_BYTES_MAX = 256 << 10;
+    static final int DECODED_HEADERS_BYTES_MAX = 256 << 10;
 
     /** Lower for a stream that decodes, which takes some 30 microseconds of the loop per kilobyte. */
     private static final int DECODING_TARGET_BYTES_MAX = 128 << 10;
@@ -68,7 +71,7 @@ final class Delivery {
     private int arrayBytes;
     private int recordCount;
     private long bytes;
-    private long decompressedBytes;
+    private long readBytes;
     private long filteredBytes;
     private final List<UnreadableRecord> unreadable = new ArrayList<>();
     private int skippedRecords;
@@ -131,30 +134,20 @@ final class Delivery {
         }
         int messageBytes = writer.messageBytes(stored);
         int size = ConsumedRecordWriter.fieldBytes(messageBytes) + overheadBytes(partition);
-        if (bytes > 0 && bytes + size > targetBytes) {
-            return false;
-        }
         long offset = stored.offset();
-        if (size > messageBytesMax) {
-            throw Limits.tooLarge("the record at offset " + offset + " of " + partition.name, size, messageBytesMax);
+        if (!admit(partition, offset, size)) {
+            return false;
         }
         if (manyHeaders) {
             boolean marked = decoder != null && size + TOO_MANY_HEADERS.getSerializedSize() < messageBytesMax;
             encoded = EncodedRecord.of(
                     marked ? TOO_MANY_HEADERS : ConsumedRecord.getDefaultInstance(), writer, stored, messageBytes);
-        } else if (recordCount == 0 && !makeRoom(size)) {
-            return false;
         } else if (size > ResponseArrays.ARRAY_BYTES) {
             large = decode(partition, stored);
         } else {
-            if (array == null) {
-                array = memory.responses().take();
-            }
-            arrayBytes = writer.writeField(stored, messageBytes, array, arrayBytes);
+            arrayBytes = writer.writeField(stored, messageBytes, array(), arrayBytes);
         }
-        recordCount++;
-        bytes += size + (long) stored.headerCount() * HEADER_HEAP_BYTES;
-        advance(partition, offset, offset + 1, epoch);
+        onAdded(partition, offset, epoch, size, stored.headerCount());
         return true;
     }
 
@@ -163,28 +156,72 @@ final class Delivery {
         int fieldBytes = ConsumedRecordWriter.fieldBytes(record.getSerializedSize());
         int size = fieldBytes + overheadBytes(partition);
         long offset = record.getOffset();
-        if (bytes > 0 && bytes + size > targetBytes) {
-            return false;
-        } else if (size > messageBytesMax) {
-            throw Limits.tooLarge("the record at offset " + offset + " of " + partition.name, size, messageBytesMax);
-        } else if (recordCount == 0 && !makeRoom(size)) {
+        if (!admit(partition, offset, size)) {
             return false;
         } else if (size > ResponseArrays.ARRAY_BYTES) {
             large = record;
         } else {
-            array = array == null ? memory.responses().take() : array;
             try {
-                CodedOutputStream.newInstance(array, arrayBytes, fieldBytes)
+                CodedOutputStream.newInstance(array(), arrayBytes, fieldBytes)
                         .writeMessage(ReadResponse.RECORDS_FIELD_NUMBER, record);
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
             arrayBytes += fieldBytes;
         }
-        recordCount++;
-        bytes += size + (long) record.getHeadersCount() * HEADER_HEAP_BYTES;
-        advance(partition, offset, offset + 1, epoch);
+        onAdded(partition, offset, epoch, size, record.getHeadersCount());
         return true;
+    }
+
+    /** As the other {@code add}, for the entries of a chunk from the partition's position on. */
+    boolean add(PartitionPosition partition, RecordChunk chunk) {
+        int first = chunk.indexOf(partition.offset);
+        int end = first;
+        while (end < chunk.count() && chunk.offset(end) < partition.endOffset && addEntry(partition, chunk, end)) {
+            end++;
+        }
+        if (end > first) {
+            arrayBytes = chunk.copyTo(first, end, array(), arrayBytes);
+        }
+        return end == chunk.count()
+                || (chunk.offset(end) >= partition.endOffset
+                        && skipTo(partition, partition.endOffset, chunk.epoch(end)));
+    }
+
+    private boolean addEntry(PartitionPosition partition, RecordChunk chunk, int entry) {
+        long offset = chunk.offset(entry);
+        if (chunk.isGap(entry)) {
+            return skipTo(partition, offset + 1, chunk.epoch(entry));
+        }
+        int size = chunk.fieldBytes(entry) + overheadBytes(partition);
+        if (isFull() || !admit(partition, offset, size)) {
+            return false;
+        }
+        onAdded(partition, offset, chunk.epoch(entry), size, chunk.headerCount(entry));
+        return true;
+    }
+
+    /** Whether a record of this size may be added now. */
+    private boolean admit(PartitionPosition partition, long offset, int size) {
+        if (bytes > 0 && bytes + size > targetBytes) {
+            return false;
+        } else if (size > messageBytesMax) {
+            throw Limits.tooLarge("the record at offset " + offset + " of " + partition.name, size, messageBytesMax);
+        }
+        return recordCount > 0 || makeRoom(size);
+    }
+
+    private void onAdded(PartitionPosition partition, long offset, int epoch, int size, int headerCount) {
+        recordCount++;
+        bytes += size + (long) headerCount * HEADER_HEAP_BYTES;
+        advance(partition, offset, offset + 1, epoch);
+    }
+
+    private byte[] array() {
+        if (array == null) {
+            array = memory.responses().take();
+        }
+        return array;
     }
 
     /** The size of the partition's largest record that fits a response of its own. */
@@ -281,9 +318,8 @@ final class Delivery {
         partition.epoch = epoch;
     }
 
-    /** Bounds the work for one response, even if little of the batch is delivered. */
-    void onDecompressed(long batchBytes) {
-        decompressedBytes += batchBytes;
+    void onRead(long batchBytes) {
+        readBytes += batchBytes;
     }
 
     void onFiltered(long readBytes) {
@@ -295,7 +331,15 @@ final class Delivery {
                 || recordCount == recordsMax
                 || bytes >= targetBytes
                 || filteredBytes >= FILTERED_BYTES_MAX
-                || decompressedBytes > TARGET_BYTES_MAX;
+                || readBytes > READ_BYTES_MAX;
+    }
+
+    int roomRecords() {
+        return recordsMax - recordCount;
+    }
+
+    long roomBytes() {
+        return targetBytes - bytes;
     }
 
     /** Whether the node has no room for another response now. */

@@ -2,10 +2,10 @@ package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.loop.memory.MemoryPool.Lease;
-import io.flotilla.client.internal.fetch.FetchEvent;
+import io.flotilla.broker.storage.segment.AbortedTransactions;
+import io.flotilla.gateway.stream.AbstractSession;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.record.BatchCheck;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.BatchView;
@@ -17,12 +17,14 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes the batches of one fetch response, one at a time, and holds their memory until it is closed. Confined to the
- * loop.
+ * Decodes the batches of one fetch response or log slice, one at a time, and holds their memory until it is closed.
+ * Confined to the loop.
  */
-final class FetchedBatches {
+final class FetchedBatches implements RecordSource {
     private final PartitionPosition partition;
-    private final FetchEvent.Region region;
+    private final ByteBuffer batches;
+    private final boolean checked;
+    private final AbortedTransactions aborted;
     private final ConsumedRecordWriter writer;
     private final Runnable release;
     private final MemoryPool decompression;
@@ -36,31 +38,33 @@ final class FetchedBatches {
 
     private boolean hasRecord;
 
+    /**
+     * @param batches whole entries, from position to limit
+     * @param checked whether every batch has passed {@link BatchCheck#stored}
+     * @param aborted the transactions to skip
+     */
     FetchedBatches(
             PartitionPosition partition,
-            FetchEvent.Region region,
+            ByteBuffer batches,
+            boolean checked,
+            AbortedTransactions aborted,
             Runnable release,
-            MemoryPool decompression,
-            Runnable wake) {
+            AbstractSession<?> session) {
         this.partition = partition;
-        this.region = region;
+        this.batches = batches;
+        this.checked = checked;
+        this.aborted = aborted;
         this.writer = new ConsumedRecordWriter(partition.name.topic(), partition.name.partition());
         this.release = release;
-        this.decompression = decompression;
-        this.wake = wake;
-        this.nextBatchAt = region.batches().position();
+        this.decompression = session.memory.decompression();
+        this.wake = session::wake;
+        this.nextBatchAt = batches.position();
     }
 
-    /**
-     * Adds the records from the partition's position on. Returns true if none is left, and false if the delivery is
-     * full or memory is awaited.
-     *
-     * @throws FlotillaException if the next record is corrupt or too large
-     */
-    boolean drainTo(Delivery delivery) {
+    @Override
+    public boolean drainTo(Delivery delivery) {
         try {
-            while (!partition.isAtEnd()
-                    && (batch != null || nextBatchAt < region.batches().limit())) {
+            while (!partition.isAtEnd() && (batch != null || nextBatchAt < batches.limit())) {
                 if (delivery.isFull() || !drainBatch(batch == null ? nextBatch() : batch, delivery)) {
                     return false;
                 }
@@ -83,8 +87,7 @@ final class FetchedBatches {
     }
 
     private BatchView nextBatch() {
-        ByteBuffer batches = region.batches();
-        BatchDefect defect = region.checked() ? null : BatchCheck.stored(batches, nextBatchAt, batches.limit());
+        BatchDefect defect = checked ? null : BatchCheck.stored(batches, nextBatchAt, batches.limit());
         if (defect != null) {
             throw new CorruptBatchException(defect);
         }
@@ -94,7 +97,10 @@ final class FetchedBatches {
     }
 
     private boolean drainBatch(BatchView current, Delivery delivery) {
-        if (reader == null && !current.isControl() && current.nextOffset() > partition.offset) {
+        if (reader == null
+                && !current.isControl()
+                && !aborted.contains(current)
+                && current.nextOffset() > partition.offset) {
             if (!leaseDecompressed(current)) {
                 return false;
             }
@@ -112,7 +118,7 @@ final class FetchedBatches {
         if (!delivery.skipTo(partition, Math.min(current.nextOffset(), partition.endOffset), epoch)) {
             return false;
         }
-        delivery.onDecompressed(decompressedBytes());
+        delivery.onRead(decompressedBytes());
         batch = null;
         reader = null;
         return true;
@@ -131,15 +137,17 @@ final class FetchedBatches {
         return decompressed.isGranted();
     }
 
-    PartitionPosition partition() {
+    @Override
+    public PartitionPosition partition() {
         return partition;
     }
 
-    FetchEvent.Region region() {
-        return region;
+    int sizeBytes() {
+        return batches.remaining();
     }
 
-    long decompressedBytes() {
+    @Override
+    public long decompressedBytes() {
         return decompressed == null || reader == null || batch == null ? 0 : batch.uncompressedSize();
     }
 

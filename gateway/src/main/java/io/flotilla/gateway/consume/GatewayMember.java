@@ -47,8 +47,8 @@ final class GatewayMember implements RecordFeed.Listener {
     /** A client may still repeat an acknowledgement for this many deleted topics. */
     private static final int DELETED_TOPICS_MAX = 16;
 
-    /** Each commit is a replicated fsync, so a busy member collects acknowledgements for this long. */
-    static final long COMMIT_INTERVAL_MS = 50;
+    /** Each commit is a replicated fsync, so a member collects acknowledgements for this long after one. */
+    static final long COMMIT_INTERVAL_MS = 250;
 
     /** The only incarnation. A member never rejoins, as its client may still be processing lost partitions. */
     private static final int LIFE = GroupSnapshot.NONE.incarnation();
@@ -91,11 +91,13 @@ final class GatewayMember implements RecordFeed.Listener {
     private boolean leased;
     private @Nullable FlotillaError readFailure;
 
-    GatewayMember(AbstractSession<?> session, SubscribeSettings settings, @Nullable JsonContext json) {
+    GatewayMember(
+            AbstractSession<?> session, SharedChunks chunks, SubscribeSettings settings, @Nullable JsonContext json) {
         GatewayContext context = session.context;
         this.session = session;
         this.settings = settings;
-        this.feed = new RecordFeed(session, json, /* filter= */ null, settings.reset(), settings.readCommitted(), this);
+        this.feed = new RecordFeed(
+                session, chunks, json, /* filter= */ null, settings.reset(), settings.readCommitted(), this);
         this.window = new AckWindow(session.sink.memory(), this::onAcked);
         this.pacer = new DeliveryPacer(settings);
         this.leaders = new LeaderCheck(context, context.unreachable(), this::neededPartitions);
@@ -335,7 +337,7 @@ final class GatewayMember implements RecordFeed.Listener {
     /** Commits and sends heartbeats; returns nanoseconds until the next timed work. */
     long advance(long now) {
         if (!committing && !commitFailed && !uncommitted.isEmpty()) {
-            if (now < nextCommitNanos && window.unackedRecords() > 0) {
+            if (now < nextCommitNanos && !isCommitAwaited()) {
                 return Math.min(nextCommitNanos - now, group.advance(now));
             }
             nextCommitNanos = now + TimeUnit.MILLISECONDS.toNanos(COMMIT_INTERVAL_MS);
@@ -359,6 +361,13 @@ final class GatewayMember implements RecordFeed.Listener {
             }
         }
         return group.advance(now);
+    }
+
+    /** Whether a rebalance, or the first delivery from a new start position, waits for the next commit. */
+    private boolean isCommitAwaited() {
+        return hasUncommittedStart()
+                || (isRecalling() && window.unackedRecords() == 0)
+                || revoking.stream().anyMatch(partition -> !hasUnacked(partition));
     }
 
     private void onCommit(

@@ -39,6 +39,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
     private static final int OBJECT_BYTES = 128;
 
     private final JsonContext json;
+    private final SharedChunks chunks;
     private final AtomicLong queuedBytes = new AtomicLong();
     private @Nullable GatewayMember member;
     private long subscriptionBytes;
@@ -62,9 +63,11 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             ControlLoop loop,
             CallContext caller,
             ResponseSink<RecordsResponse<ConsumeResponse>> sink,
-            JsonContext json) {
+            JsonContext json,
+            SharedChunks chunks) {
         super(context, memory, loop, caller, sink);
         this.json = json;
+        this.chunks = chunks;
         this.sentNanos = context.clock().nanos();
         this.deadlineNanos = sentNanos + Limits.TIMEOUT_NANOS;
     }
@@ -106,7 +109,8 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             subscriptionBytes = bytes;
             sink.memory().charge(bytes);
             deadlineNanos = now + Limits.TIMEOUT_NANOS;
-            member = new GatewayMember(this, settings, request.getSubscribe().getDecode() ? json : null);
+            member = new GatewayMember(
+                    this, chunks, settings, request.getSubscribe().getDecode() ? json : null);
             resolveAndJoin(member, settings.subscription().topics().iterator());
             return;
         }

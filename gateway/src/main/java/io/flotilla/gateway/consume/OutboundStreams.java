@@ -32,12 +32,14 @@ public final class OutboundStreams {
     private final GatewayContext context;
     private final JsonContext json;
     private final ConsumeMemory memory;
+    private final SharedChunks chunks;
     private final AtomicInteger opened = new AtomicInteger();
 
     public OutboundStreams(GatewayContext context, JsonContext json) {
         this.context = context;
         this.json = json;
         this.memory = ConsumeMemory.of(context.budget());
+        this.chunks = new SharedChunks(memory.shared(), context.clock());
     }
 
     public StreamSession read(
@@ -65,14 +67,14 @@ public final class OutboundStreams {
             boolean keepalives,
             CallContext caller,
             ResponseSink<RecordsResponse<ReadResponse>> sink) {
-        ReadSession session = new ReadSession(context, memory, nextLoop(), caller, sink, request, json);
+        ReadSession session = new ReadSession(context, memory, nextLoop(), caller, sink, request, json, chunks);
         session.execute(() -> session.start(endOffsets, keepalives));
         return session;
     }
 
     public ConsumeSession<ConsumeRequest> consume(
             CallContext caller, ResponseSink<RecordsResponse<ConsumeResponse>> sink) {
-        GroupSession session = new GroupSession(context, memory, nextLoop(), caller, sink, json);
+        GroupSession session = new GroupSession(context, memory, nextLoop(), caller, sink, json, chunks);
         session.wake();
         return session;
     }

@@ -1,6 +1,7 @@
 package io.flotilla.gateway.consume;
 
 import io.flotilla.client.internal.routing.PartitionName;
+import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 
 /** A stream's delivery position in one partition. Confined to the loop. */
@@ -29,6 +30,10 @@ final class PartitionPosition {
     PartitionPosition(PartitionName name, TopicId topic) {
         this.name = name;
         this.topic = topic;
+    }
+
+    PartitionId id() {
+        return new PartitionId(topic, name.partition());
     }
 
     boolean isAtEnd() {

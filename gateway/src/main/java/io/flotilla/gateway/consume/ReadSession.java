@@ -54,6 +54,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
 
     private final ReadRequest request;
     private final JsonContext json;
+    private final SharedChunks chunks;
     private final LeaderCheck leaders;
     private final Set<PartitionPosition> unfinished = new LinkedHashSet<>();
 
@@ -94,9 +95,11 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             CallContext caller,
             ResponseSink<RecordsResponse<ReadResponse>> sink,
             ReadRequest request,
-            JsonContext json) {
+            JsonContext json,
+            SharedChunks chunks) {
         super(context, memory, loop, caller, sink);
         this.json = json;
+        this.chunks = chunks;
         this.request = request;
         this.leaders = new LeaderCheck(context, context.unreachable(), this::neededPartitions);
     }
@@ -144,7 +147,8 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             throw Limits.invalid("offset is ambiguous because topic '" + topic.name() + "' has " + count
                     + " partitions; set partition, or use offsets");
         }
-        feed = new RecordFeed(this, request.getDecode() ? json : null, filter, ResetPolicy.NONE, readCommitted, this);
+        feed = new RecordFeed(
+                this, chunks, request.getDecode() ? json : null, filter, ResetPolicy.NONE, readCommitted, this);
         addPartitions(topic, request.hasPartition() ? 1 : count, partition -> {
             int number = partition.name.partition();
             if (endOffsets != null) {

@@ -1,5 +1,7 @@
 package io.flotilla.gateway.consume;
 
+import io.flotilla.broker.request.api.data.LocalReplica;
+import io.flotilla.broker.storage.segment.AbortedTransactions;
 import io.flotilla.client.internal.fetch.FetchBuffer;
 import io.flotilla.client.internal.fetch.FetchEvent;
 import io.flotilla.client.internal.fetch.FetchSettings;
@@ -23,6 +25,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -31,9 +34,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of a stream's partitions, fetched ahead by the client's {@link Fetcher} and delivered in order of
- * arrival. If the client does not take them while other streams wait for memory, they are dropped and fetched again
- * later. Confined to the loop.
+ * The records of a stream's partitions, delivered in order of arrival. A partition is read from this broker's own
+ * replica while that is possible, and otherwise fetched ahead by the client's {@link Fetcher}. If the client does not
+ * take the records while other streams wait for memory, they are dropped and read again later. Confined to the loop.
  */
 final class RecordFeed {
     /** How long a client may keep one fetch response waiting before its stream yields memory. */
@@ -47,6 +50,10 @@ final class RecordFeed {
     /** Per partition, so that a busy partition does not delay the others. */
     private static final int BUFFERED_RESPONSES_MAX = 2;
 
+    /** How often the fetcher's partitions are offered to the local replicas. */
+    private static final long HANDOVER_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    private final AbstractSession<?> session;
     private final ConsumeMemory memory;
     private final BooleanSupplier controllerLost;
     private final Runnable wake;
@@ -59,9 +66,17 @@ final class RecordFeed {
     private final FetchBuffer events = new FetchBuffer();
     private final Fetcher fetcher;
     private final MetadataFollower metadata;
+    private final LocalPartitions local;
+
+    /** The partitions of the fetcher. */
     private final Map<PartitionName, Assigned> assigned = new LinkedHashMap<>();
-    private final ArrayDeque<FetchedBatches> buffered = new ArrayDeque<>();
+
+    private final ArrayDeque<RecordSource> buffered = new ArrayDeque<>();
+    private long handoverNanos = Long.MIN_VALUE;
+
+    /** Of fetch responses. */
     private long bufferedBytes;
+
     private long deliveredBytes;
     private long generation;
     private boolean polled;
@@ -95,6 +110,9 @@ final class RecordFeed {
          */
         boolean suspended;
 
+        /** Where the local replica could not be read. The fetcher must get past it, or report why it cannot. */
+        long failedOffset = PartitionPosition.UNKNOWN;
+
         Assigned(PartitionPosition partition, long generation) {
             this.partition = partition;
             this.generation = generation;
@@ -104,6 +122,7 @@ final class RecordFeed {
     /** @param json null unless the stream decodes its records */
     RecordFeed(
             AbstractSession<?> session,
+            SharedChunks shared,
             @Nullable JsonContext json,
             @Nullable FeedFilter filter,
             ResetPolicy reset,
@@ -112,6 +131,7 @@ final class RecordFeed {
         GatewayContext context = session.context;
         CallContext caller = session.caller;
         Executor loop = session::execute;
+        this.session = session;
         this.memory = session.memory;
         this.decoder = json == null ? null : new FeedDecoder(session, json);
         this.filter = filter;
@@ -139,9 +159,17 @@ final class RecordFeed {
                 Integer.MAX_VALUE,
                 new FetchSettings.Pauses(Limits.RETRY_BACKOFF, Limits.RETRY_BACKOFF),
                 context.rack());
-        this.fetcher = new Fetcher(
-                settings,
-                new Fetcher.Ports(metadata, transport, events, lookup, random, context.transports()::ownFollower));
+        this.fetcher = new Fetcher(settings, new Fetcher.Ports(metadata, transport, events, lookup, random));
+        this.local = new LocalPartitions(
+                new LogCursor.Ports(
+                        session,
+                        shared,
+                        new SliceLoader(loop),
+                        readCommitted,
+                        json != null || filter != null,
+                        this::close),
+                buffered::add,
+                this::onUnavailable);
     }
 
     OffsetLookup lookup() {
@@ -165,29 +193,71 @@ final class RecordFeed {
 
     /** The partitions that are known to have undelivered records. */
     Stream<PartitionName> backlogged() {
-        return assigned.values().stream()
-                .filter(state -> state.partition.offset < state.readableEnd)
-                .map(state -> state.partition.name);
+        return Stream.concat(
+                local.backlogged(),
+                assigned.values().stream()
+                        .filter(state -> state.partition.offset < state.readableEnd)
+                        .map(state -> state.partition.name));
     }
 
-    /** Starts fetching at the partition's position, or by the reset policy if that is unknown. */
+    /** Starts reading at the partition's position, or by the reset policy if that is unknown. */
     void add(PartitionPosition partition) {
-        assigned.put(partition.name, new Assigned(partition, ++generation));
+        if (!readLocally(partition, partition.validatedEpoch, 0)) {
+            fetch(partition);
+        }
+    }
+
+    private boolean readLocally(PartitionPosition partition, int validatedEpoch, int backlogBytesMin) {
+        Optional<LocalReplica> replica = local.findReplica(partition, validatedEpoch, backlogBytesMin);
+        if (replica.isPresent()) {
+            remove(partition);
+            local.add(partition, replica.get());
+            wake.run();
+        }
+        return replica.isPresent();
+    }
+
+    private Assigned fetch(PartitionPosition partition) {
+        var state = new Assigned(partition, ++generation);
+        assigned.put(partition.name, state);
         fetcher.await(partition.name, generation, partition.topic);
         fetcher.place(partition.name, generation, partition.offset, partition.epoch);
         fetcher.markValidated(partition.name, partition.validatedEpoch);
+        return state;
     }
 
-    /** Stops fetching the partition and drops its buffered records. */
+    private void onUnavailable(LogCursor cursor) {
+        fetch(cursor.partition()).failedOffset =
+                cursor.hasFailed() ? cursor.partition().offset : PartitionPosition.UNKNOWN;
+    }
+
+    /** Needs no timer, since the fetcher's responses wake the stream. */
+    private void handOver(long now) {
+        if (assigned.isEmpty() || now < handoverNanos) {
+            return;
+        }
+        handoverNanos = now + HANDOVER_INTERVAL_NANOS;
+        takeEvents(null); // a validation counts only with the truncation that it has found
+        for (Assigned state : List.copyOf(assigned.values())) {
+            PartitionPosition partition = state.partition;
+            if (!state.suspended && partition.offset != state.failedOffset) {
+                readLocally(partition, fetcher.validatedEpoch(partition.name), BudgetedFetchTransport.FETCH_BYTES);
+            }
+        }
+    }
+
+    /** Stops reading the partition and drops its buffered records. */
     void remove(PartitionPosition partition) {
         Assigned removed = assigned.remove(partition.name);
         fetcher.unassign(partition.name);
-        if (removed != null && removed.bufferedResponses > 0) {
-            buffered.stream()
-                    .filter(batches -> batches.partition() == partition)
-                    .forEach(this::release);
-            buffered.removeIf(batches -> batches.partition() == partition);
+        if (local.remove(partition) || (removed != null && removed.bufferedResponses > 0)) {
+            fetchedBatches().filter(batches -> batches.partition() == partition).forEach(this::release);
+            buffered.removeIf(source -> source.partition() == partition);
         }
+    }
+
+    private Stream<FetchedBatches> fetchedBatches() {
+        return buffered.stream().filter(FetchedBatches.class::isInstance).map(FetchedBatches.class::cast);
     }
 
     /** Stops following the metadata of a topic that has no partition in the feed. */
@@ -201,7 +271,7 @@ final class RecordFeed {
         if (isWaitingForRegistry()) {
             return delivery;
         }
-        for (FetchedBatches head = buffered.peek(); head != null; head = buffered.peek()) {
+        for (RecordSource head = buffered.peek(); head != null; head = buffered.peek()) {
             try {
                 if (!head.drainTo(delivery)) {
                     break;
@@ -210,7 +280,12 @@ final class RecordFeed {
                 fail(head.partition(), e.error());
                 break;
             }
-            onDrained(buffered.remove());
+            switch (buffered.remove()) {
+                case FetchedBatches batches -> onDrained(batches);
+                case LogCursor cursor when cursor.partition().isAtEnd() -> local.remove(cursor.partition());
+                case LogCursor cursor -> local.onTurnEnded(cursor);
+            }
+            blockedNanos = 0;
         }
         deliveredBytes += delivery.bytes();
         polled = true;
@@ -228,8 +303,6 @@ final class RecordFeed {
 
     private void onDrained(FetchedBatches batches) {
         release(batches);
-        fetcher.consumed(batches.region());
-        blockedNanos = 0;
         Assigned state = Objects.requireNonNull(assigned.get(batches.partition().name));
         state.bufferedResponses--;
         fetcher.pause(state.partition.name, false);
@@ -246,23 +319,42 @@ final class RecordFeed {
      * @param blocked whether the stream cannot send records now
      */
     long advance(long now, boolean blocked) {
+        boolean wasEmpty = buffered.isEmpty();
         long wait = yieldMemory(now, blocked || isWaitingForRegistry());
+        handOver(now);
+        wait = Math.min(wait, local.advance(now));
+        if (wasEmpty && !buffered.isEmpty()) {
+            wake.run();
+        }
         wait = Math.min(wait, fetcher.advance(now));
         wait = Math.min(wait, uncommittedLookup.advance(now));
         takeEvents(null);
         wait = Math.min(wait, transport.advance(now, polled, bufferedBytes));
-        wait = Math.min(wait, transport.checkProgress(now, buffered.isEmpty() && !assigned.isEmpty(), controllerLost));
+        boolean starved = buffered.isEmpty() && !assigned.isEmpty() && local.size() == 0;
+        wait = Math.min(wait, transport.checkProgress(now, starved, controllerLost));
         wait = Math.min(wait, polled && outOfMemory ? OUT_OF_MEMORY_RETRY_NANOS : Long.MAX_VALUE);
         polled = false;
+        session.useEventLoop(hasOnlyShortTurns());
         return wait;
+    }
+
+    /** Filters, decoders and fetched batches can each take the loop for many milliseconds. */
+    private boolean hasOnlyShortTurns() {
+        return filter == null
+                && decoder == null
+                && assigned.isEmpty()
+                && local.size() > 0
+                && !(buffered.peek() instanceof LogCursor cursor && cursor.isOversized());
     }
 
     private long yieldMemory(long now, boolean blocked) {
         blockedNanos += wasBlocked ? now - advancedNanos : 0;
         advancedNanos = now;
-        wasBlocked = blocked && !buffered.isEmpty();
+        wasBlocked =
+                blocked && (bufferedBytes > 0 || (buffered.peek() instanceof LogCursor head && head.holdsMemory()));
         if (!wasBlocked
                 || !(memory.fetches().watchContention(wake)
+                        || memory.copies().watchContention(wake)
                         || memory.decompression().watchContention(wake))) {
             return Long.MAX_VALUE;
         }
@@ -270,8 +362,16 @@ final class RecordFeed {
         if (blockedNanos < allowedNanos) {
             return allowedNanos - blockedNanos;
         }
-        buffered.stream().map(FetchedBatches::partition).distinct().forEach(this::add);
-        dropBuffered();
+        if (buffered.peek() instanceof LogCursor head) {
+            head.dropBuffers();
+        }
+        for (PartitionPosition partition :
+                fetchedBatches().map(FetchedBatches::partition).distinct().toList()) {
+            remove(partition);
+            add(partition);
+        }
+        blockedNanos = 0;
+        wasBlocked = false;
         if (decoder != null) {
             decoder.onBatchesDropped();
         }
@@ -288,8 +388,13 @@ final class RecordFeed {
             }
             PartitionPosition partition = state.partition;
             if (event instanceof FetchEvent.Region region) {
+                Runnable releaseResponse = Objects.requireNonNull(unused);
+                Runnable consumed = () -> {
+                    fetcher.consumed(region);
+                    releaseResponse.run();
+                };
                 buffered.add(new FetchedBatches(
-                        partition, region, Objects.requireNonNull(unused), memory.decompression(), wake));
+                        partition, region.batches(), region.checked(), AbortedTransactions.NONE, consumed, session));
                 unused = null;
                 bufferedBytes += region.sizeBytes();
                 state.bufferedResponses++;
@@ -305,6 +410,7 @@ final class RecordFeed {
             } else if (event instanceof FetchEvent.Positioned moved && moved.offset() != partition.offset) {
                 partition.offset = moved.offset();
                 partition.epoch = moved.lastEpoch();
+                handoverNanos = Long.MIN_VALUE;
                 listener.onReset(partition);
                 wake.run();
             }
@@ -321,7 +427,11 @@ final class RecordFeed {
     }
 
     private void release(FetchedBatches batches) {
-        bufferedBytes -= batches.region().sizeBytes();
+        bufferedBytes -= batches.sizeBytes();
+        close(batches);
+    }
+
+    private void close(FetchedBatches batches) {
         if (filter == null) {
             batches.close();
         } else {
@@ -329,19 +439,15 @@ final class RecordFeed {
         }
     }
 
-    private void dropBuffered() {
-        buffered.forEach(this::release);
-        buffered.clear();
-        blockedNanos = 0;
-        wasBlocked = false;
-    }
-
     void close() {
-        dropBuffered();
+        fetchedBatches().forEach(this::release);
+        buffered.clear();
+        local.close();
         if (decoder != null) {
             decoder.close();
         }
         memory.fetches().unwatchContention(wake);
+        memory.copies().unwatchContention(wake);
         memory.decompression().unwatchContention(wake);
         fetcher.close();
     }

@@ -5,6 +5,7 @@ import io.flotilla.broker.coordinator.runtime.CoordinatorLocator;
 import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.request.api.data.DataPath;
+import io.flotilla.broker.request.api.data.LocalReplica;
 import io.flotilla.broker.request.api.metadata.MetadataApi;
 import io.flotilla.client.internal.batch.ProduceTransport;
 import io.flotilla.client.internal.fetch.FetchTransport;
@@ -28,7 +29,6 @@ import io.grpc.ClientInterceptors;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -44,7 +44,6 @@ public record GrpcTransports(
         Endpoint self,
         DataPath path,
         MessagePool messages,
-        MessagePool fetched,
         GrpcChannels channels,
         MetadataApi metadata,
         Supplier<MetadataImage> image,
@@ -66,21 +65,12 @@ public record GrpcTransports(
 
     @Override
     public FetchTransport fetch(CallContext caller, Executor loop, boolean readCommitted) {
-        var remote = new GrpcFetchTransport(new CallerChannels(channels, caller), loop, true, readCommitted);
-        // As a remote leader would see the caller: a replica is selected whatever client listeners it has.
-        var forwarded = new CallContext(
-                caller.principal(),
-                caller.clientId(),
-                caller.host(),
-                path.listener(),
-                Long.MAX_VALUE,
-                caller.traceId());
-        return new LocalFetchTransport(self, path, fetched, forwarded, loop, readCommitted, remote);
+        return new GrpcFetchTransport(new CallerChannels(channels, caller), loop, true, readCommitted);
     }
 
     @Override
-    public OptionalInt ownFollower(PartitionId partition) {
-        return path.replicas().ownFollower(path.partitions().image(), partition);
+    public Optional<LocalReplica> localReplica(PartitionId partition, CallContext caller) {
+        return LocalReplica.find(path, partition, caller);
     }
 
     @Override

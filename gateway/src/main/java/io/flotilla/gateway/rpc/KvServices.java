@@ -22,7 +22,9 @@ public final class KvServices {
                         .stream(
                                 KvServiceGrpc.getWatchKeysMethod(),
                                 (call, caller) -> new ServerStreamCall<>(
-                                        call, (request, sink) -> streams.watch(kv, request, caller, sink)))
+                                        call,
+                                        new CallSink<>(call),
+                                        (request, sink) -> streams.watch(kv, request, caller, sink)))
                         .unary(KvServiceGrpc.getGrantLeaseMethod(), kv::grant)
                         .unary(KvServiceGrpc.getKeepAliveMethod(), kv::keepAlive)
                         .unary(KvServiceGrpc.getRevokeLeaseMethod(), kv::revoke)

@@ -12,8 +12,8 @@ final class ServerStreamCall<Q, R> extends ServerCall.Listener<Q> {
     private final BiFunction<Q, ResponseSink<R>, StreamSession> open;
     private @Nullable StreamSession session;
 
-    ServerStreamCall(ServerCall<Q, R> call, BiFunction<Q, ResponseSink<R>, StreamSession> open) {
-        this.sink = new CallSink<>(call);
+    ServerStreamCall(ServerCall<Q, R> call, CallSink<R> sink, BiFunction<Q, ResponseSink<R>, StreamSession> open) {
+        this.sink = sink;
         this.open = open;
         call.request(1);
     }

@@ -46,10 +46,14 @@ public final class StreamService {
                 StreamServiceGrpc.getTransactMethod(), (call, caller) -> new TransactCall(call, caller, transact));
         service.stream(
                 RecordsMarshaller.on(StreamServiceGrpc.getReadMethod()),
-                (call, caller) -> new ServerStreamCall<>(call, (request, sink) -> streams.read(request, caller, sink)));
+                (call, caller) -> new ServerStreamCall<>(
+                        call,
+                        CallSink.withEventLoop(call, clock),
+                        (request, sink) -> streams.read(request, caller, sink)));
         service.stream(
                 RecordsMarshaller.on(StreamServiceGrpc.getConsumeMethod()),
-                (call, caller) -> new ConsumeCall<>(call, streams.consume(caller, new CallSink<>(call))));
+                (call, caller) ->
+                        new ConsumeCall<>(call, streams.consume(caller, CallSink.withEventLoop(call, clock))));
         service.stream(
                 StreamServiceGrpc.getReceiveStreamMethod(),
                 (call, caller) -> new ConsumeCall<>(call, streams.receive(queues, caller, new CallSink<>(call))));

@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -54,7 +55,8 @@ public abstract class AbstractSession<R> implements StreamSession {
             GatewayContext context, ConsumeMemory memory, ControlLoop loop, CallContext caller, ResponseSink<R> sink) {
         this.context = context;
         this.memory = memory;
-        this.loop = loop;
+        Executor eventLoop = sink.eventLoop();
+        this.loop = eventLoop == null ? loop : new SessionLoop(loop, eventLoop);
         this.caller = caller;
         this.sink = sink;
         this.state = memory.state().emptyLease();
@@ -71,6 +73,13 @@ public abstract class AbstractSession<R> implements StreamSession {
     @Override
     public final void onReady() {
         wake();
+    }
+
+    /** Runs the following tasks on the connection's event loop, if there is one. They must all be short. */
+    public final void useEventLoop(boolean use) {
+        if (loop instanceof SessionLoop movable) {
+            movable.select(use);
+        }
     }
 
     public final void wake() {

@@ -2,6 +2,8 @@ package io.flotilla.gateway.stream;
 
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.model.error.FlotillaError;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /** The transport's end of a Read or Consume stream. Called on the session's loop; must not block. */
 public interface ResponseSink<R> {
@@ -19,6 +21,11 @@ public interface ResponseSink<R> {
 
     /** Ends the stream with an error, after the responses already sent. */
     void fail(FlotillaError error);
+
+    /** The event loop of the stream's connection, if the stream may run there. */
+    default @Nullable Executor eventLoop() {
+        return null;
+    }
 
     /** The stream's account in the memory budget. */
     CallMemory memory();

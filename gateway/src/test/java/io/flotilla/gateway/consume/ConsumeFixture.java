@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
+import io.flotilla.broker.request.api.data.DataPath;
+import io.flotilla.broker.request.api.data.LocalReplica;
 import io.flotilla.broker.request.network.CallMemory;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.security.Authorizer;
@@ -43,10 +45,11 @@ import io.flotilla.proto.v1.ReadResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /** A gateway on a manual loop and clock, with one topic of two partitions on an in-memory leader. */
 public final class ConsumeFixture extends ManualLoop implements Transports {
@@ -64,9 +67,19 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
 
     private final OutboundStreams api;
     private final List<StreamSession> sessions = new ArrayList<>();
+    private final List<Runnable> watchers = new ArrayList<>();
     boolean controllerLost;
     List<Integer> unreachable = List.of();
     List<Integer> isolatedPartitions = List.of();
+
+    /** Null unless the broker has a {@link LocalLog}. */
+    @Nullable
+    DataPath local;
+
+    /** Of the connections of later streams. */
+    @Nullable
+    ManualLoop eventLoop;
+
     private int secondLeader = 1;
     private MetadataImage image = MetadataImage.EMPTY;
 
@@ -123,6 +136,11 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         }
 
         @Override
+        public @Nullable Executor eventLoop() {
+            return eventLoop;
+        }
+
+        @Override
         public CallMemory memory() {
             return memory;
         }
@@ -166,8 +184,15 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         image = image.withTopics(MetadataImage.EMPTY.topics().with(topic)).withRevision(image.revision() + 1);
     }
 
-    private static PartitionState ledBy(int broker) {
-        return new PartitionState(List.of(), List.of(), List.of(), broker, 0, 0, -1, PartitionPlan.NONE);
+    /** Starts a new leader epoch. */
+    void electLeaderAgain() {
+        leader.epoch++;
+        createTopic(TOPIC_ID);
+        watchers.forEach(Runnable::run);
+    }
+
+    private PartitionState ledBy(int broker) {
+        return new PartitionState(List.of(), List.of(), List.of(), broker, leader.epoch, 0, -1, PartitionPlan.NONE);
     }
 
     /** Makes broker 2 the leader of partition 1, for the streams that subscribe later. */
@@ -186,9 +211,14 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     }
 
     Sink<ReadResponse> read(ReadRequest.Builder request, int capacity) {
+        return read(request, null, CallContext.internal("test"), capacity);
+    }
+
+    Sink<ReadResponse> read(
+            ReadRequest.Builder request, @Nullable Map<Integer, Long> ends, CallContext caller, int capacity) {
         Sink<ReadResponse> sink = new Sink<>();
         sink.capacity = capacity;
-        sessions.add(api.read(request.setTopic(TOPIC).build(), null, CallContext.internal("test"), sink));
+        sessions.add(api.read(request.setTopic(TOPIC).build(), ends, caller, sink));
         pass(0);
         return sink;
     }
@@ -227,7 +257,6 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         cancelAll();
         assertThat(budget.usedBytes()).isZero();
         assertThat(leader.openStreams).isZero();
-        assertThat(leader.unreleasedResponses).isZero();
         assertThat(hasTimers()).isFalse();
     }
 
@@ -236,12 +265,15 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         peakBytes = Math.max(peakBytes, budget.usedBytes());
     }
 
-    @Override
-    public WatchTransport watch(CallContext caller, Executor loop) {
-        PartitionView partition = new PartitionView(1, 0, 0, List.of(1), List.of(1), List.of());
+    private MetadataUpdate snapshot() {
+        int epoch = image.topics()
+                .named(TOPIC)
+                .map(topic -> topic.partitions().getFirst().leaderEpoch())
+                .orElse(0);
+        PartitionView partition = new PartitionView(1, epoch, epoch, List.of(1), List.of(1), List.of());
         PartitionView second = new PartitionView(secondLeader, 0, 0, List.of(1, 2), List.of(1, 2), List.of());
-        MetadataUpdate snapshot = new MetadataUpdate(
-                new MetadataUpdate.Point("history", 1),
+        return new MetadataUpdate(
+                new MetadataUpdate.Point("history", 1 + epoch),
                 true,
                 true,
                 new MetadataUpdate.Brokers(
@@ -249,12 +281,18 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
                         List.of()),
                 new MetadataUpdate.Topics(
                         List.of(new TopicView(TOPIC, TOPIC_ID, List.of(partition, second), Map.of())), List.of()));
+    }
+
+    @Override
+    public WatchTransport watch(CallContext caller, Executor loop) {
         return new WatchTransport() {
             @Override
             public Watch open(Endpoint broker, Request request, Listener listener) {
                 watchedTopics = List.copyOf(request.topics());
-                loop.execute(() -> listener.updated(snapshot));
-                return () -> {};
+                Runnable update = () -> loop.execute(() -> listener.updated(snapshot()));
+                update.run();
+                watchers.add(update);
+                return () -> watchers.remove(update);
             }
 
             @Override
@@ -280,8 +318,8 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     }
 
     @Override
-    public OptionalInt ownFollower(PartitionId partition) {
-        return OptionalInt.empty();
+    public Optional<LocalReplica> localReplica(PartitionId partition, CallContext caller) {
+        return Optional.ofNullable(local).flatMap(path -> LocalReplica.find(path, partition, caller));
     }
 
     @Override

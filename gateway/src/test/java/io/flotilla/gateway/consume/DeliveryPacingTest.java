@@ -34,6 +34,7 @@ class DeliveryPacingTest {
     private int collected;
     private long firstBatchMs = -1;
     private long heldMax;
+    private long idleMs;
     private long delivered;
 
     /** What a program that collects records does with a response that has none. */
@@ -71,7 +72,7 @@ class DeliveryPacingTest {
         for (int hours = 1; hours <= 20 && committed() < 10_000; hours++) {
             run(hours * 3_600_000L, ignoringEmpty(guidesLoop(records -> records * recordMs)));
 
-            assertThat(committed()).isGreaterThanOrEqualTo(Math.min(20_000, nowMs() / recordMs));
+            assertThat(committed()).isGreaterThanOrEqualTo(Math.min(20_000, (nowMs() - idleMs) / recordMs));
         }
         assertThat(sink.responses).allMatch(response -> response.getRecordsCount() <= 70);
         assertThat(heldMax * recordMs).isLessThanOrEqualTo(Math.max(60_000, 2 * recordMs));
@@ -348,7 +349,7 @@ class DeliveryPacingTest {
         gateway.pass(0);
     }
 
-    /** Passes each response to the program until the time, and then lets the last acknowledgement commit. */
+    /** Passes each response to the program until the time. */
     private void run(long untilMs, Consumer<ConsumeResponse> program) {
         while (nowMs() < untilMs) {
             if (nextResponse == sink.responses.size()) {
@@ -362,7 +363,6 @@ class DeliveryPacingTest {
             program.accept(response);
             assertThat(sink.status).as("after %d ms", nowMs()).isEqualTo("open");
         }
-        work(GatewayMember.COMMIT_INTERVAL_MS);
     }
 
     /** Commits complete meanwhile. */
@@ -393,7 +393,10 @@ class DeliveryPacingTest {
         gateway.pass(0);
     }
 
+    /** Lets the last acknowledgement commit first. */
     private long committed() {
+        work(GatewayMember.COMMIT_INTERVAL_MS);
+        idleMs += GatewayMember.COMMIT_INTERVAL_MS;
         return coordinator.committed.getOrDefault(0, 0L);
     }
 

@@ -1,7 +1,6 @@
 package io.flotilla.gateway.consume;
 
 import io.flotilla.broker.loop.ControlLoop;
-import io.flotilla.broker.loop.memory.MessagePool;
 import io.flotilla.client.internal.fetch.FetchTransport;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchCommand;
 import io.flotilla.client.internal.fetch.FetchTransport.FetchResult;
@@ -33,9 +32,9 @@ final class FakeLeader {
     int epoch;
     long earlierEpochsEnd = Long.MAX_VALUE;
     int openStreams;
-    int unreleasedResponses;
+    int fetches;
     boolean frozen;
-    boolean poolsResponses;
+    boolean frozenFetches;
 
     /** Requests to this broker time out. */
     @Nullable
@@ -46,7 +45,6 @@ final class FakeLeader {
     FlotillaError fetchError;
 
     private final ControlLoop timers;
-    private final MessagePool pool = new MessagePool(4 << 20, 1);
 
     /** Batches by the offset after them. */
     private final List<TreeMap<Long, ByteBuffer>> logs = List.of(new TreeMap<>(), new TreeMap<>());
@@ -89,6 +87,10 @@ final class FakeLeader {
         List.copyOf(longPolls).forEach(this::complete);
     }
 
+    void clear() {
+        logs.forEach(TreeMap::clear);
+    }
+
     private void complete(Runnable poll) {
         if (longPolls.remove(poll)) {
             poll.run();
@@ -110,14 +112,7 @@ final class FakeLeader {
         ByteBuffer batches = entry == null || error != null
                 ? ByteBuffer.allocate(0)
                 : entry.getValue().duplicate();
-        MessagePool.Lease copy = pool.allocate(poolsResponses ? batches.remaining() : 0);
-        ByteBuffer bytes = copy.bytes().isDirect() ? copy.bytes().put(batches).flip() : batches;
-        unreleasedResponses++;
-        return new FetchResult(fetch.correlationId(), bytes, end(fetch.where().partition()), error, false, -1, () -> {
-            unreleasedResponses--;
-            copy.bytes().put(0, new byte[copy.bytes().limit()]); // as the next user of the memory would
-            copy.close();
-        });
+        return new FetchResult(fetch.correlationId(), batches, end(fetch.where().partition()), error);
     }
 
     FetchTransport transport(Executor loop) {
@@ -171,6 +166,7 @@ final class FakeLeader {
 
         @Override
         public void send(FetchCommand fetch) {
+            fetches++;
             Runnable poll = () -> loop.execute(() -> respond(fetch));
             longPolls.add(poll);
             long waitMs = fetch.offset() < end(fetch.where().partition())
@@ -180,7 +176,10 @@ final class FakeLeader {
         }
 
         private void respond(FetchCommand fetch) {
-            if (closed || frozen || fetch.where().leader().endpoint().equals(partitioned)) {
+            if (closed
+                    || frozen
+                    || frozenFetches
+                    || fetch.where().leader().endpoint().equals(partitioned)) {
                 return;
             }
             listener.onResponse(read(fetch));

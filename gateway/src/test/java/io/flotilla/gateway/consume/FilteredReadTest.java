@@ -171,10 +171,10 @@ class FilteredReadTest {
         read(filter("$value LIKE '%y'"));
 
         gateway.cancelAll();
-        assertThat(gateway.leader.unreleasedResponses).isOne();
+        assertThat(gateway.budget.usedBytes()).isGreaterThan(100_000);
         runWorkers();
 
-        assertThat(gateway.leader.unreleasedResponses).isZero();
+        assertThat(gateway.budget.usedBytes()).isZero();
     }
 
     @Test

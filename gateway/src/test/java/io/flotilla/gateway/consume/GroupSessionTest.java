@@ -63,6 +63,43 @@ class GroupSessionTest {
     }
 
     @Test
+    void aMemberThatHasCaughtUpCommitsOncePerIntervalAndALoneDeliveryAtOnce() {
+        join(subscribe);
+        for (int id = 1; id <= 3; id++) {
+            leader.append(0, 1, 1);
+            gateway.pass(10);
+            send(ack(id));
+            if (id == 1) {
+                assertThat(commit()).isEqualTo(Map.of(0, 1L));
+            }
+        }
+        assertThat(coordinator.commits).isEmpty();
+        gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
+        assertThat(commit()).isEqualTo(Map.of(0, 3L));
+
+        gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
+        leader.append(0, 1, 1);
+        gateway.pass(0);
+        send(ack(4));
+        assertThat(commit()).isEqualTo(Map.of(0, 4L));
+    }
+
+    @Test
+    void aRevocationDoesNotWaitForTheCommitInterval() {
+        leader.append(0, 4, 1);
+        join(subscribe);
+        send(ack(1));
+        commit();
+        send(ack(2));
+
+        coordinator.assign(1);
+        gateway.pass(0);
+
+        assertThat(commit()).isEqualTo(Map.of(0, 4L));
+        assertThat(coordinator.owned).containsExactly(1);
+    }
+
+    @Test
     void aMemberWaitsForPendingOffsetsLongerThanItsRequestTimeout() {
         leader.append(0, 4, 1);
         coordinator.unstable = true;
@@ -116,6 +153,7 @@ class GroupSessionTest {
         assertThat(commit()).containsEntry(0, 2L);
         assertThat(sink.last().getCommittedDeliveryId()).isZero();
         send(ackRecord(0, 3));
+        gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
         assertThat(commit()).containsEntry(0, 5L);
         assertThat(sink.last().getCommittedDeliveryId()).isEqualTo(2);
     }

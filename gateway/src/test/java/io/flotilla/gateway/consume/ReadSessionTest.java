@@ -163,7 +163,6 @@ class ReadSessionTest {
     @ParameterizedTest
     @ValueSource(ints = {100, (1 << 20) - 60, (1 << 20) - 40, 1 << 20, 3 << 20})
     void recordsStayIntactWhenTheirMemoryIsReused(int valueBytes) {
-        leader.poolsResponses = true;
         List<ByteString> values = Stream.of("a", "b", "c")
                 .map(letter -> ByteString.copyFromUtf8(letter.repeat(valueBytes)))
                 .toList();

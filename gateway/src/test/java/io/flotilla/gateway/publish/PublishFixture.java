@@ -2,6 +2,7 @@ package io.flotilla.gateway.publish;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.flotilla.broker.request.api.data.LocalReplica;
 import io.flotilla.broker.request.api.data.ProducerIdSource;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.security.Authorizer;
@@ -39,7 +40,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -201,8 +201,8 @@ final class PublishFixture extends ManualLoop implements Transports, ProduceTran
     }
 
     @Override
-    public OptionalInt ownFollower(PartitionId partition) {
-        return OptionalInt.empty();
+    public Optional<LocalReplica> localReplica(PartitionId partition, CallContext caller) {
+        return Optional.empty();
     }
 
     @Override

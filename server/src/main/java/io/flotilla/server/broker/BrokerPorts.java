@@ -52,7 +52,6 @@ import java.util.stream.IntStream;
  * @param readers read the logs, off the loops
  * @param logFiles creates and deletes log files
  * @param messages holds produced and replicated batches until they are appended
- * @param fetched holds the batches of Read and Consume streams; separate, because a stalled client pins its slabs
  * @param mirrorLoop runs the fetchers of mirrors
  * @param mirrorTasks runs the steps of mirror requests and of copying metadata, each at once; those of a check block
  * @param schemaWorkers parse and compare schemas, and convert large records
@@ -76,7 +75,6 @@ public record BrokerPorts(
         Executor logFiles,
         Validators validators,
         MessagePool messages,
-        MessagePool fetched,
         Sources sources,
         ControlLoop mirrorLoop,
         Executor mirrorConverters,
@@ -120,7 +118,6 @@ public record BrokerPorts(
                                 sizes.decompressors(),
                                 Runtime.getRuntime().maxMemory() / 16)),
                 messagePool(sizes, NetworkConfig.jvmMemoryBytes() / 16),
-                messagePool(sizes, NetworkConfig.jvmMemoryBytes() / 32),
                 new NetworkSources(
                         servers -> MirrorCredentials.find(config.kafka().mirrorCredentialsDir(), servers),
                         threads.pool("mirror-source")),

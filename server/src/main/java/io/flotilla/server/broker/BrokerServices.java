@@ -235,7 +235,6 @@ final class BrokerServices {
                         self,
                         path,
                         base.ports.messages(),
-                        base.ports.fetched(),
                         gatewayChannels,
                         metadata,
                         base.image,

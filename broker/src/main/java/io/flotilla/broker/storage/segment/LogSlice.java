@@ -2,6 +2,7 @@ package io.flotilla.broker.storage.segment;
 
 import io.flotilla.broker.storage.disk.PinnedChannel;
 import io.flotilla.model.disk.DiskException;
+import io.flotilla.model.error.Invariant;
 import java.nio.ByteBuffer;
 import java.util.Objects;
 import java.util.function.Function;
@@ -49,6 +50,20 @@ public final class LogSlice implements AutoCloseable {
 
     public static LogSlice empty(long offset) {
         return new LogSlice(null, 0, 0, offset, offset, false, TruncationTracker.NONE);
+    }
+
+    /**
+     * The slice without its first bytes, which are whole batches. It replaces this one, which needs no closing then.
+     *
+     * @param offset the base offset of the batch that follows them
+     */
+    public LogSlice dropFirst(int bytes, long offset) {
+        Invariant.check(open, "%s is closed", this);
+        open = false;
+        var rest =
+                new LogSlice(segment, position + bytes, length - bytes, offset, nextOffset, inActiveSegment, current);
+        rest.aborted = aborted;
+        return rest;
     }
 
     /** The transactions whose batches the reader must not pass on; none unless the read was read_committed. */

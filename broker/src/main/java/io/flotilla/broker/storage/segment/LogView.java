@@ -165,7 +165,7 @@ public final class LogView {
     }
 
     /** Whether at most this many bytes follow the offset, if its segment's records are of one size. Does no I/O. */
-    boolean isNearEnd(long offset, long bytesMax) {
+    public boolean isNearEnd(long offset, long bytesMax) {
         return estimateBytesFrom(offset, bytesMax) <= bytesMax;
     }
 

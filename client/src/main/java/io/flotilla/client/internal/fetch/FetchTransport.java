@@ -55,7 +55,6 @@ public interface FetchTransport {
      * @param error set on failure
      * @param checked whether every batch has passed {@code BatchCheck.stored}
      * @param preferredReadReplica the follower to fetch from instead, or -1
-     * @param release returns the memory of the batches to its pool; only a transport inside a broker has one
      */
     record FetchResult(
             long correlationId,
@@ -63,18 +62,7 @@ public interface FetchTransport {
             long endOffset,
             @Nullable FlotillaError error,
             boolean checked,
-            int preferredReadReplica,
-            Runnable release) {
-        public FetchResult(
-                long correlationId,
-                ByteBuffer batches,
-                long endOffset,
-                @Nullable FlotillaError error,
-                boolean checked,
-                int preferredReadReplica) {
-            this(correlationId, batches, endOffset, error, checked, preferredReadReplica, () -> {});
-        }
-
+            int preferredReadReplica) {
         public FetchResult(long correlationId, ByteBuffer batches, long endOffset, @Nullable FlotillaError error) {
             this(correlationId, batches, endOffset, error, false, -1);
         }

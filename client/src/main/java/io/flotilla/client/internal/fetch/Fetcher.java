@@ -11,15 +11,12 @@ import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.client.internal.routing.TopicView;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.retry.Backoff;
 import java.util.Comparator;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -41,7 +38,6 @@ public final class Fetcher implements FetchLinks.Listener {
     private final OffsetLookup lookup;
     private final PositionCheck positions;
     private final Backoff backoff;
-    private final Function<PartitionId, OptionalInt> ownFollower;
     private final Map<PartitionName, Cursor> cursors = new TreeMap<>(ORDER);
     /** Rotates which partition may use the buffer first. */
     private int turn;
@@ -49,35 +45,19 @@ public final class Fetcher implements FetchLinks.Listener {
     private boolean leaderMissing;
     private long committed;
 
-    /**
-     * The fetcher's dependencies.
-     *
-     * @param ownFollower names the broker that this fetcher runs in, if it serves the partition's backlog as a follower
-     */
+    /** The fetcher's dependencies. */
     public record Ports(
             MetadataFollower metadata,
             FetchTransport transport,
             FetchBuffer buffer,
             OffsetLookup lookup,
-            RandomGenerator random,
-            Function<PartitionId, OptionalInt> ownFollower) {
-        /** For a fetcher outside a broker. */
-        public Ports(
-                MetadataFollower metadata,
-                FetchTransport transport,
-                FetchBuffer buffer,
-                OffsetLookup lookup,
-                RandomGenerator random) {
-            this(metadata, transport, buffer, lookup, random, partition -> OptionalInt.empty());
-        }
-    }
+            RandomGenerator random) {}
 
     public Fetcher(FetchSettings settings, Ports ports) {
         this.settings = settings;
         this.metadata = ports.metadata();
         this.buffer = ports.buffer();
         this.lookup = ports.lookup();
-        this.ownFollower = ports.ownFollower();
         this.links = new FetchLinks(ports.transport(), this, settings, ports.random());
         this.backoff = new Backoff(settings.pauses().retries(), ports.random()::nextDouble);
         this.positions =
@@ -139,6 +119,12 @@ public final class Fetcher implements FetchLinks.Listener {
     /** Skips the check for truncation until the partition has a later leader epoch than this. */
     public void markValidated(PartitionName partition, int leaderEpoch) {
         cursor(partition).checkedEpoch = leaderEpoch;
+    }
+
+    /** The latest leader epoch in which the partition's position was validated; -1 if there is none. */
+    public int validatedEpoch(PartitionName partition) {
+        Cursor cursor = cursors.get(partition);
+        return cursor == null ? Cursor.NO_EPOCH : cursor.checkedEpoch;
     }
 
     /** Fails an awaited partition whose position could not be determined, unless it has been restarted since. */
@@ -416,25 +402,6 @@ public final class Fetcher implements FetchLinks.Listener {
         } else if (response.preferredReadReplica() >= 0) {
             cursor.readReplica.onRedirect(
                     response.preferredReadReplica(), flight.where().leaderEpoch());
-        }
-        chooseBacklogReplica(cursor, flight, response.endOffset());
-    }
-
-    /**
-     * A partition that lags by more than one fetch is read from the local follower, which saves a copy over the
-     * network. The tail is read from the leader, whose high watermark is ahead.
-     */
-    private void chooseBacklogReplica(Cursor cursor, InFlightFetch flight, long endOffset) {
-        long fetched = cursor.offset - flight.offset();
-        Location where = flight.where();
-        if (flight.isToFollower()) {
-            if (cursor.caughtUp) {
-                cursor.readReplica.onEndReached();
-            }
-        } else if (fetched > 0 && endOffset - cursor.offset > fetched) {
-            ownFollower
-                    .apply(new PartitionId(where.topic(), where.partition()))
-                    .ifPresent(id -> cursor.readReplica.onBacklog(id, where.leaderEpoch(), flight.sentNanos()));
         }
     }
 

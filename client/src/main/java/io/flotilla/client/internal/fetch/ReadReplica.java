@@ -7,9 +7,9 @@ import io.flotilla.client.internal.routing.PartitionView;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The follower to which a partition's leader has redirected the consumer (KIP-392), or that serves its backlog. After
- * that follower fails, fetches omit the rack for a while, so that the leader serves them instead of redirecting them
- * again. Owned by the client's loop.
+ * The follower to which a partition's leader has redirected the consumer (KIP-392). After that follower fails, fetches
+ * omit the rack for a while, so that the leader serves them instead of redirecting them again. Owned by the client's
+ * loop.
  */
 final class ReadReplica {
     private static final int NONE = -1;
@@ -19,7 +19,6 @@ final class ReadReplica {
 
     private int brokerId = NONE;
     private int leaderEpoch;
-    private boolean backlogOnly;
     /** A backoff that starts with the next fetch; 0 if there is none. */
     private long backoffNanos;
 
@@ -28,24 +27,6 @@ final class ReadReplica {
     void onRedirect(int followerId, int epoch) {
         brokerId = followerId;
         leaderEpoch = epoch;
-        backlogOnly = false;
-    }
-
-    /** Selects the follower until {@link #onEndReached}, unless one has failed recently. */
-    void onBacklog(int followerId, int epoch, long now) {
-        if (maySendRack(now)) {
-            onRedirect(followerId, epoch);
-            backlogOnly = true;
-        }
-    }
-
-    /**
-     * The follower has no further records. The backoff keeps a consumer near the tail from switching at every fetch.
-     */
-    void onEndReached() {
-        if (backlogOnly) {
-            onRejected();
-        }
     }
 
     void onRejected() {

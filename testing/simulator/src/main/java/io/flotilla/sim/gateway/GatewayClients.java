@@ -13,18 +13,21 @@ import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
-/** A run's StreamService clients outside groups: a publisher with a producer token, one without, and a reader. */
+/** A run's StreamService clients outside groups: a publisher with a producer token, one without, and two readers. */
 public final class GatewayClients {
     private static final int FIRST_HOST = 400;
 
     private final List<Publisher> publishers;
-    private final StreamReader reader;
+    private final List<StreamReader> readers;
 
     public GatewayClients(ClientContext context, StableTopics topics, PublishedOnce history) {
         this.publishers = List.of(
                 new Publisher(context, topics, history, FIRST_HOST, /* usesToken= */ true),
                 new Publisher(context, topics, history, FIRST_HOST + 1, /* usesToken= */ false));
-        this.reader = new StreamReader(context, topics, FIRST_HOST + 2);
+        int choice = context.world().random("gateway readers").nextInt(Integer.MAX_VALUE);
+        this.readers = List.of(
+                new StreamReader(context, topics, FIRST_HOST + 2, choice),
+                new StreamReader(context, topics, FIRST_HOST + 3, choice));
     }
 
     /** True for a quarter of the seeds. */
@@ -40,7 +43,8 @@ public final class GatewayClients {
     }
 
     private Stream<StubClient> clients() {
-        return Stream.concat(publishers.stream().map(Publisher::client), Stream.of(reader.client()));
+        return Stream.concat(
+                publishers.stream().map(Publisher::client), readers.stream().map(StreamReader::client));
     }
 
     public IntStream hosts() {
@@ -50,7 +54,7 @@ public final class GatewayClients {
     /** Ends the load with one more record per publisher and available partition. */
     public void finish(List<PartitionName> available) {
         publishers.forEach(publisher -> publisher.finish(available));
-        reader.finish();
+        readers.forEach(StreamReader::finish);
     }
 
     /** Describes a publisher that still awaits a response after {@link #finish}. */
@@ -60,9 +64,11 @@ public final class GatewayClients {
                 .findFirst();
     }
 
-    /** Describes a partition that the reader has not read to its end. */
+    /** Describes a partition that a reader has not read to its end. */
     public Optional<String> unread(List<PartitionName> readable, ToLongFunction<PartitionName> end) {
-        return reader.unfinished(readable, end);
+        return readers.stream()
+                .flatMap(reader -> reader.unfinished(readable, end).stream())
+                .findFirst();
     }
 
     public void kill() {
@@ -77,6 +83,8 @@ public final class GatewayClients {
         counts.accept(
                 "gateway: duplicates acknowledged",
                 publishers.stream().mapToLong(Publisher::duplicates).sum());
-        counts.accept("gateway: records read", reader.records());
+        counts.accept(
+                "gateway: records read",
+                readers.stream().mapToLong(StreamReader::records).sum());
     }
 }

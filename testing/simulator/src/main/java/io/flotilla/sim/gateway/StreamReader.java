@@ -34,6 +34,7 @@ final class StreamReader {
     private final String name;
     private final StubClient client;
     private final String topic;
+    private final int usualBroker;
     private final Map<Integer, Long> nextOffsets = new TreeMap<>();
     private final Map<Integer, OffsetAndEpoch> epochs = new TreeMap<>();
 
@@ -49,14 +50,14 @@ final class StreamReader {
     private boolean finishing;
     private long records;
 
-    StreamReader(ClientContext context, StableTopics topics, int host) {
+    /** @param choice selects the topic and the usual broker, so that readers with the same one share its chunks */
+    StreamReader(ClientContext context, StableTopics topics, int host, int choice) {
+        this.usualBroker = choice;
         this.context = context;
         this.topics = topics;
         this.name = "reader" + host;
         this.client = new StubClient(context.wire(), context.bootstrap(), host, name);
-        this.topic = context.names()
-                .get(client.random().nextInt(context.names().size()))
-                .topic();
+        this.topic = context.names().get(choice % context.names().size()).topic();
         this.intact = topics.intactFromNow(topic);
         client.within(10_000, this::read);
     }
@@ -82,7 +83,8 @@ final class StreamReader {
                                     partition,
                                     context.checks().histories().of(id).stableAckedEnd())));
         }
-        var call = client.call(StreamServiceGrpc.getReadMethod(), name, this::onResponse, this::onClose);
+        int broker = finishing || random.nextBoolean() ? random.nextInt(Integer.MAX_VALUE) : usualBroker;
+        var call = client.call(broker, StreamServiceGrpc.getReadMethod(), name, this::onResponse, this::onClose);
         call.send(request.build());
         call.halfClose();
         client.within(60_000, () -> {

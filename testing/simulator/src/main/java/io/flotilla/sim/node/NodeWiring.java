@@ -299,7 +299,6 @@ public final class NodeWiring {
                 new Validators(new TaskThread(process)),
                 // Small, so that slabs are reused at once and a use after release corrupts records.
                 new MessagePool(8 << 10, 2),
-                /* fetched= */ new MessagePool(8 << 10, 2),
                 sources(gateway),
                 /* mirrorLoop= */ gateway,
                 /* mirrorConverters= */ task -> process.at(node.delays().syncNanos(), task),

@@ -52,15 +52,6 @@ public final class FetchApi {
     public interface Callback extends ResultCallback<FetchResult> {
         /** The fetch was submitted to the partition and can now be cancelled. May be called after the result. */
         void onSubmitted(Cancellation cancellation);
-
-        /**
-         * Records are available to a fetch that does not wait, so the caller may read them itself.
-         *
-         * @param submit leaves the fetch to the partition instead, which alone reports errors; any thread
-         */
-        default void onReadable(CommittedLog log, FetchParams params, Runnable submit) {
-            submit.run();
-        }
     }
 
     /** Receives one call for each poll, and must close the records. */
@@ -86,33 +77,14 @@ public final class FetchApi {
      * @param nowNanos when the request arrived; max_wait_ms starts then
      */
     public void fetch(FetchRequest request, CallContext caller, long nowNanos, Callback callback) {
-        fetch(request, false, caller, nowNanos, callback);
-    }
-
-    /** @param ownFollower whether {@link ReplicaSelector#ownFollower} may serve it, whatever the request's rack */
-    public void fetch(FetchRequest request, boolean ownFollower, CallContext caller, long nowNanos, Callback callback) {
         try {
             FetchParams params = params(request, nowNanos);
             TopicReference topic = TopicReference.of(request.getTopic());
             ResultCallback<FetchResult> reply =
                     params.deadlineNanos() == nowNanos ? callback : reauthorizing(caller, topic, callback);
             Consumer<Partition> start = partition -> {
-                FetchParams selected = ownFollower
-                                && path.replicas()
-                                        .ownFollower(path.partitions().image(), partition.id())
-                                        .isPresent()
-                        ? onFollower(params, nowNanos)
-                        : selectReplica(partition, params, request.getRack(), caller, nowNanos);
-                Runnable submit = () -> callback.onSubmitted(partition.fetch(selected, reply));
-                CommittedLog log = request.getMaxWaitMs() == 0 ? publishedLog(partition, selected) : null;
-                if (log != null
-                        && log.covers(selected)
-                        && selected.offset() < log.readableEnd(selected.readCommitted())
-                        && isLatestEpoch(partition, log)) {
-                    callback.onReadable(log, selected, submit);
-                } else {
-                    submit.run();
-                }
+                FetchParams selected = selectReplica(partition, params, request.getRack(), caller, nowNanos);
+                callback.onSubmitted(partition.fetch(selected, reply));
             };
             lookup.find(
                     topic,

@@ -85,6 +85,11 @@ public final class MetadataPartitionResolver implements PartitionResolver {
     }
 
     @Override
+    public Optional<Partition> findLocal(PartitionId id) {
+        return local.apply(id);
+    }
+
+    @Override
     public MetadataImage image() {
         return image.get();
     }

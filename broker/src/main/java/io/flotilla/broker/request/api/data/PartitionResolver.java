@@ -5,6 +5,7 @@ import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.MetadataImage;
+import java.util.Optional;
 
 /** Looks up this broker's partitions. Thread-safe. */
 public interface PartitionResolver {
@@ -30,6 +31,9 @@ public interface PartitionResolver {
      * @throws FlotillaException NOT_APPLIED: UNKNOWN_TOPIC_ID, or NOT_LEADER_OR_FOLLOWER if there is no local replica
      */
     Partition find(PartitionId id);
+
+    /** The local replica, whatever its role. */
+    Optional<Partition> findLocal(PartitionId id);
 
     /** The applied metadata. */
     MetadataImage image();
