@@ -1,7 +1,11 @@
 package io.flotilla.gateway.consume;
 
+import io.flotilla.broker.loop.ControlLoop;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.request.api.data.LocalReplica;
+import io.flotilla.client.internal.fetch.FetchTransport.FoundOffset;
+import io.flotilla.client.internal.fetch.FetchTransport.OffsetListener;
+import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
 import java.util.HashSet;
@@ -9,7 +13,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
@@ -18,6 +24,8 @@ import java.util.stream.Stream;
  * loop.
  */
 final class LocalPartitions {
+    private static final long LOOKUP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
     private final LogCursor.Ports ports;
     private final GatewayContext context;
     private final Consumer<LogCursor> onReady;
@@ -61,6 +69,34 @@ final class LocalPartitions {
                                     || log.view().estimateBytes(partition.offset, log.highWatermark())
                                             >= backlogBytesMin);
                 });
+    }
+
+    /**
+     * Looks up the earliest or latest offset if this broker leads the partition, which saves a request and a watch of
+     * the metadata. Runs {@code otherwise} for any other lookup, and after an error.
+     */
+    void findOffset(PartitionPosition partition, OffsetSpec spec, OffsetListener listener, Runnable otherwise) {
+        LocalReplica leader = context.transports()
+                .localReplica(partition.id(), ports.session().caller)
+                .filter(LocalReplica::isLeader)
+                .orElse(null);
+        CommittedLog log = leader == null ? null : leader.log();
+        if (leader == null || log == null) {
+            otherwise.run();
+        } else if (spec == OffsetSpec.EARLIEST && log.logStart() >= 0) {
+            listener.found(new FoundOffset(log.logStart(), -1, log.leaderEpoch()));
+        } else if (spec == OffsetSpec.LATEST) {
+            var end = leader.findEnd(ports.readCommitted(), context.clock().nanos() + LOOKUP_NANOS);
+            ControlLoop.Timer timeout = context.loop(0).after(LOOKUP_NANOS, () -> end.complete(OptionalLong.empty()));
+            var unused = end.thenAccept(found -> {
+                timeout.cancel();
+                ports.session()
+                        .execute(() -> found.ifPresentOrElse(
+                                offset -> listener.found(new FoundOffset(offset, -1, log.leaderEpoch())), otherwise));
+            });
+        } else {
+            otherwise.run();
+        }
     }
 
     /** @param replica from {@link #findReplica} */

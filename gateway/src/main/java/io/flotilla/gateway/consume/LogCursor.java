@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogCursor implements RecordSource {
     /** Slices double in size between these, so that a short read loads little. */
-    private static final int SLICE_BYTES_MIN = 64 << 10;
+    private static final int SLICE_BYTES_MIN = 128 << 10;
 
     private static final int SLICE_BYTES_MAX = 2 << 20;
 
@@ -244,10 +244,8 @@ final class LogCursor implements RecordSource {
         }
     }
 
-    /** Not during the first slice, since a page of records seldom needs more. */
     private void loadAhead(CommittedLog log, long offset) {
         if (nextLoad == null
-                && sliceBytes >= COPIED_SLICE_BYTES_MAX
                 && offset < Math.min(partition.endOffset, log.readableEnd(ports.readCommitted()))
                 && ports.loader().hasSpareLoad()
                 && !replica.readers().isCached(log.view(), offset)) {

@@ -10,7 +10,6 @@ import io.flotilla.client.internal.fetch.FetchTransport.FoundOffset;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetListener;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetQuestion;
 import io.flotilla.client.internal.fetch.FetchTransport.OffsetSpec;
-import io.flotilla.client.internal.fetch.OffsetLookup;
 import io.flotilla.client.internal.routing.PartitionName;
 import io.flotilla.gateway.cluster.GatewayContext;
 import io.flotilla.gateway.json.JsonContext;
@@ -232,7 +231,9 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             }
             startInRange(partition, offset, latest);
         });
-        lookup().findEndOfEpoch(partition.name, seen.getLeaderEpoch(), Limits.TIMEOUT_MS, check);
+        Objects.requireNonNull(feed)
+                .lookup()
+                .findEndOfEpoch(partition.name, seen.getLeaderEpoch(), Limits.TIMEOUT_MS, check);
     }
 
     private void startInRange(PartitionPosition partition, long offset, FoundOffset latest) {
@@ -268,13 +269,9 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         }
     }
 
-    private OffsetLookup lookup() {
-        return Objects.requireNonNull(feed).lookup();
-    }
-
     private void find(PartitionPosition partition, OffsetSpec spec, Consumer<FoundOffset> then) {
         OffsetQuestion query = new OffsetQuestion(spec, request.getTimestampMs());
-        lookup().find(partition.name, query, Limits.TIMEOUT_MS, awaiting(then));
+        Objects.requireNonNull(feed).findOffset(partition, query, awaiting(then));
     }
 
     /** A listener for one lookup, which holds back the first response. */

@@ -7,6 +7,8 @@ import io.flotilla.client.internal.fetch.FetchEvent;
 import io.flotilla.client.internal.fetch.FetchSettings;
 import io.flotilla.client.internal.fetch.FetchSettings.ResetPolicy;
 import io.flotilla.client.internal.fetch.FetchTransport;
+import io.flotilla.client.internal.fetch.FetchTransport.OffsetListener;
+import io.flotilla.client.internal.fetch.FetchTransport.OffsetQuestion;
 import io.flotilla.client.internal.fetch.Fetcher;
 import io.flotilla.client.internal.fetch.OffsetLookup;
 import io.flotilla.client.internal.routing.MetadataFollower;
@@ -170,6 +172,14 @@ final class RecordFeed {
                         this::close),
                 buffered::add,
                 this::onUnavailable);
+    }
+
+    void findOffset(PartitionPosition partition, OffsetQuestion query, OffsetListener listener) {
+        local.findOffset(
+                partition,
+                query.spec(),
+                listener,
+                () -> lookup.find(partition.name, query, Limits.TIMEOUT_MS, listener));
     }
 
     OffsetLookup lookup() {

@@ -19,13 +19,16 @@ import org.jspecify.annotations.Nullable;
  * the stream reaches it. Confined to the loop.
  */
 final class SliceLoader {
-    static final int LOADS_MAX = 4;
+    private static final int LOADS_MAX = 4;
 
     /** The cursors that were refused a load, in order of arrival. */
     private final SequencedSet<Runnable> waiting = new LinkedHashSet<>();
 
     private final Executor loop;
     private int openLoads;
+
+    /** Grows to LOADS_MAX as the stream reads, so that a short read of many partitions loads one of them. */
+    private int loadsMax = 1;
 
     SliceLoader(Executor loop) {
         this.loop = loop;
@@ -38,7 +41,7 @@ final class SliceLoader {
      */
     @Nullable
     Load start(LogReaders readers, CommittedLog log, FetchParams params, Runnable wake) {
-        if (openLoads == LOADS_MAX) {
+        if (openLoads == loadsMax) {
             waiting.add(wake);
             return null;
         }
@@ -50,12 +53,12 @@ final class SliceLoader {
 
     /** Whether a load may start without delaying another cursor. */
     boolean hasSpareLoad() {
-        return openLoads < LOADS_MAX && waiting.isEmpty();
+        return openLoads < loadsMax && waiting.isEmpty();
     }
 
     /** Runs the cursors that may load now. Not from within a cursor. */
     void wakeWaiting() {
-        while (openLoads < LOADS_MAX && !waiting.isEmpty()) {
+        while (openLoads < loadsMax && !waiting.isEmpty()) {
             waiting.removeFirst().run();
         }
     }
@@ -108,6 +111,7 @@ final class SliceLoader {
 
         void close() {
             openLoads--;
+            loadsMax = Math.min(loadsMax + 1, LOADS_MAX);
             loaded.cancel(false);
             LogSlice open = slice();
             if (open != null) {

@@ -68,6 +68,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     private final OutboundStreams api;
     private final List<StreamSession> sessions = new ArrayList<>();
     private final List<Runnable> watchers = new ArrayList<>();
+    Runnable afterTask = () -> {};
     boolean controllerLost;
     List<Integer> unreachable = List.of();
     List<Integer> isolatedPartitions = List.of();
@@ -262,6 +263,7 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
 
     @Override
     protected void afterTask() {
+        afterTask.run();
         peakBytes = Math.max(peakBytes, budget.usedBytes());
     }
 

@@ -73,6 +73,7 @@ final class LocalLog implements LogStorage.Checkpoint, AutoCloseable {
     LocalLog(ConsumeFixture gateway, Path directory, Authorizer authorizer) {
         this.gateway = gateway;
         this.readers = new LogReaders(disk, gateway);
+        var loop = new PartitionLoop(LoopSettings.defaults(), gateway);
         Disk files = FileDisk.at(directory);
         files.createDirectory("p");
         var health = new DirectoryHealth(files.name(), failure -> {
@@ -89,12 +90,19 @@ final class LocalLog implements LogStorage.Checkpoint, AutoCloseable {
                         log,
                         new Flusher(fsync -> {}, health, () -> {}),
                         new DirectorySpace(files, 0),
-                        new PartitionLoop(LoopSettings.defaults(), gateway),
+                        loop,
                         services(),
                         PartitionSettings.defaults()),
                 new PartitionTopicConfig(Durability.REPLICATED, 1 << 20));
         log.onCorruption(found -> corruptOffsets.add(found.offset()));
         gateway.local = path(authorizer);
+        // The partition has no role, so it refuses lookups and withdraws its log.
+        gateway.afterTask = () -> {
+            while (loop.queued() > 0) {
+                loop.runOne();
+                publish();
+            }
+        };
         publish();
     }
 

@@ -1,7 +1,11 @@
 package io.flotilla.broker.request.api.data;
 
+import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.context.CommittedLogPublisher;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.OffsetSearchParams;
+import io.flotilla.broker.replication.partition.request.OffsetSpec;
+import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.storage.segment.LogReaders;
 import io.flotilla.model.call.CallContext;
@@ -11,6 +15,8 @@ import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.security.AclOperation;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,16 +28,17 @@ public final class LocalReplica {
     private final DataPath path;
     private final PartitionId id;
     private final CallContext caller;
+    private final Partition partition;
     private final CommittedLogPublisher publisher;
     private final int leaderEpoch;
     private final boolean leader;
 
-    private LocalReplica(
-            DataPath path, PartitionId id, CallContext caller, CommittedLogPublisher publisher, int leaderEpoch) {
+    private LocalReplica(DataPath path, PartitionId id, CallContext caller, Partition partition, int leaderEpoch) {
         this.path = path;
         this.id = id;
         this.caller = caller;
-        this.publisher = publisher;
+        this.partition = partition;
+        this.publisher = partition.publisher();
         this.leaderEpoch = leaderEpoch;
         this.leader = publisher.current() != null;
     }
@@ -44,7 +51,7 @@ public final class LocalReplica {
                         .image()
                         .topics()
                         .partition(id)
-                        .map(state -> new LocalReplica(path, id, caller, partition.publisher(), state.leaderEpoch())));
+                        .map(state -> new LocalReplica(path, id, caller, partition, state.leaderEpoch())));
     }
 
     /** Null if the replica does not serve streams, or the partition has a later leader epoch. */
@@ -60,6 +67,21 @@ public final class LocalReplica {
                         .isPresent()
                 && (leader || path.replicas().ownFollower(image, id).isPresent());
         return serves ? log : null;
+    }
+
+    /**
+     * Asks the partition for the end of its log, as ListOffsets does. Only the leader can confirm that.
+     *
+     * @return empty on any error; completes on any thread, but not while the partition's loop is stuck
+     */
+    public CompletableFuture<OptionalLong> findEnd(boolean readCommitted, long deadlineNanos) {
+        var end = new CompletableFuture<OptionalLong>();
+        partition.findOffset(
+                new OffsetSearchParams(leaderEpoch, OffsetSpec.LATEST, 0, deadlineNanos, readCommitted),
+                ResultCallback.of(
+                        search -> end.complete(OptionalLong.of(search.run().offset())),
+                        error -> end.complete(OptionalLong.empty())));
+        return end;
     }
 
     public int leaderEpoch() {
