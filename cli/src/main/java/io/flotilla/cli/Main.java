@@ -108,7 +108,8 @@ public final class Main {
 
     /**
      * Returns a command line that can run these arguments. If they name a tool, it has only that subcommand, because
-     * picocli needs most of a second to build all of them. Otherwise it has all.
+     * picocli needs most of a second to build all of them. For the root's help or version, the subcommands have only
+     * their names and descriptions. Otherwise it has all.
      */
     public static CommandLine commandLine(String... args) {
         List<Class<?>> all = subcommands();
@@ -117,8 +118,10 @@ public final class Main {
                 .filter(type -> args.length > 0 && nameOf(type).equals(args[0]))
                 .toList();
         CommandSpec root = CommandSpec.forAnnotatedObject(new Main());
+        boolean listOnly =
+                args.length == 1 && List.of("-h", "--help", "-V", "--version").contains(args[0]);
         for (Class<?> type : named.isEmpty() ? all : named) {
-            root.addSubcommand(nameOf(type), new CommandLine(type));
+            root.addSubcommand(nameOf(type), new CommandLine(listOnly ? summaryOf(type) : type));
         }
         CommandLine commandLine = CommandErrors.newCommandLine(root);
         KafkaArguments.addTo(commandLine);
@@ -170,6 +173,16 @@ public final class Main {
                 RehearseCommand.class,
                 HelpCommand.class,
                 GenerateCompletion.class);
+    }
+
+    private static CommandSpec summaryOf(Class<?> subcommand) {
+        Command command = subcommand.getAnnotation(Command.class);
+        CommandSpec summary = CommandSpec.create().aliases(command.aliases());
+        summary.usageMessage()
+                .header(command.header())
+                .description(command.description())
+                .hidden(command.hidden());
+        return summary;
     }
 
     private static String nameOf(Class<?> subcommand) {

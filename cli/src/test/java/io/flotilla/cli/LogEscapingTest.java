@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Client input cannot forge a line in the log of a node or of a tool. */
 @ParameterizedClass
-@ValueSource(strings = {"logback-server.xml", "logback.xml"})
+@ValueSource(strings = {"logback-server.xml", "tools"})
 class LogEscapingTest {
     private static final String GROUP = "app\n2026-01-01 00:00:00.000 INFO  audit - event=change FORGED\n";
 
@@ -55,9 +55,13 @@ class LogEscapingTest {
 
     private String encode(String group, @Nullable Throwable failure) throws JoranException {
         var context = new LoggerContext();
-        var configurator = new JoranConfigurator();
-        configurator.setContext(context);
-        configurator.doConfigure(Resources.getResource(configuration));
+        if (configuration.equals("tools")) {
+            ToolLogging.apply(context);
+        } else {
+            var configurator = new JoranConfigurator();
+            configurator.setContext(context);
+            configurator.doConfigure(Resources.getResource(configuration));
+        }
         Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
         var appender = (OutputStreamAppender<ILoggingEvent>) Iterators.getOnlyElement(root.iteratorForAppenders());
         var event = new LoggingEvent("", root, Level.WARN, "Group {} joined", failure, new Object[] {group});

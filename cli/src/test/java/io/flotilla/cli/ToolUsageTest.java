@@ -167,6 +167,12 @@ class ToolUsageTest {
     }
 
     @Test
+    void theListOfToolsIsTheSameWhenNoneIsBuilt() {
+        assertThat(Main.commandLine("--help").getUsageMessage())
+                .isEqualTo(Main.commandLine().getUsageMessage());
+    }
+
+    @Test
     void eachSubcommandOfAToolHasHelp() {
         Main.commandLine().getSubcommands().forEach((name, tool) -> {
             for (String subcommand : tool.getSubcommands().keySet()) {

@@ -1,8 +1,6 @@
 package io.flotilla.cli.common;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.SerializationFeature;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.function.Supplier;
@@ -10,9 +8,6 @@ import picocli.CommandLine.Option;
 
 /** The --output option: a table or JSON. */
 public final class OutputOptions {
-    private static final ObjectMapper JSON = new ObjectMapper()
-            .enable(SerializationFeature.INDENT_OUTPUT)
-            .enable(SerializationFeature.ORDER_MAP_ENTRIES_BY_KEYS);
 
     enum Format {
         TABLE,
@@ -30,7 +25,7 @@ public final class OutputOptions {
     public void printLines(PrintWriter out, Supplier<List<String>> lines, Supplier<?> json)
             throws JsonProcessingException {
         if (format == Format.JSON) {
-            out.println(JSON.writeValueAsString(json.get()));
+            out.println(JsonOutput.document(json.get()));
         } else {
             lines.get().forEach(out::println);
         }
@@ -40,7 +35,7 @@ public final class OutputOptions {
     /** Prints a result in the selected format. {@code json} supplies any value that Jackson can serialize. */
     public void print(PrintWriter out, Supplier<Table> table, Supplier<?> json) throws JsonProcessingException {
         if (format == Format.JSON) {
-            out.println(JSON.writeValueAsString(json.get()));
+            out.println(JsonOutput.document(json.get()));
             out.flush();
         } else {
             table.get().print(out);

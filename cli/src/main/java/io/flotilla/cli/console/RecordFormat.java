@@ -1,9 +1,9 @@
 package io.flotilla.cli.console;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.util.RawValue;
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.JsonOutput;
 import io.flotilla.cli.console.RecordSchemas.Decoded;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.TimestampType;
@@ -29,7 +29,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Formats records, with the properties of Kafka's console consumer. Not thread-safe. */
 final class RecordFormat {
-    private static final ObjectMapper JSON = new ObjectMapper();
     private static final Map<String, String> DEFAULTS = new TreeMap<>(Map.ofEntries(
             Map.entry("print.timestamp", "false"),
             Map.entry("print.partition", "false"),
@@ -217,7 +216,7 @@ final class RecordFormat {
             }
         }
         try {
-            return JSON.writeValueAsString(fields) + "\n";
+            return JsonOutput.line(fields) + "\n";
         } catch (JsonProcessingException e) {
             throw new CommandFailure("the record cannot be written as JSON: " + e.getMessage());
         }

@@ -1,8 +1,8 @@
 package io.flotilla.cli.kv;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.common.base.Utf8;
 import io.flotilla.cli.common.CommandFailure;
+import io.flotilla.cli.common.JsonOutput;
 import io.flotilla.cli.common.OutputOptions;
 import io.flotilla.cli.common.Table;
 import io.flotilla.client.KvEntry;
@@ -17,7 +17,6 @@ import java.util.TreeMap;
 
 /** Prints the results of {@link KvCommand}. Only {@link #value} prints a value's own bytes; elsewhere it is JSON. */
 record KvPrinter(PrintWriter out, OutputOptions output) {
-    private static final ObjectMapper JSON = new ObjectMapper();
 
     /** Text gets a line break if it has none. Other values are printed exactly. */
     void value(KvEntry entry) throws IOException, CommandFailure {
@@ -70,10 +69,10 @@ record KvPrinter(PrintWriter out, OutputOptions output) {
             String type = event.deleted() ? "DELETE" : update.snapshot() ? "EXISTS" : "PUT";
             Map<String, Object> fields = json(entry);
             fields.put("type", type);
-            String value = event.deleted() ? "" : " " + JSON.writeValueAsString(entry.text());
+            String value = event.deleted() ? "" : " " + JsonOutput.line(entry.text());
             out.println(
                     output.isJson()
-                            ? JSON.writeValueAsString(fields)
+                            ? JsonOutput.line(fields)
                             : entry.modRevision() + " " + type + " " + entry.key() + value);
         }
     }
