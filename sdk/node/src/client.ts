@@ -7,7 +7,7 @@ import { FlotillaError, checkOptions, checkRange, fromMessage } from "./errors.j
 import { Keys } from "./keys.js";
 import { Lease, Lock, type LeaseOptions, type LockOptions } from "./locks.js";
 import { Publisher } from "./publisher.js";
-import { entriesOf, newRecord } from "./records.js";
+import { entriesOf, newPending } from "./records.js";
 import type { ConsumedRecord, Data, OnError, Published, RecordOptions } from "./records.js";
 import type { Source } from "./streams.js";
 import { Committer, type Transaction, type TransactionOptions } from "./transactions.js";
@@ -82,12 +82,12 @@ export class Client {
 
   /** Stores a record once, and resolves when every in-sync replica has it. Concurrent calls share a request. */
   async publish(topic: string, value: Data | null, options?: RecordOptions): Promise<Published> {
-    return this.#publisher.publish(topic, newRecord(value, options));
+    return this.#publisher.publish(topic, newPending(value, options));
   }
 
   /** Like `publish`, but waits only while the buffer is full. `flush` or `close` reports a failure. */
   async send(topic: string, value: Data | null, options?: RecordOptions): Promise<void> {
-    return this.#publisher.send(topic, newRecord(value, options));
+    return this.#publisher.send(topic, newPending(value, options));
   }
 
   /** Waits for the records that were sent so far. */

@@ -10,7 +10,7 @@ import { FlotillaError, REFUSED, fromMessage, known } from "./errors.js";
 import { hasJson } from "./records.js";
 import { Token } from "./routing.js";
 import { pin } from "./schemas.js";
-import { method, streams, type PublishRecord, type ResponseOf } from "./wire.js";
+import { fieldsOf, method, publish, streams, type Pending, type ResponseOf } from "./wire.js";
 
 /** Estimates a record's heap, and keeps a request below the broker's limit of 10,000 records. */
 export const RECORD_OVERHEAD_BYTES = 200;
@@ -35,7 +35,7 @@ export type Result = Reported | FlotillaError;
 export interface Outgoing {
   /** Counts the records of a client. */
   number: number;
-  record: PublishRecord;
+  record: Pending;
   bytes: number;
   /** Undefined without a limit, since Infinity would take an allocation for each record. */
   deadline: number | undefined;
@@ -68,7 +68,7 @@ export class Topic {
   async pin(records: Outgoing[]): Promise<void> {
     for (let index = 0; index < records.length; index++) {
       const { record, deadline = Infinity } = records[index];
-      if (!hasJson(record)) continue;
+      if (Buffer.isBuffer(record) || !hasJson(record)) continue;
       try {
         await pin(this.connection, this.name, record, new Retry(this.connection, deadline - performance.now()));
         this.hasJsonKeys ||= record.keyJson !== undefined && record.partition === undefined;
@@ -170,7 +170,7 @@ class Lane {
 
   /** Another sequence, or a token with more partitions, would send the record elsewhere. */
   #addTo(partition: number, record: Outgoing): void {
-    record.record.partition = partition;
+    record.record = { ...fieldsOf(record.record), partition };
     this.add(record);
   }
 
@@ -245,7 +245,7 @@ class Lane {
     const outcomes = (error: FlotillaError) => records.map((_, index) => request.outcome(index, error));
     let response: Response;
     try {
-      response = await topic.connection.call(streams.Publish, message, { retry: request, check });
+      response = await topic.connection.call(publish, message, { retry: request, check });
     } catch (thrown) {
       if (thrown instanceof Stall) return this.#split(request, thrown);
       const error = known(thrown);
@@ -288,7 +288,7 @@ class Lane {
       resend = new Request(topic, at(moved), token, request.message.sequence, stalled.size);
       [resend.known, resend.maybeApplied] = [moved.map((index) => request.known[index]), true];
     } else if (topic.avoided().length < token.partitions) {
-      const isFree = (index: number) => token.partition(records[index].record) === undefined;
+      const isFree = (index: number) => token.partition(fieldsOf(records[index].record)) === undefined;
       [again, moved] = [moved.filter(isFree), moved.filter((index) => !isFree(index))];
     }
     const child = new Lane(topic, [...new Set(moved.map((index) => partitions[index]))], resend);
@@ -302,5 +302,5 @@ class Lane {
 
 function partitionsOf(records: Outgoing[], token: Token, sequence: number): number[] {
   const keyless = token.keylessPartition(sequence);
-  return records.map(({ record }) => token.partition(record) ?? keyless);
+  return records.map(({ record }) => token.partition(fieldsOf(record)) ?? keyless);
 }

@@ -4,7 +4,7 @@ import { FlotillaError, closed } from "./errors.js";
 import { RECORD_OVERHEAD_BYTES, Topic, type Outgoing, type Result } from "./lanes.js";
 import { sizeOf, unstored, type OnError, type Published } from "./records.js";
 import { settles } from "./timing.js";
-import type { PublishRecord } from "./wire.js";
+import { fieldsOf, type Pending } from "./wire.js";
 
 const LOG_INTERVAL_MS = 1_000;
 const LAST_REPORTS_MS = 5_000;
@@ -38,13 +38,13 @@ export class Publisher {
     this.#log = new FailureLog(connection);
   }
 
-  async publish(topic: string, record: PublishRecord): Promise<Published> {
+  async publish(topic: string, record: Pending): Promise<Published> {
     const result = await new Promise<Result>((settle) => this.#append(topic, record, settle));
     if (result instanceof FlotillaError) throw result;
     return { topic, partition: result.partition ?? 0, offset: result.offset ?? 0 };
   }
 
-  send(topic: string, record: PublishRecord): Promise<void> | undefined {
+  send(topic: string, record: Pending): Promise<void> | undefined {
     this.#append(topic, record, undefined);
     this.#unawaited++;
     if (this.#usedBytes > this.bufferBytes) return this.#room.promise;
@@ -52,14 +52,14 @@ export class Publisher {
     return this.#lastNumber % 1_024 === 0 ? nextTurn() : undefined;
   }
 
-  #append(name: string, record: PublishRecord, settle: Outgoing["settle"]): void {
+  #append(name: string, record: Pending, settle: Outgoing["settle"]): void {
     if (this.#closed) throw closed();
     if (this.#usedBytes > 2 * this.bufferBytes) {
       const limit = `unacknowledged records fill twice bufferBytes=${this.bufferBytes}`;
       throw new FlotillaError("BUFFER_FULL", `${limit}; await each call of send, or raise it`, true);
     }
     const topic = this.#topics.get(name) ?? this.#addTopic(name);
-    const bytes = sizeOf(record) + RECORD_OVERHEAD_BYTES;
+    const bytes = (Buffer.isBuffer(record) ? record.length : sizeOf(record)) + RECORD_OVERHEAD_BYTES;
     const { retryTimeoutMs } = this.connection;
     const deadline = retryTimeoutMs === Infinity ? undefined : performance.now() + retryTimeoutMs;
     topic.lane.add({ number: ++this.#lastNumber, record, bytes, deadline, settle });
@@ -98,7 +98,7 @@ export class Publisher {
     if (this.#buffered === 0 && !this.#unreported) atRisk.delete(this);
   }
 
-  #onUnawaitedFailure(topic: string, record: PublishRecord, error: FlotillaError): void {
+  #onUnawaitedFailure(topic: string, record: Pending, error: FlotillaError): void {
     if (!this.connection.closed.signal.aborted) { // Closing has reported it.
       this.#unreported = true;
       this.#failures ??= { count: 0, first: error, maybeApplied: false };
@@ -107,7 +107,7 @@ export class Publisher {
       this.#log.add(topic, error);
     }
     if (this.onError) {
-      void (async () => this.onError?.(error, unstored(topic, record)))()
+      void (async () => this.onError?.(error, unstored(topic, fieldsOf(record))))()
         .catch((failure) => this.connection.warn(`onError failed: ${failure?.stack ?? failure}`));
     }
   }

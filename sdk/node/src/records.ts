@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
+import { encodeRecord } from "./codec.js";
 import { FlotillaError, checkOptions, checkRange } from "./errors.js";
-import type { Consumed, PublishRecord } from "./wire.js";
+import type { Consumed, Pending, PublishRecord } from "./wire.js";
 
 /** A string is stored as UTF-8. */
 export type Data = Uint8Array | string;
@@ -97,7 +98,11 @@ function parse(record: ConsumedRecord, part: "key" | "value"): unknown {
 
 /** Copies the bytes, since the caller may reuse its buffer before a retry. */
 export function toBytes(data: Data): Buffer {
-  if (typeof data === "string" || data instanceof Uint8Array) return Buffer.from(data);
+  return Buffer.from(checkData(data));
+}
+
+function checkData(data: Data): Data {
+  if (typeof data === "string" || data instanceof Uint8Array) return data;
   throw new TypeError(`expected a Buffer or a string, not ${typeof data}; encode it first, such as by JSON.stringify`);
 }
 
@@ -141,6 +146,16 @@ export function newRecord(value: Data | null, options: RecordOptions = {}): Publ
     if (JSON_OPTIONS.includes(name)) return { ...record, ...jsonFields(value, options) };
   }
   return record;
+}
+
+/** Like `newRecord`, but the usual record is one object while it is buffered, which spares the garbage collector. */
+export function newPending(value: Data | null, options: RecordOptions = {}): Pending {
+  if (typeof options !== "object") return newRecord(value, options);
+  for (const name in options) if (name !== "key") return newRecord(value, options);
+  const { key = null, headers, partition, timestampMs, delayMs } = options;
+  // The getters of a class are not enumerable.
+  if ((headers ?? partition ?? timestampMs ?? delayMs) !== undefined) return newRecord(value, options);
+  return encodeRecord(key === null ? null : checkData(key), value === null ? null : checkData(value));
 }
 
 function jsonFields(value: Data | null, options: RecordOptions): PublishRecord {
