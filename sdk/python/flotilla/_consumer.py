@@ -48,6 +48,11 @@ def _position(start: object) -> stream_pb2.Position:
     return stream_pb2.POSITION_LATEST if start == "latest" else stream_pb2.POSITION_EARLIEST
 
 
+def _wrap(messages: Sequence[ConsumedRecord]) -> Iterable[Record]:
+    """One at a time, since a list of thousands of new objects would keep the garbage collector busy."""
+    return map(Record, messages) if messages else ()
+
+
 class Reader(Source[Record]):
     """The records of a topic, without a group. A failure neither repeats nor skips any."""
 
@@ -93,7 +98,7 @@ class Reader(Source[Record]):
     def _is_endless(self) -> bool:
         return not self._request.stop_at_end
 
-    def _decode(self, response: ReadResponse) -> Sequence[Record]:
+    def _decode(self, response: ReadResponse) -> Iterable[Record]:
         if self._must_confirm_filter and not response.filtered:
             raise Error("UNSUPPORTED_VERSION", "the broker ignored the filter; upgrade it to version 1.1")
         self._must_confirm_filter = False
@@ -109,7 +114,7 @@ class Reader(Source[Record]):
             self._request.offsets.update(response.next_offsets)
         for partition, position in response.epochs.items():
             self._request.epochs[partition].CopyFrom(position)
-        return list(map(Record, response.records))
+        return _wrap(response.records)
 
 
 class _MemberStream(Stream):
@@ -277,9 +282,9 @@ class Consumer(_Member[Record]):
         self._subscribe.max_grown_batch_records = _GROWN_BATCH_RECORDS
         return super()._open()
 
-    def _decode(self, response: ConsumeResponse) -> Sequence[Record]:
+    def _decode(self, response: ConsumeResponse) -> Iterable[Record]:
         self._delivery = response
-        return list(map(Record, response.records))
+        return _wrap(response.records)
 
     def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse) -> None:
         if self._processed == len(delivery.records):
@@ -334,7 +339,8 @@ class BatchConsumer(_Member[Records]):
                 size = 0
             elif response.delivery_id > 0:
                 records.extend(response.records)
-                size += response.ByteSize()
+                if len(records) < self._max_batch:  # ByteSize serializes the message.
+                    size += response.ByteSize()
                 self._last = response
         return records or None
 

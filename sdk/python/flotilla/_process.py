@@ -13,6 +13,8 @@ from multiprocessing.util import Finalize
 from pathlib import Path
 from typing import Any, Generic, Protocol, TypeVar
 
+# Less than a fork takes.
+_PID_SECONDS = 0.0001
 # How long a fork waits for running requests, and then for gRPC's threads. The latter passes at most once.
 _IDLE_SECONDS, _SHUTDOWN_SECONDS = 1, 5
 _GRPC_THREADS = {b"default-executo", b"event_engine", b"grpc_global_tim", b"lifeguard", b"timer_manager"}
@@ -29,6 +31,22 @@ class Suspendable(Protocol):
 
 
 C = TypeVar("C", bound=Suspendable)
+
+
+class _CachedPid:
+    """Saves a system call for each record. It also expires, because a fork in C code runs no handlers."""
+
+    def __init__(self) -> None:
+        self.refresh()
+        if hasattr(os, "register_at_fork"):
+            os.register_at_fork(after_in_child=self.refresh)
+
+    def refresh(self, now: float = 0) -> None:
+        self.value = os.getpid()
+        self.expires_at = now + _PID_SECONDS
+
+
+cached_pid = _CachedPid()
 
 
 class Forks(Generic[C]):

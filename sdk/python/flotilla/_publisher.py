@@ -17,6 +17,7 @@ from . import _errors
 from ._connection import Connection, log
 from ._errors import Error
 from ._lanes import RECORD_OVERHEAD_BYTES, Lane, Outgoing, Result, Topic
+from ._process import cached_pid
 from ._records import OnError, Published, unstored
 from ._threads import Runner, Waiters, log_aside, spawn
 
@@ -158,7 +159,10 @@ class Publisher:
     def offer(self, name: str, record: bytes, awaited: bool) -> Delivery | None:
         """Returns None if the buffer is full. The failure of an `awaited` record is not passed to `on_error`."""
         connection = self._connection
-        if os.getpid() != connection.pid or self._closed:
+        now = time.monotonic()
+        if now > cached_pid.expires_at:
+            cached_pid.refresh(now)
+        if cached_pid.value != connection.pid or self._closed:
             connection.check_process()
             raise _errors.closed()
         if self._free_bytes <= 0 and not _reporting.get():
@@ -168,7 +172,7 @@ class Publisher:
         delivery._topic = topic
         delivery._data = record
         delivery._size = size = len(record) + RECORD_OVERHEAD_BYTES
-        delivery._deadline = time.monotonic() + connection.retry_timeout
+        delivery._deadline = now + connection.retry_timeout
         delivery._awaited = awaited
         delivery._results = None
         delivery._seen = False

@@ -7,7 +7,7 @@ import threading
 import time
 from abc import ABC, abstractmethod
 from collections import deque
-from collections.abc import AsyncIterator, Iterator, Sequence
+from collections.abc import AsyncIterator, Iterable, Iterator
 from concurrent.futures import wait
 from typing import Any, Generic, TypeVar
 
@@ -158,7 +158,8 @@ class Source(ABC, Generic[T]):
     def _open(self) -> Stream: ...
 
     @abstractmethod
-    def _decode(self, response: Any) -> Sequence[T]: ...
+    def _decode(self, response: Any) -> Iterable[T]:
+        """The result must be false if it has no items."""
 
     def _receive(self, stream: Stream) -> Any:
         """Waits for what `_decode` takes. None ends the loop."""
@@ -205,7 +206,7 @@ class Source(ABC, Generic[T]):
         if self._is_endless():  # Stopping the client must not make a partial read look complete.
             self._connection.resources.add(self)
 
-    def _track(self, items: Sequence[T]) -> Iterator[T]:
+    def _track(self, items: Iterable[T]) -> Iterator[T]:
         stream, stopped, clock = self._stream, self._stopped.is_set, time.monotonic
         if not stream:
             return
@@ -220,7 +221,7 @@ class Source(ABC, Generic[T]):
                 if not self._on_progress():
                     return
 
-    def _fetch(self) -> Sequence[T]:
+    def _fetch(self) -> Iterable[T]:
         """Returns no items at the end."""
         retry = Retry(self._connection, stop=self._stopped)
         while True:
