@@ -25,6 +25,8 @@ COPY jars /opt/flotilla/lib
 COPY scripts /opt/flotilla/scripts
 
 ENV FLOTILLA_LIB=/opt/flotilla/lib
+# The home directory is the data volume, where tools must not keep a class archive.
+ENV XDG_CACHE_HOME=/dev/null
 # The archive only speeds up startup, so a failure to create it does not fail the build.
 ARG CDS=true
 RUN if [ "$CDS" = true ]; then /opt/flotilla/scripts/archive-classes.sh || true; fi

@@ -5,7 +5,7 @@
 #
 # Run by build.sh --archive, the Debian package and the image. Rerun it after moving the build or changing the JVM: an archive that does not match is ignored, and
 # startup takes about twice as long. Runs a small cluster on loopback for a few seconds.
-# Creating the archive at the first start would slow that start.
+# Creating the archive at the first start would slow that start. Without it, the launcher creates a smaller one for tools only.
 set -euo pipefail
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
@@ -23,7 +23,9 @@ rm -f "$archive" "$archive.size"
 cd "$work" # FLOTILLA_OPTS cannot hold a path with spaces
 # A variable such as FLOTILLA_LOG_DIRS would point the training run at a real node's data.
 export -n "${!FLOTILLA_@}"
-FLOTILLA_LIB=$FLOTILLA_LIB FLOTILLA_OPTS=-XX:AOTCacheOutput=classes.jsa "$FLOTILLA_SCRIPTS/flotilla" rehearse "$work" >"$work/log" 2>&1 &
+# Only a node parses a Logback file, and needs the classes for that.
+FLOTILLA_LIB=$FLOTILLA_LIB FLOTILLA_OPTS="-XX:AOTCacheOutput=classes.jsa -Dlogback.configurationFile=logback-server.xml" \
+  "$FLOTILLA_SCRIPTS/flotilla" rehearse "$work" >"$work/log" 2>&1 &
 rehearsal=$!
 while kill -0 "$rehearsal" 2>/dev/null; do
   [ "$SECONDS" -lt 300 ] || kill -KILL "$rehearsal" || true

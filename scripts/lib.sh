@@ -229,10 +229,10 @@ ensure_tools() {
   require_java
 }
 
-# class_archive: the AOT cache (see archive-classes.sh), unless it is truncated, which would crash the JVM.
+# class_archive [FILE]: that archive, by default the AOT cache of archive-classes.sh, unless it is truncated, which would crash the JVM.
 # Nor if it is older than a jar, since early builds of Java 25 would run the old classes.
 class_archive() {
-  local archive=${FLOTILLA_LIB%/lib}/classes.jsa
+  local archive=${1:-${FLOTILLA_LIB%/lib}/classes.jsa}
   [ -r "$archive" ] && [ -r "$archive.size" ] || return 0
   [ -z "$(find -L "$FLOTILLA_LIB" -name '*.jar' -newer "$archive" 2>/dev/null)" ] || return 0
   find "$archive" -size "$(<"$archive.size")c" 2>/dev/null || true
