@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,8 +30,13 @@ public final class Flusher {
     /** Background flushes run one at a time, and up to this many share a journal fsync. */
     private static final int GROUP_LOGS_MAX = 8;
 
-    /** While at most this many logs flush, a busy one fsyncs its segment instead of using the journal. */
-    private static final int FEW_LOGS_MAX = 2;
+    /** On a slow disk, a busy log bypasses the journal only while at most this many logs flush. */
+    private static final int SLOW_DISK_LOGS_MAX = 2;
+
+    /** The disk is slow once {@link #SLOW_SYNCS_MIN} journal fsyncs in a row have each taken this long. */
+    private static final long SLOW_SYNC_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+    static final int SLOW_SYNCS_MIN = 16;
 
     /** Unsynced bytes per directory that trigger a background flush. */
     public static final long UNSYNCED_BYTES_MAX = 64L << 20;
@@ -37,6 +44,7 @@ public final class Flusher {
     private final Executor executor;
     private final DirectoryHealth health;
     private final Runnable syncJournal;
+    private final LongSupplier nanos;
     private final SyncQueue<LogFlush> commitSyncs;
     private final SyncQueue<LogFlush> backgroundSyncs;
 
@@ -54,23 +62,33 @@ public final class Flusher {
     /** Guarded by this: the flushes that shared the last journal fsync. Their logs may be about to submit again. */
     private int lastGroupSize;
 
+    /** Guarded by this: how many of the last journal fsyncs in a row were slow. At most {@link #SLOW_SYNCS_MIN}. */
+    private int slowSyncs;
+
     /** Guarded by this: a drain is scheduled or running. */
     private boolean running;
 
-    /** Runs all fsyncs on one executor. */
+    /** Runs all fsyncs on one executor, and does not time them. */
     public Flusher(Executor executor, DirectoryHealth health, Runnable syncJournal) {
-        this(executor, executor, health, syncJournal);
+        this(executor, executor, health, syncJournal, () -> 0);
     }
 
     /**
      * @param executor runs one task at a time and never interrupts it
      * @param segmentSyncs runs tasks concurrently and never interrupts them; the flusher bounds their number
      * @param syncJournal fsyncs the recovery point journal
+     * @param nanos the time, by which it tells a slow disk from a fast one
      */
-    public Flusher(Executor executor, Executor segmentSyncs, DirectoryHealth health, Runnable syncJournal) {
+    public Flusher(
+            Executor executor,
+            Executor segmentSyncs,
+            DirectoryHealth health,
+            Runnable syncJournal,
+            LongSupplier nanos) {
         this.executor = executor;
         this.health = health;
         this.syncJournal = syncJournal;
+        this.nanos = nanos;
         this.commitSyncs = new SyncQueue<>(segmentSyncs, SYNC_THREADS_MAX, 1, this::syncSegments);
         this.backgroundSyncs = new SyncQueue<>(segmentSyncs, 1, GROUP_LOGS_MAX, this::syncSegments);
     }
@@ -112,8 +130,10 @@ public final class Flusher {
         }
     }
 
+    /** Whether each log that is flushing could fsync its own segment without much delay to the others. */
     private synchronized boolean hasFewLogs() {
-        return Math.max(submitted.size(), lastGroupSize) <= FEW_LOGS_MAX;
+        int logsMax = slowSyncs < SLOW_SYNCS_MIN ? SYNC_THREADS_MAX : SLOW_DISK_LOGS_MAX;
+        return Math.max(submitted.size(), lastGroupSize) <= logsMax;
     }
 
     private void syncSegments(List<LogFlush> group) {
@@ -204,13 +224,19 @@ public final class Flusher {
     private void syncJournal(List<LogFlush> group) {
         try {
             health.checkOnline(); // a concurrent fsync may have failed
+            long startNanos = nanos.getAsLong();
             syncJournal.run();
+            onJournalSynced(nanos.getAsLong() - startNanos);
         } catch (DiskException e) {
             if (!e.isFull()) {
                 health.fail(e);
             }
             group.forEach(flush -> flush.tasks.forEach(each -> each.flushTask().fail(e)));
         }
+    }
+
+    private synchronized void onJournalSynced(long elapsedNanos) {
+        slowSyncs = elapsedNanos < SLOW_SYNC_NANOS ? 0 : Math.min(SLOW_SYNCS_MIN, slowSyncs + 1);
     }
 
     private synchronized List<LogFlush> take() {

@@ -31,6 +31,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -44,6 +45,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 class ConcurrentFlushTest {
     private static final int SMALL = 100;
+    private static final int BUSY = 40_000;
     private static final int LARGE = 300 << 10;
     private static final DirectorySettings SETTINGS =
             new DirectorySettings("cluster", 1, new DirectoryId(new UUID(7, 7)), LogConfig.DEFAULT);
@@ -57,6 +59,8 @@ class ConcurrentFlushTest {
     private final BlockingQueue<CompletableFuture<Boolean>> fsyncs = new LinkedBlockingQueue<>();
 
     private volatile boolean blocking;
+    private long nowNanos;
+    private long fsyncNanos;
     private LogDirectory directory;
     private List<PartitionLog> logs;
 
@@ -215,22 +219,54 @@ class ConcurrentFlushTest {
         assertThat(operations).isGreaterThan(20);
     }
 
-    @ParameterizedTest
-    @CsvSource({"1, 100, true", "1, 40000, false", "2, 40000, false", "3, 40000, true"})
-    void aFewBusyLogsBypassTheJournal(int count, int bytesDuringFlush, boolean journaled) throws InterruptedException {
-        var random = new Random(1);
-        open(new SimulatedDisk("/data"), scheduled::add, scheduled::add, count);
+    @ParameterizedTest(name = "{0} busy and {1} quiet logs, {2} microseconds per fsync")
+    @CsvSource({
+        "0, 1, 300, 0",
+        "1, 0, 300, 1",
+        "6, 0, 300, 6",
+        "6, 2, 300, 6",
+        "9, 0, 300, 0",
+        "300, 0, 300, 0",
+        "1, 0, 5000, 1",
+        "2, 0, 5000, 2",
+        "3, 0, 5000, 0",
+        "6, 2, 5000, 0",
+        "40, 0, 5000, 0"
+    })
+    void busyLogsBypassTheJournalUnlessTheirFsyncsWouldQueue(int busy, int quiet, int fsyncMicros, int bypassing)
+            throws InterruptedException {
+        var disk = new SimulatedDisk("/data");
+        openTimed(disk, busy + quiet, fsyncMicros);
+        for (int round = 0; round < Flusher.SLOW_SYNCS_MIN; round++) {
+            commitRound(0);
+        }
         logs.forEach(log -> commit(log, SMALL));
-        runScheduled(random);
-        logs.forEach(log -> commit(log, SMALL));
-        logs.forEach(log -> log.appendAsLeader(Batches.ofBytes(bytesDuringFlush), 0, 10));
-        runScheduled(random);
+        logs.subList(0, busy).forEach(log -> log.appendAsLeader(Batches.ofBytes(BUSY), 0, 10));
+        runScheduled(new Random(1));
 
-        List<FlushTask> commits = logs.stream().map(log -> commit(log, 40_000)).toList();
-        runScheduled(random);
+        long before = disk.syncCount();
+        List<FlushTask> commits = commitRound(busy);
 
-        assertThat(commits).allMatch(task -> task.isJournaled() == journaled);
+        assertThat(commits).filteredOn(task -> !task.isJournaled()).hasSize(bypassing);
+        assertThat(disk.syncCount() - before)
+                .as("a segment fsync for each bypass, and one of the journal")
+                .isEqualTo(bypassing + 1);
         assertThat(logs).allMatch(log -> log.durableEnd() == log.logEnd());
+    }
+
+    @Test
+    void oneFastFsyncEndsASlowSpell() throws InterruptedException {
+        openTimed(new SimulatedDisk("/data"), 3, 5_000);
+        for (int round = 0; round < Flusher.SLOW_SYNCS_MIN; round++) {
+            logs.forEach(log -> commit(log, SMALL));
+            logs.forEach(log -> log.appendAsLeader(Batches.ofBytes(BUSY), 0, 10));
+            runScheduled(new Random(round));
+        }
+        commitRound(3);
+
+        fsyncNanos = 0;
+        assertThat(commitRound(3)).allMatch(FlushTask::isJournaled);
+        assertThat(commitRound(3)).noneMatch(FlushTask::isJournaled);
     }
 
     @Test
@@ -277,6 +313,20 @@ class ConcurrentFlushTest {
         return true;
     }
 
+    /** Commits all logs at once. The segment fsyncs, which are scheduled first, end before the journal's begins. */
+    private List<FlushTask> commitRound(int busy) throws InterruptedException {
+        List<FlushTask> commits = IntStream.range(0, logs.size())
+                .mapToObj(i -> commit(logs.get(i), i < busy ? BUSY : SMALL))
+                .toList();
+        while (!scheduled.isEmpty()) {
+            scheduled.removeFirst().run();
+        }
+        while (!done.isEmpty()) {
+            completeNext();
+        }
+        return commits;
+    }
+
     private void runScheduled(Random random) throws InterruptedException {
         while (!scheduled.isEmpty()) {
             scheduled.remove(random.nextInt(scheduled.size())).run();
@@ -287,7 +337,8 @@ class ConcurrentFlushTest {
     }
 
     private void open(Disk disk, Executor flushing, Executor segmentSyncs, int count) {
-        directory = LogDirectory.open(disk, SETTINGS, flushing, segmentSyncs, Runnable::run, failures::add);
+        directory =
+                LogDirectory.open(disk, SETTINGS, flushing, segmentSyncs, Runnable::run, () -> nowNanos, failures::add);
         var partitions = IntStream.range(0, count)
                 .mapToObj(index -> new PartitionId(new TopicId(new UUID(5, 6)), index))
                 .toList();
@@ -295,6 +346,24 @@ class ConcurrentFlushTest {
         logs = partitions.stream().map(directory::openLog).toList();
         directory.enablePreallocatedJournal();
         directory.checkpoint();
+    }
+
+    /** Opens logs with a journal whose fsyncs advance the clock. */
+    private void openTimed(Disk disk, int count, int fsyncMicros) {
+        fsyncNanos = TimeUnit.MICROSECONDS.toNanos(fsyncMicros);
+        var timed = new ForwardingDisk(disk) {
+            @Override
+            public DiskFile openDirect(String path) {
+                return new ForwardingFile(super.openDirect(path)) {
+                    @Override
+                    public void sync() {
+                        super.sync();
+                        nowNanos += fsyncNanos;
+                    }
+                };
+            }
+        };
+        open(timed, scheduled::add, scheduled::add, count);
     }
 
     /** Opens logs with one durable record each, on real threads and files. */

@@ -69,7 +69,7 @@ class FlusherTest {
 
     @Test
     void tasksOfManyLogsCompleteInGroupsOfEight() {
-        var committingAtOnce = new Flusher(Runnable::run, tasks::add, health, this::syncJournal);
+        var committingAtOnce = new Flusher(Runnable::run, tasks::add, health, this::syncJournal, () -> 0);
         for (int i = 0; i < 20; i++) {
             var other = new LogOnDisk(LogConfig.DEFAULT);
             other.append(0, Batches.at(1));

@@ -128,7 +128,8 @@ public final class LogDirectories implements AutoCloseable {
                 disks, syncs, new OpenFileCache(openFilesMax), config.storage().memory(), clock, threads);
         try {
             for (Path path : config.storage().logDirs()) {
-                opened.add(path, config, threads, cause -> opened.onFailure(path, cause, faultHandler, onLogsLost));
+                opened.add(
+                        path, config, clock, threads, cause -> opened.onFailure(path, cause, faultHandler, onLogsLost));
             }
         } catch (InvalidLogDirectoryException | DiskException e) {
             opened.close();
@@ -212,7 +213,8 @@ public final class LogDirectories implements AutoCloseable {
         cleaners.stop();
     }
 
-    private void add(Path path, NodeConfig config, NodeThreads threads, Consumer<DiskException> onFailure) {
+    private void add(
+            Path path, NodeConfig config, Clock clock, NodeThreads threads, Consumer<DiskException> onFailure) {
         Executor recovery = threads.fixed("log-recovery", config.storage().recoveryThreads());
         LogDirectory directory = LogDirectory.open(
                 disks.apply(FileDisk.at(path, syncs, openFiles)),
@@ -226,6 +228,7 @@ public final class LogDirectories implements AutoCloseable {
                 workers.newSerialExecutor(),
                 workers,
                 recovery,
+                clock::nanos,
                 onFailure);
         directory.flusher().limitBulkFlushes(Runtime.getRuntime().availableProcessors());
         directories.put(directory, recovery);

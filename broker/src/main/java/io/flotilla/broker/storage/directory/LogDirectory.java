@@ -31,6 +31,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 
 /**
  * One entry of {@code log.dirs}: its identity, incarnations, catalogue and logs. Thread-safe, but only one thread at a
@@ -93,12 +94,13 @@ public final class LogDirectory {
      */
     public static LogDirectory open(
             Disk disk, DirectorySettings settings, Executor flushing, Consumer<DiskException> onFailure) {
-        return open(disk, settings, flushing, flushing, Runnable::run, onFailure);
+        return open(disk, settings, flushing, flushing, Runnable::run, () -> 0, onFailure);
     }
 
     /**
      * @param segmentSyncs fsyncs the segments of flushes in parallel, and never interrupts them
      * @param recovery fsyncs the segments of a journal replay in parallel
+     * @param nanos times the journal's fsyncs
      */
     public static LogDirectory open(
             Disk plain,
@@ -106,6 +108,7 @@ public final class LogDirectory {
             Executor flushing,
             Executor segmentSyncs,
             Executor recovery,
+            LongSupplier nanos,
             Consumer<DiskException> onFailure) {
         Disk disk = settings.freeBytesMin() > 0 ? new InodeGuard(plain) : plain;
         var lock = disk.lock(DirectoryMetadata.LOCK);
@@ -113,7 +116,7 @@ public final class LogDirectory {
         try {
             var content = DirectoryMetadata.load(disk, settings, recovery);
             var health = new DirectoryHealth(disk.name(), onFailure);
-            var flusher = new Flusher(flushing, segmentSyncs, health, content.offsets()::syncJournal);
+            var flusher = new Flusher(flushing, segmentSyncs, health, content.offsets()::syncJournal, nanos);
             var directory = new LogDirectory(disk, settings, lock, content, flusher);
             opened = true;
             return directory;

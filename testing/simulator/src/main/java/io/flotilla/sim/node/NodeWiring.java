@@ -207,6 +207,7 @@ public final class NodeWiring {
                     drive.flushExecutor(new TaskThread(process, node.delays()::syncNanos)),
                     drive.flushExecutor(sync -> process.at(node.delays().syncNanos(), sync)),
                     Runnable::run,
+                    process.clock()::nanos,
                     cause -> onFailure(drive, cause)));
         }
     }

@@ -261,7 +261,7 @@ final class CheckpointComplete implements Predicate {
     private static LogDirectory open(SimulatedDisk disk) {
         var settings = new DirectorySettings(
                 NodeSettings.CLUSTER_ID, 1, new DirectoryId(new UUID(1, 1)), LogConfig.DEFAULT, 0);
-        return LogDirectory.open(disk, settings, Runnable::run, Runnable::run, Runnable::run, cause -> {
+        return LogDirectory.open(disk, settings, Runnable::run, cause -> {
             throw cause;
         });
     }
