@@ -177,10 +177,11 @@ final class Delivery {
     boolean add(PartitionPosition partition, RecordChunk chunk) {
         int first = chunk.indexOf(partition.offset);
         int end = first;
+        int recordsBefore = recordCount;
         while (end < chunk.count() && chunk.offset(end) < partition.endOffset && addEntry(partition, chunk, end)) {
             end++;
         }
-        if (end > first) {
+        if (recordCount > recordsBefore) {
             arrayBytes = chunk.copyTo(first, end, array(), arrayBytes);
         }
         return end == chunk.count()

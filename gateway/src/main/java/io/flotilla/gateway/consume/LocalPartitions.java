@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The partitions that a feed reads from this broker's own replicas, each with a {@link LogCursor}. Confined to the
@@ -25,6 +26,8 @@ import java.util.stream.Stream;
  */
 final class LocalPartitions {
     private static final long LOOKUP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+    private static final long HUNG_DISK_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     private final LogCursor.Ports ports;
     private final GatewayContext context;
@@ -36,6 +39,7 @@ final class LocalPartitions {
     private final Set<LogCursor> waiting = new HashSet<>();
 
     private long nextCheckNanos = Long.MAX_VALUE;
+    private long notBeforeNanos = Long.MIN_VALUE;
 
     /**
      * @param onReady queues the cursor, which comes back through {@link #onTurnEnded}
@@ -61,6 +65,7 @@ final class LocalPartitions {
                 .filter(replica -> {
                     CommittedLog log = replica.log();
                     return log != null
+                            && context.clock().nanos() >= notBeforeNanos
                             && Math.max(partition.epoch, validatedEpoch) <= log.leaderEpoch()
                             && (partition.epoch == PartitionPosition.UNKNOWN
                                     || Math.max(partition.epoch, validatedEpoch) == log.leaderEpoch())
@@ -108,14 +113,15 @@ final class LocalPartitions {
         poll(cursor);
     }
 
-    /** Returns whether the partition was here. The feed removes its cursor from the queue. */
-    boolean remove(PartitionPosition partition) {
+    /** Returns the partition's cursor, if it has one. The feed removes that from its queue. */
+    @Nullable
+    LogCursor remove(PartitionPosition partition) {
         LogCursor cursor = cursors.remove(partition);
         if (cursor != null) {
             waiting.remove(cursor);
             cursor.close();
         }
-        return cursor != null;
+        return cursor;
     }
 
     void onTurnEnded(LogCursor cursor) {
@@ -133,6 +139,9 @@ final class LocalPartitions {
             case READY -> onReady.accept(cursor);
             case WAITING -> waiting.add(cursor);
             case UNAVAILABLE -> {
+                if (cursor.hasTimedOut()) {
+                    notBeforeNanos = context.clock().nanos() + HUNG_DISK_BACKOFF_NANOS;
+                }
                 remove(cursor.partition());
                 onUnavailable.accept(cursor);
             }

@@ -99,6 +99,7 @@ final class LogCursor implements RecordSource {
     private boolean reloaded;
 
     private boolean failed;
+    private boolean timedOut;
 
     /** @param wake runs on the loop when {@link #poll} may have a new result */
     LogCursor(PartitionPosition partition, LocalReplica replica, Ports ports, Consumer<LogCursor> wake) {
@@ -264,7 +265,7 @@ final class LogCursor implements RecordSource {
 
     private boolean read(Delivery delivery, LogView view, LogSlice slice) {
         if (shared == null || oversized) {
-            return copy(slice) && drainHeld(delivery);
+            return copy(slice, delivery) && drainHeld(delivery);
         }
         RecordChunk encoded = RecordChunk.encode(slice, partition.offset, readBytes(delivery), writer);
         if (encoded.count() == 0) {
@@ -297,8 +298,9 @@ final class LogCursor implements RecordSource {
 
     /** Keeps the undelivered end of a chunk. Without memory for it, the next read encodes it again. */
     private boolean hold(RecordChunk encoded) {
-        MemoryPool.Lease held = ports.session().memory.copies().emptyLease();
-        if (!held.tryResize(encoded.heapBytesFrom(partition.offset))) {
+        MemoryPool pool = ports.session().memory.copies();
+        MemoryPool.Lease held = pool.emptyLease();
+        if (pool.isContended() || !held.tryResize(encoded.heapBytesFrom(partition.offset))) {
             return false;
         }
         lease = held;
@@ -307,7 +309,7 @@ final class LogCursor implements RecordSource {
     }
 
     /** Copies the slice's batches, up to the first corrupt one (R19). Returns false while it waits for memory. */
-    private boolean copy(LogSlice slice) {
+    private boolean copy(LogSlice slice, Delivery delivery) {
         AbstractSession<?> session = ports.session();
         if (lease == null || (lease.isGranted() && !lease.tryResize(slice.length()))) {
             releaseHeld();
@@ -320,6 +322,7 @@ final class LogCursor implements RecordSource {
         ByteBuffer copy = ByteBuffer.allocate(slice.length());
         VerifiedSlice.copy(slice, copy);
         count(slice.nextOffset(), copy.limit());
+        delivery.onRead(slice.aborted().isEmpty() ? 0 : copy.limit()); // other batches fill the delivery
         batches = new FetchedBatches(partition, copy, true, slice.aborted(), granted::release, session);
         lease = null;
         advanceLoad(slice.length(), slice.nextOffset());
@@ -335,18 +338,23 @@ final class LogCursor implements RecordSource {
 
     /**
      * Runs every {@link #checkIntervalNanos}. Closes loaded slices, with which a slow stream could keep deleted
-     * segments open. If the stream has waited for the disk since the last check, the fetcher takes over, which has
-     * timeouts.
+     * segments open, and drops the chunk of a stalled one. If the stream has waited for the disk since the last check,
+     * the fetcher takes over, which has timeouts.
      */
     void check() {
         if (shared != null) {
             shared.dropExpired();
         }
+        boolean moved = partition.offset != checkedOffset;
         boolean loading = load != null && !load.isDone();
-        failed |= partition.offset == checkedOffset && (loading || !replica.isAuthorized());
         checkedOffset = partition.offset;
+        timedOut = !moved && loading;
+        failed |= timedOut || (!moved && !replica.isAuthorized());
         if (!loading) {
             dropLoads();
+        }
+        if (!moved && chunk != null) {
+            dropBuffers();
         }
     }
 
@@ -363,6 +371,11 @@ final class LogCursor implements RecordSource {
     /** Whether a new cursor would fail at this position too. */
     boolean hasFailed() {
         return failed;
+    }
+
+    /** Whether it has failed because the disk did not respond. */
+    boolean hasTimedOut() {
+        return timedOut;
     }
 
     boolean holdsMemory() {

@@ -39,7 +39,7 @@ public final class OutboundStreams {
         this.context = context;
         this.json = json;
         this.memory = ConsumeMemory.of(context.budget());
-        this.chunks = new SharedChunks(memory.shared(), context.clock());
+        this.chunks = new SharedChunks(memory, context.clock());
     }
 
     public StreamSession read(

@@ -22,12 +22,13 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.error.FlotillaException;
-import java.util.ArrayDeque;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -73,7 +74,7 @@ final class RecordFeed {
     /** The partitions of the fetcher. */
     private final Map<PartitionName, Assigned> assigned = new LinkedHashMap<>();
 
-    private final ArrayDeque<RecordSource> buffered = new ArrayDeque<>();
+    private final SequencedSet<RecordSource> buffered = new LinkedHashSet<>();
     private long handoverNanos = Long.MIN_VALUE;
 
     /** Of fetch responses. */
@@ -260,10 +261,17 @@ final class RecordFeed {
     void remove(PartitionPosition partition) {
         Assigned removed = assigned.remove(partition.name);
         fetcher.unassign(partition.name);
-        if (local.remove(partition) || (removed != null && removed.bufferedResponses > 0)) {
+        LogCursor cursor = local.remove(partition);
+        if (cursor != null) {
+            buffered.remove(cursor);
+        } else if (removed != null && removed.bufferedResponses > 0) {
             fetchedBatches().filter(batches -> batches.partition() == partition).forEach(this::release);
             buffered.removeIf(source -> source.partition() == partition);
         }
+    }
+
+    private @Nullable RecordSource head() {
+        return buffered.isEmpty() ? null : buffered.getFirst();
     }
 
     private Stream<FetchedBatches> fetchedBatches() {
@@ -281,7 +289,7 @@ final class RecordFeed {
         if (isWaitingForRegistry()) {
             return delivery;
         }
-        for (RecordSource head = buffered.peek(); head != null; head = buffered.peek()) {
+        for (RecordSource head = head(); head != null; head = head()) {
             try {
                 if (!head.drainTo(delivery)) {
                     break;
@@ -290,7 +298,7 @@ final class RecordFeed {
                 fail(head.partition(), e.error());
                 break;
             }
-            switch (buffered.remove()) {
+            switch (buffered.removeFirst()) {
                 case FetchedBatches batches -> onDrained(batches);
                 case LogCursor cursor when cursor.partition().isAtEnd() -> local.remove(cursor.partition());
                 case LogCursor cursor -> local.onTurnEnded(cursor);
@@ -354,25 +362,24 @@ final class RecordFeed {
                 && decoder == null
                 && assigned.isEmpty()
                 && local.size() > 0
-                && !(buffered.peek() instanceof LogCursor cursor && cursor.isOversized());
+                && !(head() instanceof LogCursor cursor && cursor.isOversized());
     }
 
     private long yieldMemory(long now, boolean blocked) {
         blockedNanos += wasBlocked ? now - advancedNanos : 0;
         advancedNanos = now;
-        wasBlocked =
-                blocked && (bufferedBytes > 0 || (buffered.peek() instanceof LogCursor head && head.holdsMemory()));
+        wasBlocked = blocked && (bufferedBytes > 0 || (head() instanceof LogCursor head && head.holdsMemory()));
         if (!wasBlocked
                 || !(memory.fetches().watchContention(wake)
                         || memory.copies().watchContention(wake)
                         || memory.decompression().watchContention(wake))) {
             return Long.MAX_VALUE;
         }
-        long allowedNanos = STALL_NANOS + buffered.element().decompressedBytes() * STALL_NANOS_PER_DECOMPRESSED_BYTE;
+        long allowedNanos = STALL_NANOS + buffered.getFirst().decompressedBytes() * STALL_NANOS_PER_DECOMPRESSED_BYTE;
         if (blockedNanos < allowedNanos) {
             return allowedNanos - blockedNanos;
         }
-        if (buffered.peek() instanceof LogCursor head) {
+        if (head() instanceof LogCursor head) {
             head.dropBuffers();
         }
         for (PartitionPosition partition :

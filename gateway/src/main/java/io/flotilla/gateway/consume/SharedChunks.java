@@ -3,6 +3,7 @@ package io.flotilla.gateway.consume;
 import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
 import io.flotilla.broker.storage.segment.LogView;
+import io.flotilla.gateway.stream.ConsumeMemory;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.time.Clock;
 import java.util.Map;
@@ -24,7 +25,7 @@ final class SharedChunks {
     /** An older chunk is dropped when the next is added, or a cursor checks its partition. */
     static final long RETENTION_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private final MemoryPool pool;
+    private final ConsumeMemory memory;
     private final Clock clock;
     private final Map<Key, Tail> tails = new ConcurrentHashMap<>();
 
@@ -33,9 +34,9 @@ final class SharedChunks {
     /** @param source the view that the chunk was read from */
     private record Entry(RecordChunk chunk, LogView source, MemoryPool.Lease lease, long addedNanos) {}
 
-    /** @param pool a chunk that it has no room for is not shared */
-    SharedChunks(MemoryPool pool, Clock clock) {
-        this.pool = pool;
+    /** @param memory a chunk is not shared if its pool is full, or the budget has nothing to spare */
+    SharedChunks(ConsumeMemory memory, Clock clock) {
+        this.memory = memory;
         this.clock = clock;
     }
 
@@ -83,12 +84,12 @@ final class SharedChunks {
             if (cursors.get() == 1 || !source.isNearEnd(chunk.endOffset(), PARTITION_BYTES_MAX)) {
                 return;
             }
-            MemoryPool.Lease lease = pool.emptyLease();
+            MemoryPool.Lease lease = memory.shared().emptyLease();
             synchronized (this) {
                 long bytes = chunk.heapBytesFrom(start);
                 remove(start);
                 shrinkTo(PARTITION_BYTES_MAX - bytes);
-                if (lease.tryResize(bytes)) {
+                if (memory.budget().spareBytes() >= bytes && lease.tryResize(bytes)) {
                     entries.put(start, new Entry(chunk.copyFrom(start), source, lease, clock.nanos()));
                     heapBytes += bytes;
                 }

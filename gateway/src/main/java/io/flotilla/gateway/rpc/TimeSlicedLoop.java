@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * the same loop therefore waits for one slice, however many streams have a backlog. Thread-safe.
  */
 final class TimeSlicedLoop implements Executor {
-    static final long SLICE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+    private static final long SLICE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
     private static final ThreadLocal<@Nullable TimeSlicedLoop> CURRENT = new ThreadLocal<>();
 
@@ -56,24 +56,26 @@ final class TimeSlicedLoop implements Executor {
      */
     private void scheduleSlice() {
         try {
-            eventLoop.schedule(this::runSlice, 0, TimeUnit.NANOSECONDS).addListener(slice -> {
-                if (slice.isCancelled()) {
-                    runSlice();
-                }
-            });
+            eventLoop
+                    .schedule(() -> runSlice(SLICE_NANOS), 0, TimeUnit.NANOSECONDS)
+                    .addListener(slice -> {
+                        if (slice.isCancelled()) {
+                            runSlice(Long.MAX_VALUE);
+                        }
+                    });
         } catch (RejectedExecutionException stopped) {
-            runSlice();
+            runSlice(Long.MAX_VALUE);
         }
     }
 
-    private void runSlice() {
-        long endNanos = clock.nanos() + SLICE_NANOS;
+    private void runSlice(long nanos) {
+        long startNanos = clock.nanos();
         do {
             ScheduledControlLoop.guarded(tasks.remove()).run();
             if (unfinished.decrementAndGet() == 0) {
                 return;
             }
-        } while (clock.nanos() < endNanos);
+        } while (clock.nanos() - startNanos < nanos);
         scheduleSlice();
     }
 }

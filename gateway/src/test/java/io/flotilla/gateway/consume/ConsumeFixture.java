@@ -249,6 +249,13 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         pass(1_000);
     }
 
+    /** The client reads one more response. */
+    void takeOne(Sink<?> sink) {
+        sink.capacity = sink.responses.size() + 1;
+        sessions.forEach(StreamSession::onReady);
+        pass(0);
+    }
+
     void cancelAll() {
         sessions.forEach(StreamSession::cancel);
         pass(2 * Limits.TIMEOUT_MS);

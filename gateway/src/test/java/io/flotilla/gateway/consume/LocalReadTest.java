@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
 import io.flotilla.broker.request.api.data.DataPath;
 import io.flotilla.broker.request.security.Authorizer;
 import io.flotilla.gateway.cluster.ManualLoop;
@@ -18,14 +19,18 @@ import io.flotilla.model.record.RecordHeader;
 import io.flotilla.model.record.TransactionMarker;
 import io.flotilla.model.record.payload.BatchRewrite;
 import io.flotilla.model.record.payload.RecordBatchBuilder;
+import io.flotilla.proto.v1.ConsumeRequest;
+import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.IsolationLevel;
 import io.flotilla.proto.v1.Position;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
+import io.flotilla.proto.v1.Subscribe;
 import java.io.File;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -348,6 +353,81 @@ class LocalReadTest {
         gateway.pass(10_000);
 
         assertThat(records(sink)).isEqualTo(written);
+    }
+
+    @Test
+    void aBatchLargerThanThePoolIsReadBesideBusyStreams() {
+        append(Codec.NONE, 2, 5 << 19);
+        IntStream.range(0, 400).forEach(i -> append(Codec.NONE, 12, 400));
+        var busy = IntStream.range(0, 4)
+                .mapToObj(i -> gateway.read(all().setOffset(2 + 1_203 * i).setMaxMessageBytes(1_024), STALLED))
+                .toList();
+        local.settle();
+        var large = read(all().setMaxRecords(1));
+        var filtered = read(all().setOffset(2).setMaxRecords(1).setFilter("h = 'v'"));
+        var filteredLater = read(all().setOffset(2).setMaxRecords(1).setFilter("h = 'v'"));
+
+        for (int ms = 0; ms < 2_000; ms++) {
+            gateway.takeOne(busy.get(ms % busy.size()));
+            gateway.pass(1);
+            local.settle();
+        }
+
+        assertThat(busy).allMatch(sink -> records(sink).size() > 500);
+        assertThat(List.of(large.status, filtered.status, filteredLater.status)).containsOnly("OK");
+    }
+
+    @Test
+    void aFollowerWithAHungDiskDoesNotTakeThePartitionBack() {
+        local.follower = true;
+        local.cached = false;
+        IntStream.range(0, 1_500).forEach(i -> append(Codec.NONE, 10, 400));
+        var sink = gateway.read(all().setMaxMessageBytes(1_024), STALLED);
+        gateway.pass(3_000);
+
+        for (int i = 0; i < 2_000; i++) {
+            gateway.takeOne(sink);
+            gateway.pass(10);
+        }
+
+        assertThat(sink.responses.size()).isGreaterThan(1_500);
+    }
+
+    @Test
+    void stalledStreamsLeaveThePoolToActiveOnes() {
+        IntStream.range(0, 30).forEach(i -> append(Codec.NONE, 200, 1_000));
+        IntStream.range(0, 30).forEach(i -> gateway.read(all().setMaxMessageBytes(2_048), STALLED));
+        local.settle();
+
+        gateway.pass(60_000);
+
+        assertThat(gateway.budget.usedBytes()).isLessThan(1 << 20);
+    }
+
+    @Test
+    void aConsumeStreamThatOnlySkipsOffsetsRecyclesItsArray() {
+        append(Codec.NONE, 1, 10);
+        Sink<ConsumeResponse> sink = gateway.new Sink<>();
+        var subscribe = Subscribe.newBuilder()
+                .setGroup("g")
+                .addTopics(ConsumeFixture.TOPIC)
+                .setMaxUnackedRecords(100);
+        gateway.consume(sink)
+                .onRequest(ConsumeRequest.newBuilder().setSubscribe(subscribe).build(), () -> {});
+        gateway.pass(0);
+        gateway.coordinator.assign(0);
+        gateway.pass(200);
+        append(Codec.NONE, 1, 10);
+        gateway.pass(200);
+        var threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        long before = threads.getCurrentThreadAllocatedBytes();
+
+        for (int i = 0; i < 100; i++) {
+            transaction(/* commit= */ false);
+            local.settle();
+        }
+
+        assertThat(threads.getCurrentThreadAllocatedBytes() - before).isLessThan(50 << 20);
     }
 
     private Sink<ReadResponse> read(ReadRequest.Builder request) {

@@ -119,29 +119,6 @@ public final class LogReaders {
         return result;
     }
 
-    /**
-     * Runs a task that opens a consumer's slice and copies it at once, so that the slice need not be loaded first. The
-     * task calls {@link #onCopied}.
-     *
-     * @return removes the task if it still waits for the disk
-     * @throws RejectedExecutionException if the broker is shutting down
-     */
-    public Runnable startCopy(LogView view, long offset, Runnable copy) {
-        if (isCached(view, offset)) {
-            cached.execute(copy);
-            return () -> {};
-        }
-        return queue(view, offset, ReadClass.CONSUMER).add(copy)::cancel;
-    }
-
-    /** Notes that the caller has read the whole slice, which is therefore in the page cache. */
-    public void onCopied(LogSlice slice) {
-        int from = slice.cachedBytes(cacheNanos());
-        if (from < slice.length()) {
-            onLoaded(slice, from);
-        }
-    }
-
     /** Loads a slice that waited for its consumer until it was no longer cached. It may be closed meanwhile. */
     public CompletableFuture<@Nullable Void> reload(LogSlice slice) {
         var result = new CompletableFuture<@Nullable Void>();
