@@ -3,7 +3,7 @@
 #
 # Usage: bench.sh list
 #        bench.sh table [ROW...] [--output FILE | --update-docs] [--rounds N] [--warm-up S] [--duration S]
-#                 [--flotilla-only] [--batch-size BYTES] [--flame-graph DIR]
+#                 [--short] [--baseline DIR] [--flotilla-only] [--batch-size BYTES] [--flame-graph DIR]
 #        bench.sh NAME... [OPTION]...
 #        bench.sh report FILE [--update PAGE]...
 #        bench.sh silent-failover [broker|controller] [--rounds N] [--warm-up S] [--base-port PORT]
@@ -21,11 +21,12 @@
 #
 #   list              list the workloads that NAME selects
 #   table             measure and print the table of docs/benchmarks.md, or only some rows (default: 3 rounds of 3 s
-#                     after 12 s of warm-up; without --duration, kafka-keyed* and idle* have longer rounds).
+#                     after 12 s of warm-up; without --duration, rows of latency and idle* have longer rounds).
 #                     They replace their earlier rounds in FILE (default
 #                     bench/target/table.jsonl); --update-docs rewrites the checked-in results and pages instead.
 #                     Results of another commit or host move to FILE.old. The sustained-* rows need 48 GB of disk.
-#                     A failed row does not stop the others. --flotilla-only runs one variant, to compare two builds
+#                     A failed row does not stop the others. --flotilla-only leaves out Kafka. --short is one round of
+#                     4 s after 8 s of warm-up, which shows only large differences
 #   report            print a file written by --output as a Markdown table; --update rewrites the figures of a page.
 #                     If NAME-repeat.jsonl beside NAME.jsonl holds a second run of the same commit, a result that it
 #                     does not repeat is inconclusive
@@ -58,9 +59,12 @@
 #                     Unpacks Debian's etcd, and downloads ZooKeeper, into bench/target/kv
 #   --rounds N        rounds per system, run alternately (default 5); the medians are compared
 #   --base-port PORT  first of 200 ports used by the nodes (default 29000)
-#   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-*, ack-* and
-#                     kafka-tail-*; synced,kafka for sustained-*, stub-*, kafka-read-* and kafka-topic-*; otherwise
-#                     replicated,kafka). stub-publish-single and -stream also run noop, a service that stores nothing
+#   --variants LIST   any of synced,replicated,kafka,kafka-fsync (default: all for produce-* and ack-*; synced,kafka
+#                     for sustained-*, stub-*, kafka-read-*, kafka-tail-* and kafka-topic-*; otherwise replicated,kafka).
+#                     stub-publish-single and -stream also run noop, a service that stores nothing. Kafka cannot run
+#                     http-pages and stub-filter-64
+#   --baseline DIR    for "table" and NAME: beside synced, measure the nodes of the build whose jars are in DIR, with this
+#                     build's launcher and clients
 #   --jvm-option=OPT  JVM option for the nodes and clients of both systems; repeatable
 #   --flotilla-jvm-option=OPT
 #                     JVM option for Flotilla's nodes only, which overrides those of scripts/flotilla; repeatable.
@@ -74,10 +78,10 @@
 #   --duration S      seconds to measure (default 20, at most 3600); sustained-* measure at least 30
 #   --partitions N    override the partition count (at most 10000)
 #   --connections N   producers, each with its own connections (default 1, at most 1000); not for consume-*,
-#                     stub-*, kafka-read-* and kafka-topic-*
-#   --rate N          override the records per second of ack-*, kafka-keyed* and kafka-tail-* (at most 1000000)
+#                     stub-*, http-*, kafka-read-*, kafka-tail-* and kafka-topic-*
+#   --rate N          override the records per second of ack-*, kafka-keyed*, *-tail-* and stub-filter-* (at most 1000000)
 #   --batch-size N    batch.size of Kafka's unthrottled producer (at most 1000000); "table" otherwise picks the fastest
-#   --secure          mutual TLS on every port, and ACLs; needs openssl; not with stubs
+#   --secure          mutual TLS on every port, and ACLs; needs openssl; not for http-pages
 #   --flame-graph DIR write a CPU flame graph per process and round ("table" keeps the last); Maven downloads async-profiler
 #
 # Prints one line per round, the medians of each variant and, for replicated against kafka,
@@ -227,6 +231,7 @@ table() {
     case $1 in
       --output) output=${2:?--output needs a file}; shift ;;
       --output=*) output=${1#*=} ;;
+      --short) options+=(--rounds=1 --warm-up=8 --duration=4) ;;
       --update-docs)
         output=$FLOTILLA_ROOT/docs/benchmarks/results.jsonl
         [ "$command" = table ] || output=$FLOTILLA_ROOT/docs/benchmarks/$command.jsonl

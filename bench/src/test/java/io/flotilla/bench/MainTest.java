@@ -21,6 +21,8 @@ class MainTest {
         "--connections=1001, between 1 and 1000",
         "--rate=0, between 1 and 1000000",
         "--flotilla-java-home=missing, missing has no bin/java",
+        "--baseline=missing, missing has no flotilla-server jar",
+        "--variants=baseline, needs --baseline DIR",
         "--variants=noop, ack-rf3 has no variant noop",
         "--variants=fast, kafka-fsync"
     })
@@ -53,6 +55,8 @@ class MainTest {
         "queue-latency --duration=0, between 1 and 600",
         "queues --backlog=1 --output=., between 100000 and",
         "remote --history-mib=1 --weed=., between 640 and",
+        "run http-pages --secure, only in plaintext",
+        "run stub-filter-64 --variants=kafka, only on Flotilla",
         "run idle nothing, unknown workload 'nothing'",
         "silent-failover leader, controller"
     })

@@ -282,6 +282,11 @@ public final class Cluster implements AutoCloseable {
         return nodes.client(node, ports);
     }
 
+    /** The endpoint of a Flotilla node's HTTP API. */
+    public String httpEndpoint(int node) {
+        return ports.endpoint(node, FlotillaNodes.HTTP);
+    }
+
     /** The client endpoints of all nodes. */
     public String bootstrap() {
         return IntStream.rangeClosed(1, size).mapToObj(this::endpoint).collect(Collectors.joining(","));
@@ -371,7 +376,7 @@ public final class Cluster implements AutoCloseable {
                 library.name(),
                 "--bootstrap-server",
                 bootstrap(),
-                "--synced=" + (variant == Variant.SYNCED || variant == Variant.KAFKA_FSYNC),
+                "--synced=" + variant.fsyncs(),
                 "--topic",
                 topic));
         arguments.addAll(List.of(more));

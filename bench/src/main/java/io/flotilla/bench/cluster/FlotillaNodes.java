@@ -12,6 +12,7 @@ public final class FlotillaNodes implements Nodes {
     private static final int CLIENT = 0;
     private static final int INTERNAL = 1;
     private static final int RAFT = 2;
+    static final int HTTP = 3;
     private static final String CLUSTER_ID = "0123456789abcdef0123456789abcdef";
 
     private final Home home;
@@ -36,6 +37,8 @@ public final class FlotillaNodes implements Nodes {
                 "listeners=CLIENT://" + ports.endpoint(node, CLIENT) + ",INTERNAL://" + ports.endpoint(node, INTERNAL),
                 "controller.quorum.voters=" + each(size, id -> id + "@" + ports.endpoint(id, RAFT)),
                 "controller.quorum.bootstrap.servers=" + each(size, id -> ports.endpoint(id, INTERNAL)),
+                "http.listener=" + ports.endpoint(node, HTTP),
+                "http.api.enable=true",
                 "log.dirs=" + folder.resolve("data"));
     }
 

@@ -10,9 +10,10 @@ import java.util.stream.Stream;
 /**
  * Starts Flotilla's nodes through scripts/flotilla, so that they have the JVM settings that users get.
  *
+ * @param lib the jars of the nodes
  * @param jvmOptions for these nodes only; they override the script's and those common to both systems
  */
-public record Launcher(Path script, Path javaHome, List<String> jvmOptions) {
+public record Launcher(Path script, Path lib, Path javaHome, List<String> jvmOptions) {
     /** A JVM does not start with two collectors selected. */
     private static final List<String> NO_COLLECTOR =
             List.of("-XX:-UseG1GC", "-XX:-UseParallelGC", "-XX:-UseSerialGC", "-XX:-UseZGC");
@@ -42,7 +43,7 @@ public record Launcher(Path script, Path javaHome, List<String> jvmOptions) {
                 "KAFKA_OPTS=",
                 "FLOTILLA_HEAP=",
                 "JAVA_HOME=" + javaHome,
-                "FLOTILLA_LIB=" + home.flotillaLib(),
+                "FLOTILLA_LIB=" + lib,
                 "FLOTILLA_OPTS=@" + Path.of("").toRealPath().relativize(file),
                 script.toString(),
                 "server",

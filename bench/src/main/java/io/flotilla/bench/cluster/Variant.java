@@ -8,6 +8,8 @@ import java.util.Locale;
 public enum Variant {
     SYNCED(LoadClients.FLOTILLA),
     REPLICATED(LoadClients.FLOTILLA),
+    /** As {@link #SYNCED}, on the nodes of another build. */
+    BASELINE(LoadClients.FLOTILLA),
     KAFKA(LoadClients.KAFKA),
     KAFKA_FSYNC(LoadClients.KAFKA),
     /** A gRPC service that stores nothing. */
@@ -32,9 +34,13 @@ public enum Variant {
         return system;
     }
 
+    public boolean fsyncs() {
+        return this == SYNCED || this == BASELINE || this == KAFKA_FSYNC;
+    }
+
     /** The name of the program that the nodes run. */
     public String server() {
-        return (this == NOOP ? name() : system.name()).toLowerCase(Locale.ROOT);
+        return (this == NOOP || this == BASELINE ? name() : system.name()).toLowerCase(Locale.ROOT);
     }
 
     /** The name used in options and results. */

@@ -11,6 +11,7 @@ import picocli.CommandLine.Command;
             ProduceCommand.class,
             PublishCommand.class,
             KeyedCommand.class,
+            TailCommand.class,
             FillBacklogCommand.class,
             ConsumeCommand.class,
             ScanCommand.class,

@@ -1,19 +1,16 @@
 package io.flotilla.bench.drive;
 
 import io.flotilla.bench.load.LoadClient;
-import io.flotilla.bench.load.LoadConsumer;
 import io.flotilla.bench.load.LoadProducer;
 import io.flotilla.model.time.Clock;
 import io.flotilla.model.time.SystemClock;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,7 +26,6 @@ final class ProduceCommand implements Callable<Integer> {
     private static final int RECORDS_PER_CLOCK_READ = 256;
 
     private final List<LoadProducer> producers = new ArrayList<>();
-    private final List<LoadConsumer> consumers = new ArrayList<>();
     private final Failures failures = new Failures();
     private final Clock clock = new SystemClock();
 
@@ -51,13 +47,9 @@ final class ProduceCommand implements Callable<Integer> {
     @Option(names = "--rate", description = "records per second; unthrottled by default")
     private int rate;
 
-    @Option(names = "--consumers", description = "with --rate, consumers that each read every record")
-    private int consumerCount;
-
     @Option(names = "--max-bytes", description = "ends an unthrottled phase early after this many bytes of values")
     private long maxBytes = Long.MAX_VALUE;
 
-    private Latencies deliveries = new Latencies();
     private long appended;
 
     @Override
@@ -77,15 +69,8 @@ final class ProduceCommand implements Callable<Integer> {
             for (int i = 0; i < connections; i++) {
                 producers.add(client.producer(options.bootstrap, options.topic, settings));
             }
-            for (int i = 0; i < consumerCount; i++) {
-                consumers.add(client.consumer(
-                        options.bootstrap, options.topic, options.partitions, Map.of(), this::onDelivery));
-                consumers.get(i).awaitRecords(); // the record written by first-ack
-            }
             if (!phases.isTimed()) {
                 Phases.time(clock, () -> sendCount(payload, options.records));
-            } else if (consumerCount > 0) {
-                phases.run(seconds -> sendAndConsume(payload, seconds));
             } else if (rate > 0) {
                 phases.run(seconds -> sendAtRate(payload, seconds));
             } else {
@@ -95,7 +80,6 @@ final class ProduceCommand implements Callable<Integer> {
             }
         } finally {
             producers.forEach(LoadProducer::close);
-            consumers.forEach(LoadConsumer::close);
         }
         return 0;
     }
@@ -129,9 +113,8 @@ final class ProduceCommand implements Callable<Integer> {
         long records = (long) rate * seconds;
         long start = clock.nanos();
         for (long i = 0; i < records; i++) {
-            byte[] value = payload.value(i).clone();
+            byte[] value = payload.value(i);
             long intended = Phases.awaitTurn(clock, start, i, rate);
-            ByteBuffer.wrap(value).putLong(intended);
             send(i, value, failure -> {
                 acks.record(clock.nanos() - intended);
                 failures.ended(failure);
@@ -140,37 +123,6 @@ final class ProduceCommand implements Callable<Integer> {
         Map<String, Double> metrics = new HashMap<>(flush(records, start));
         metrics.putAll(acks.percentiles("ack"));
         return metrics;
-    }
-
-    private Map<String, Double> sendAndConsume(Payload payload, int seconds)
-            throws InterruptedException, ExecutionException {
-        deliveries = new Latencies();
-        List<FutureTask<Void>> readers = new ArrayList<>();
-        for (LoadConsumer consumer : consumers) {
-            FutureTask<Void> reader = new FutureTask<>(() -> read(consumer, (long) rate * seconds), null);
-            new Thread(reader, "bench-consumer-" + readers.size()).start();
-            readers.add(reader);
-        }
-        Map<String, Double> metrics = new HashMap<>(sendAtRate(payload, seconds));
-        for (FutureTask<Void> reader : readers) {
-            reader.get();
-        }
-        metrics.putAll(deliveries.percentiles("e2e"));
-        return metrics;
-    }
-
-    private void read(LoadConsumer consumer, long records) {
-        long remaining = records;
-        while (remaining > 0) {
-            failures.throwFirst();
-            remaining -= consumer.awaitRecords().records();
-        }
-    }
-
-    private void onDelivery(byte[] value) {
-        if (value.length == options.recordBytes) {
-            deliveries.record(clock.nanos() - ByteBuffer.wrap(value).getLong());
-        }
     }
 
     /** Gives each producer a fixed subset of the partitions, so that not all keep a batch open for every partition. */

@@ -1,5 +1,6 @@
 package io.flotilla.bench.drive;
 
+import io.flotilla.bench.load.HttpPages;
 import io.flotilla.bench.load.LoadClients;
 import io.flotilla.bench.load.LoadConsumer;
 import io.flotilla.bench.rpc.StubConsumer;
@@ -11,6 +12,7 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -38,6 +40,9 @@ final class ScanCommand implements Callable<Integer> {
     @Option(names = "--in-group", description = "the stub calls Consume instead of Read")
     private boolean inGroup;
 
+    @Option(names = "--http", description = "reads pages from this HTTP endpoint instead")
+    private @Nullable String http;
+
     @Override
     public Integer call() throws IOException, InterruptedException, ExecutionException {
         Map<String, String> settings = Map.of("fetch.max.wait.ms", Integer.toString(FETCH_WAIT_MS));
@@ -45,7 +50,7 @@ final class ScanCommand implements Callable<Integer> {
                 ? options.system
                         .client()
                         .consumer(options.bootstrap, options.topic, options.partitions, settings, value -> {})
-                : stub()) {
+                : ownReader()) {
             phases.run(seconds -> scan(consumer, seconds));
             if (!consumer.isAtEnd()) {
                 throw new IllegalStateException(options.topic + " has more than " + records + " records");
@@ -55,7 +60,10 @@ final class ScanCommand implements Callable<Integer> {
         return 0;
     }
 
-    private LoadConsumer stub() {
+    private LoadConsumer ownReader() {
+        if (http != null) {
+            return new HttpPages(http, options.topic);
+        }
         return inGroup
                 ? new StubConsumer(options.firstBroker(), options.topic)
                 : new StubReader(options.firstBroker(), options.topic);

@@ -21,7 +21,7 @@ public final class ClientConfig {
         return Optional.ofNullable(System.getProperty(FILE_PROPERTY));
     }
 
-    static Map<String, String> of(String bootstrap, Map<String, String> settings) {
+    public static Map<String, String> of(String bootstrap, Map<String, String> settings) {
         Map<String, String> config = new HashMap<>(settings);
         config.put("bootstrap.servers", bootstrap);
         file().ifPresent(file -> read(Path.of(file)).forEach((key, value) -> config.put((String) key, (String) value)));

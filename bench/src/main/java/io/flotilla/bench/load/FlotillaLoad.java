@@ -1,10 +1,13 @@
 package io.flotilla.bench.load;
 
 import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
 import io.flotilla.client.Consumer;
 import io.flotilla.client.ConsumerRecord;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.OffsetSpec;
+import io.flotilla.client.OperationResult;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
 import io.flotilla.client.QueueConsumer;
@@ -104,6 +107,16 @@ public final class FlotillaLoad implements LoadClient {
                                             .toList())));
             return polled.size();
         };
+    }
+
+    /** Gives share groups their filters. */
+    public static void setFilters(String bootstrap, Map<String, String> filtersByGroup) {
+        Map<ConfigResource, List<ConfigChange>> changes = new HashMap<>();
+        filtersByGroup.forEach((group, filter) ->
+                changes.put(ConfigResource.group(group), List.of(ConfigChange.set("share.filter", filter))));
+        try (Admin admin = new Admin(ClientConfig.of(bootstrap, Map.of()))) {
+            admin.alterConfigs(changes).forEach(OperationResult::orThrow);
+        }
     }
 
     private static NewTopic newTopic(LoadAdmin.Topic topic) {

@@ -175,7 +175,7 @@ record Measurement(String workload, List<String> options, List<JsonNode> rounds,
     }
 
     boolean isLatency() {
-        return has("ack_p50_ms");
+        return has("ack_p50_ms") || has("e2e_p50_ms");
     }
 
     /** The name prefix of the latency metrics: "e2e" if end-to-end latency was measured, otherwise "ack". */

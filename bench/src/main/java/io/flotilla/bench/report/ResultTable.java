@@ -15,8 +15,12 @@ public final class ResultTable {
     /** The variants of Flotilla. */
     private static final List<String> OWN = List.of(Variant.SYNCED.toString(), Variant.REPLICATED.toString());
 
-    private static final List<String> PEERS =
-            List.of(Variant.KAFKA.toString(), Variant.KAFKA_FSYNC.toString(), Variant.NOOP.toString(), "rabbitmq");
+    private static final List<String> PEERS = List.of(
+            Variant.KAFKA.toString(),
+            Variant.KAFKA_FSYNC.toString(),
+            Variant.NOOP.toString(),
+            Variant.BASELINE.toString(),
+            "rabbitmq");
 
     private static final String BATCH_SIZE = "batch_size";
     private static final String COLLECTIONS = "broker_collections";
@@ -71,6 +75,7 @@ public final class ResultTable {
             case "replicated" -> "Flotilla without fsync";
             case "kafka" -> "Kafka";
             case "kafka-fsync" -> "Kafka with fsync";
+            case "baseline" -> "Other build";
             case "noop" -> "gRPC alone";
             default -> "RabbitMQ";
         };
@@ -102,6 +107,7 @@ public final class ResultTable {
             labels.put(measured.latencyMetric() + "_p99_ms", "p99, ms");
         }
         labels.put("e2e_p999_ms", "p99.9, ms");
+        labels.put("lag_ms", "Lag at the end, ms");
         labels.put(COLLECTIONS, "Young collections");
         labels.put(Measurement.MACHINE_BUSY, "Machine busy, %");
         // Workloads that measure ack latency send too few bytes for a meaningful cost per byte.

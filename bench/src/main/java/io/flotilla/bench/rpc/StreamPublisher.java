@@ -5,7 +5,6 @@ import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.Semaphore;
@@ -28,10 +27,7 @@ public final class StreamPublisher implements LoadPublisher {
     public StreamPublisher(String broker, String topic, int messagesMax) {
         this.messagesMax = messagesMax;
         this.window = new Semaphore(messagesMax);
-        this.channel = ManagedChannelBuilder.forTarget(broker)
-                .usePlaintext()
-                .directExecutor()
-                .build();
+        this.channel = Stubs.channel(broker).directExecutor().build();
         this.topic = topic;
         this.requests = StreamServiceGrpc.newStub(channel).withWaitForReady().publishStream(new Responses());
     }

@@ -1,18 +1,18 @@
 package io.flotilla.bench.rpc;
 
 import io.flotilla.bench.load.LoadConsumer;
+import io.flotilla.bench.load.OffsetLedger;
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.ConsumeResponse;
-import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
 import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
 import io.grpc.StatusException;
 import io.grpc.stub.BlockingClientCall;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Reads with StreamService.Consume as the only member of a new group, and acks every delivery. Not thread-safe. */
 public final class StubConsumer implements LoadConsumer {
@@ -21,10 +21,18 @@ public final class StubConsumer implements LoadConsumer {
 
     private final ManagedChannel channel;
     private final String topic;
+    private final @Nullable Listener listener;
+    private final OffsetLedger offsets = new OffsetLedger();
     private BlockingClientCall<ConsumeRequest, ConsumeResponse> call;
 
+    /** Only counts the values. */
     public StubConsumer(String broker, String topic) {
-        this.channel = ManagedChannelBuilder.forTarget(broker).usePlaintext().build();
+        this(broker, topic, null);
+    }
+
+    public StubConsumer(String broker, String topic, @Nullable Listener listener) {
+        this.listener = listener;
+        this.channel = Stubs.channel(broker).build();
         this.topic = topic;
         this.call = join(channel, topic);
     }
@@ -55,13 +63,10 @@ public final class StubConsumer implements LoadConsumer {
             do {
                 response = call.read(1, TimeUnit.SECONDS);
             } while (response.getRecordsCount() == 0);
-            long bytes = 0;
-            for (ConsumedRecord record : response.getRecordsList()) {
-                bytes += record.getValue().size();
-            }
+            Polled polled = Stubs.receive(response.getRecordsList(), offsets, listener);
             call.write(
                     ConsumeRequest.newBuilder().setAck(response.getDeliveryId()).build(), 1, TimeUnit.MINUTES);
-            return new LoadConsumer.Polled(response.getRecordsCount(), bytes);
+            return polled;
         } catch (TimeoutException e) {
             return new LoadConsumer.Polled(0, 0);
         } catch (StatusException | InterruptedException e) {
@@ -72,6 +77,7 @@ public final class StubConsumer implements LoadConsumer {
     @Override
     public void toBeginning() {
         call.cancel("starting over", null);
+        offsets.clear();
         call = join(channel, topic);
     }
 

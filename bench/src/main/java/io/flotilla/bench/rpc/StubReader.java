@@ -1,14 +1,12 @@
 package io.flotilla.bench.rpc;
 
 import io.flotilla.bench.load.LoadConsumer;
-import io.flotilla.proto.v1.ConsumedRecord;
+import io.flotilla.bench.load.OffsetLedger;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
 import java.util.Iterator;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -16,30 +14,36 @@ import org.jspecify.annotations.Nullable;
 public final class StubReader implements LoadConsumer {
     private final ManagedChannel channel;
     private final ReadRequest request;
+    private final @Nullable Listener listener;
+    private final OffsetLedger offsets = new OffsetLedger();
     private @Nullable Iterator<ReadResponse> responses;
 
+    /** Reads a backlog, and only counts its values. */
     public StubReader(String broker, String topic) {
-        this.channel = ManagedChannelBuilder.forTarget(broker).usePlaintext().build();
-        this.request =
-                ReadRequest.newBuilder().setTopic(topic).setStopAtEnd(true).build();
+        this(broker, ReadRequest.newBuilder().setTopic(topic).setStopAtEnd(true).build(), null);
+    }
+
+    /** Follows the topic. */
+    public StubReader(String broker, String topic, Listener listener) {
+        this(broker, ReadRequest.newBuilder().setTopic(topic).build(), listener);
+    }
+
+    private StubReader(String broker, ReadRequest request, @Nullable Listener listener) {
+        this.channel = Stubs.channel(broker).build();
+        this.request = request;
+        this.listener = listener;
     }
 
     @Override
     public Polled poll() {
         if (responses == null) {
-            responses = StreamServiceGrpc.newBlockingStub(channel)
-                    .withDeadlineAfter(5, TimeUnit.MINUTES)
-                    .read(request);
+            var stub = StreamServiceGrpc.newBlockingStub(channel);
+            responses = (request.getStopAtEnd() ? stub.withDeadlineAfter(5, TimeUnit.MINUTES) : stub).read(request);
         }
         if (!responses.hasNext()) {
             throw new IllegalStateException("Read ended before the last record of " + request.getTopic());
         }
-        List<ConsumedRecord> records = responses.next().getRecordsList();
-        long bytes = 0;
-        for (ConsumedRecord record : records) {
-            bytes += record.getValue().size();
-        }
-        return new Polled(records.size(), bytes);
+        return Stubs.receive(responses.next().getRecordsList(), offsets, listener);
     }
 
     @Override
@@ -58,6 +62,7 @@ public final class StubReader implements LoadConsumer {
             throw new IllegalStateException("Read continued after the last record of " + request.getTopic());
         }
         responses = null;
+        offsets.clear();
     }
 
     @Override

@@ -7,7 +7,6 @@ import io.flotilla.proto.v1.PublishRequest;
 import io.flotilla.proto.v1.PublishResponse;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.grpc.ManagedChannel;
-import io.grpc.ManagedChannelBuilder;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -18,7 +17,7 @@ public final class UnaryPublisher implements LoadPublisher {
     private final String topic;
 
     public UnaryPublisher(String broker, String topic) {
-        this.channel = ManagedChannelBuilder.forTarget(broker).usePlaintext().build();
+        this.channel = Stubs.channel(broker).build();
         this.stub = StreamServiceGrpc.newBlockingStub(channel).withWaitForReady();
         this.topic = topic;
     }

@@ -8,6 +8,7 @@ public enum Client {
     /** Flotilla's against Flotilla, and Kafka's against Kafka. */
     OWN(""),
     STUB(", with a generated stub against Flotilla"),
+    HTTP(", over HTTP in pages of 100"),
     KAFKA(", with Kafka's client against both systems");
 
     /** The suffix for a workload's description. */

@@ -19,7 +19,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
@@ -47,6 +50,13 @@ public final class ClusterOptions {
             description = "JDK for Flotilla's nodes only")
     private Path flotillaJavaHome = OWN_JAVA_HOME;
 
+    @Option(
+            names = "--baseline",
+            paramLabel = "DIR",
+            converter = Lib.class,
+            description = "the jars of another build, whose nodes are measured too")
+    private @Nullable Path baselineLib;
+
     @Option(names = "--launcher", hidden = true)
     private Path launcher = Path.of("scripts/flotilla");
 
@@ -66,6 +76,19 @@ public final class ClusterOptions {
 
     public List<String> jvmOptions() {
         return jvmOptions;
+    }
+
+    /** Adds the other build, if there is one, to variants that include Flotilla with its defaults. */
+    public List<Variant> withBaseline(List<Variant> variants) {
+        return baselineLib == null || !variants.contains(Variant.SYNCED)
+                ? variants
+                : Stream.concat(variants.stream(), Stream.of(Variant.BASELINE))
+                        .distinct()
+                        .toList();
+    }
+
+    public boolean hasBaseline() {
+        return baselineLib != null;
     }
 
     /** The options that affect a result, as typed on the command line. */
@@ -118,7 +141,7 @@ public final class ClusterOptions {
         if (disablesC2(size)) {
             options.add(0, "-XX:TieredStopAtLevel=1");
         }
-        Home home = home(options);
+        Home home = home(options, variant == Variant.BASELINE ? Objects.requireNonNull(baselineLib) : flotillaLib);
         if (variant == Variant.NOOP) {
             Ports ports = new Ports(basePort + PORTS_APART / 2);
             return new Cluster(new NoopNodes(home, ports), home, ports, 1, Optional.empty());
@@ -127,8 +150,12 @@ public final class ClusterOptions {
             case FLOTILLA -> new FlotillaNodes(home, variant);
             case KAFKA -> new KafkaNodes(home, variant);
         };
-        Ports ports = new Ports(basePort + (system == LoadClients.KAFKA ? PORTS_APART : 0));
-        return new Cluster(nodes, home, ports, size, security);
+        int portOffset = switch (variant) {
+            case KAFKA, KAFKA_FSYNC -> PORTS_APART;
+            case BASELINE -> PORTS_APART + PORTS_APART / 2;
+            default -> 0;
+        };
+        return new Cluster(nodes, home, new Ports(basePort + portOffset), size, security);
     }
 
     public Bucket bucket(Path weed) throws IOException {
@@ -136,23 +163,42 @@ public final class ClusterOptions {
     }
 
     public RabbitCluster rabbitCluster(Path installation) {
-        return new RabbitCluster(home(jvmOptions), installation, new Ports(basePort + PORTS_APART / 2));
+        return new RabbitCluster(home(jvmOptions, flotillaLib), installation, new Ports(basePort + PORTS_APART / 2));
     }
 
     /** @param index 0 or 1, so that two can run at once */
     public KvPeerCluster kvPeerCluster(Path installation, String name, int index) {
         return new KvPeerCluster(
-                home(jvmOptions), installation, new Ports(basePort + PORTS_APART + index * PORTS_APART / 2), name);
+                home(jvmOptions, flotillaLib),
+                installation,
+                new Ports(basePort + PORTS_APART + index * PORTS_APART / 2),
+                name);
     }
 
-    private Home home(List<String> options) {
+    private Home home(List<String> options, Path nodeLib) {
         return new Home(
                 flotillaLib,
                 benchLib,
                 kafka,
                 work,
                 options,
-                new Launcher(launcher, flotillaJavaHome, flotillaJvmOptions));
+                new Launcher(launcher, nodeLib, flotillaJavaHome, flotillaJvmOptions));
+    }
+
+    /** A node without its jars would be noticed only when a load generator times out. */
+    static final class Lib implements CommandLine.ITypeConverter<Path> {
+        @Override
+        public Path convert(String directory) throws IOException {
+            if (Files.isDirectory(Path.of(directory))) {
+                try (var jars = Files.newDirectoryStream(Path.of(directory), "flotilla-server-*.jar")) {
+                    if (jars.iterator().hasNext()) {
+                        return Path.of(directory).toAbsolutePath();
+                    }
+                }
+            }
+            throw new CommandLine.TypeConversionException(directory
+                    + " has no flotilla-server jar; name a package's lib, or a checkout's cli/target/flotilla/lib");
+        }
     }
 
     /** Given a wrong directory, the launcher would silently use the java on the path. */

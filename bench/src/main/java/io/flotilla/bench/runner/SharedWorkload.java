@@ -41,6 +41,11 @@ public interface SharedWorkload extends Workload {
         return false;
     }
 
+    /** Whether it leaves hundreds of groups behind, and so shares its clusters only with others that do. */
+    default boolean hasManyClients() {
+        return false;
+    }
+
     /** How long the topic must be unused before a measured {@link #run}. */
     default Duration idleBeforeRun() {
         return Duration.ZERO;

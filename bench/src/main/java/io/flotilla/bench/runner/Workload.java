@@ -21,8 +21,8 @@ public interface Workload {
         return List.of(Variant.REPLICATED, Variant.KAFKA);
     }
 
-    /** Whether it needs a generated stub, which the load generators connect only in plaintext. */
-    default boolean usesStub() {
+    /** Whether its load generator cannot use TLS. */
+    default boolean needsPlaintext() {
         return false;
     }
 

@@ -1,6 +1,7 @@
 package io.flotilla.bench.suite;
 
 import io.flotilla.bench.cluster.Variant;
+import io.flotilla.bench.load.LoadClients;
 import io.flotilla.bench.runner.Figure;
 import io.flotilla.bench.runner.LoadOptions;
 import io.flotilla.bench.runner.Results;
@@ -68,7 +69,14 @@ public final class RunCommand extends Runner {
         if (variants.contains(Variant.NOOP) && !workload.variants().contains(Variant.NOOP)) {
             throw usageError(workload.name() + " has no variant noop; use any of " + Variant.BROKERS);
         }
-        if (load.secure && workload.usesStub()) {
+        if (variants.contains(Variant.BASELINE) && !clusterOptions.hasBaseline()) {
+            throw usageError("the variant baseline needs --baseline DIR");
+        }
+        if (!workload.variants().contains(Variant.KAFKA)
+                && variants.stream().anyMatch(variant -> variant.system() == LoadClients.KAFKA)) {
+            throw usageError(workload.name() + " runs only on Flotilla; omit Kafka's variants");
+        }
+        if (load.secure && workload.needsPlaintext()) {
             throw usageError(workload.name() + " runs only in plaintext; omit --secure");
         }
         workload.requireDisk(clusterOptions.work());
@@ -81,7 +89,7 @@ public final class RunCommand extends Runner {
                     "  overrides: partitions=%s rate=%s",
                     Objects.toString(load.partitions, "-"), Objects.toString(load.rate, "-"));
         }
-        List<Variant> order = variants.isEmpty() ? workload.variants() : variants;
+        List<Variant> order = clusterOptions.withBaseline(variants.isEmpty() ? workload.variants() : variants);
         List<Series> all = alternate(order, rounds, (variant, round) -> measure(workload, round, variant));
         Map<Variant, Series> series = new EnumMap<>(Variant.class);
         order.forEach(variant -> series.put(variant, all.get(order.indexOf(variant))));

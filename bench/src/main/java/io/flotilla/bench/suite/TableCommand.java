@@ -64,7 +64,7 @@ public final class TableCommand extends Runner {
     @Option(names = "--batch-size", description = "batch.size of Kafka's unthrottled producer (default: the fastest)")
     private @Nullable Integer batchSize;
 
-    @Option(names = "--flotilla-only", description = "run only each row's first variant, to compare two builds")
+    @Option(names = "--flotilla-only", description = "run only each row's first variant, and --baseline")
     private boolean flotillaOnly;
 
     @Option(names = "--output", paramLabel = "FILE", required = true, description = "results file to update")
@@ -125,7 +125,8 @@ public final class TableCommand extends Runner {
         List<TableRow> chosen = names.isEmpty() ? TableRow.ALL : choose("row", names, rows, TableRow::name);
         return rows.stream()
                 .filter(chosen::contains)
-                .map(row -> flotillaOnly ? row.firstVariantOnly() : row)
+                .map(row -> flotillaOnly ? row.withVariants(row.variants().subList(0, 1)) : row)
+                .map(row -> row.withVariants(clusterOptions.withBaseline(row.variants())))
                 .collect(Collectors.groupingBy(TableRow::clusterKey, LinkedHashMap::new, Collectors.toList()))
                 .values();
     }
@@ -221,7 +222,7 @@ public final class TableCommand extends Runner {
 
     private void report(String round, TableRow row, Variant variant, Figure figure) {
         Map<String, Double> metrics = new LinkedHashMap<>(figure.metrics());
-        metrics.keySet().removeIf(name -> !name.matches("(broker|machine|disk|wire|e2e)_.*"));
+        metrics.keySet().removeIf(name -> !name.matches("(broker|machine|disk|wire|e2e|lag)_.*"));
         printTimed(
                 "%s %-22s %-10s %7.1f %s %s",
                 round, row.name(), variant, figure.value(), row.workload().unit(), Results.format(metrics));

@@ -1,6 +1,5 @@
 package io.flotilla.bench.suite;
 
-import static io.flotilla.bench.cluster.Variant.BROKERS;
 import static io.flotilla.bench.cluster.Variant.DEFAULTS;
 import static io.flotilla.bench.cluster.Variant.KAFKA;
 import static io.flotilla.bench.cluster.Variant.KAFKA_FSYNC;
@@ -19,6 +18,7 @@ import java.util.List;
 record TableRow(String name, Workload workload, boolean secure, List<Variant> variants) {
     private static final List<Variant> WITH_NOOP = List.of(SYNCED, KAFKA, KAFKA_FSYNC, NOOP);
     private static final List<Variant> NO_FSYNC = List.of(REPLICATED, KAFKA);
+    private static final List<Variant> NO_PEER = List.of(SYNCED);
 
     /** Produce rows come first, because their warm-ups would evict the consume rows' topics from the page cache. */
     static final List<TableRow> ALL = List.of(
@@ -49,7 +49,17 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
 
     /** Rows that run only when they are named. */
     static final List<TableRow> OPTIONAL = List.of(
-            plain("kafka-tail-json", BROKERS),
+            plain("stub-consume", DEFAULTS),
+            plain("stub-read-zstd", DEFAULTS),
+            tls("stub-read", DEFAULTS),
+            plain("http-pages", NO_PEER),
+            plain("stub-tail-read-10", DEFAULTS),
+            plain("stub-tail-read-200", DEFAULTS),
+            plain("stub-tail-consume-10", DEFAULTS),
+            plain("stub-tail-consume-200", DEFAULTS),
+            plain("kafka-tail-10", DEFAULTS),
+            plain("kafka-tail-200", DEFAULTS),
+            plain("stub-filter-64", NO_PEER),
             plain("restart-1k-crash", DEFAULTS),
             tls("produce-1k", List.of(REPLICATED, KAFKA, KAFKA_FSYNC)),
             tls("consume-1k", NO_FSYNC));
@@ -62,8 +72,8 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
         return new TableRow(workload + "-tls", Workloads.named(workload), true, variants);
     }
 
-    TableRow firstVariantOnly() {
-        return new TableRow(name, workload, secure, variants.subList(0, 1));
+    TableRow withVariants(List<Variant> others) {
+        return new TableRow(name, workload, secure, others);
     }
 
     /** The variants that warm up. Kafka runs almost the same code with and without fsync. */
@@ -79,6 +89,8 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
 
     /** Rows with equal keys run on the same clusters. */
     Object clusterKey() {
-        return workload instanceof SharedWorkload ? List.of(workload.nodes(), secure) : name;
+        return workload instanceof SharedWorkload shared
+                ? List.of(workload.nodes(), secure, shared.hasManyClients())
+                : name;
     }
 }

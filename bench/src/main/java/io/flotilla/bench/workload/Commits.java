@@ -39,11 +39,6 @@ record Commits(String name) implements Workload {
     }
 
     @Override
-    public boolean usesStub() {
-        return true;
-    }
-
-    @Override
     public Figure measure(Cluster cluster, Round round) throws IOException {
         cluster.start();
         cluster.reuseDrivers();

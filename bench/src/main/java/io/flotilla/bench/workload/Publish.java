@@ -65,14 +65,9 @@ record Publish(String name, int nodes, Client client, Calls calls, boolean zstdT
 
     @Override
     public List<Variant> variants() {
-        return usesStub() && calls.records == 1
+        return client == Client.STUB && calls.records == 1
                 ? List.of(Variant.SYNCED, Variant.KAFKA, Variant.NOOP)
                 : Variant.DEFAULTS;
-    }
-
-    @Override
-    public boolean usesStub() {
-        return client == Client.STUB;
     }
 
     @Override

@@ -13,7 +13,7 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Throughput of a stub or of Kafka's consumer, which rereads JSON events from the page cache.
+ * Throughput of a stub, an HTTP client or Kafka's consumer, which rereads JSON events from the page cache.
  *
  * @param inGroup whether the stub calls Consume, as the libraries do, instead of Read
  */
@@ -25,6 +25,8 @@ record Scan(String name, int nodes, Client client, Content content, boolean inGr
     /** How the topic is written. */
     enum Content {
         PUBLISHED("that stubs wrote (on Kafka, its producer)", 6, 1_000_000),
+        FEW_PUBLISHED("that stubs wrote", 6, 100_000),
+        ZSTD("in zstd batches of Kafka's producer", 6, 1_000_000),
         COMPACTED("in lz4 batches that the cleaner has rewritten", 6, 360_000),
         SMALL_BATCHES("in two-record batches", 32, 640_000);
 
@@ -58,12 +60,12 @@ record Scan(String name, int nodes, Client client, Content content, boolean inGr
 
     @Override
     public List<Variant> variants() {
-        return Variant.DEFAULTS;
+        return client == Client.HTTP ? List.of(Variant.SYNCED) : Variant.DEFAULTS;
     }
 
     @Override
-    public boolean usesStub() {
-        return content == Content.PUBLISHED;
+    public boolean needsPlaintext() {
+        return client == Client.HTTP;
     }
 
     @Override
@@ -75,10 +77,10 @@ record Scan(String name, int nodes, Client client, Content content, boolean inGr
     public void prepare(Cluster cluster, Round round) throws IOException {
         cluster.reuseDrivers();
         int partitions = round.partitions(content.partitions);
-        if (content == Content.PUBLISHED) {
-            publish(cluster, round.topic(), partitions);
-        } else {
-            fillBacklog(cluster, round.topic(), partitions);
+        switch (content) {
+            case PUBLISHED, FEW_PUBLISHED -> publish(cluster, round.topic(), partitions);
+            case ZSTD -> produceCompressed(cluster, round.topic(), partitions);
+            case COMPACTED, SMALL_BATCHES -> fillBacklog(cluster, round.topic(), partitions);
         }
     }
 
@@ -89,6 +91,15 @@ record Scan(String name, int nodes, Client client, Content content, boolean inGr
         String[] arguments = calls.arguments(partitions, BatchSizes.DEFAULT, "--records=" + content.records);
         try (Driver driver = cluster.drive("publish", topic, arguments)) {
             driver.await("verified");
+        }
+    }
+
+    private void produceCompressed(Cluster cluster, String topic, int partitions) throws IOException {
+        Topics.createEmpty(cluster, topic, partitions, List.of());
+        cluster.useKafkaClient(true);
+        String[] arguments = Records.JSON.arguments("--partitions=" + partitions, "--records=" + content.records);
+        try (Driver driver = cluster.drive("produce", topic, arguments)) {
+            driver.await("seconds");
         }
     }
 
@@ -117,7 +128,7 @@ record Scan(String name, int nodes, Client client, Content content, boolean inGr
                 cluster,
                 Round.RECORDS_PER_SECOND,
                 "scan",
-                "--in-group=" + inGroup,
+                client == Client.HTTP ? "--http=" + cluster.httpEndpoint(1) : "--in-group=" + inGroup,
                 "--partitions=" + round.partitions(content.partitions),
                 "--records=" + content.records);
     }

@@ -271,6 +271,22 @@ class ReportTest {
     }
 
     @Test
+    void aFilterRowShowsItsLagAndItsCpuBesideAnotherBuild() throws IOException {
+        String line = ("{'workload':'stub-filter-64','variant':'%s','unit':'ms','value':5,'e2e_p50_ms':5,"
+                        + "'lag_ms':%d,'broker_cpu_us_per_record':%d}")
+                .replace('\'', '"');
+
+        assertThat(ResultTable.format(read(line.formatted("synced", 10, 60), line.formatted("baseline", 1000, 120))))
+                .containsExactly(
+                        "| Workload | Metric | Flotilla (`synced`) | Other build (`baseline`) |",
+                        "|---|---|---|---|",
+                        "| 64 share groups that filter JSON (`stub-filter-64`) | p50, ms | 5 (5–5) "
+                                + "| 5 (5–5): tie 1.00× |",
+                        "|  | Lag at the end, ms | 10 (10–10) | 1000 (1000–1000): **win** 0.01× |",
+                        "|  | CPU µs/record | 60 (60–60) | 120 (120–120): **win** 0.50× |");
+    }
+
+    @Test
     void aReadmeNamesTheKafkaVersionOfItsResults() throws IOException {
         var results = read(produce("kafka", 1, "").replace("{", "{\"kafka\":\"9.8.7\","));
 
