@@ -90,8 +90,9 @@ final class TailCommand implements Callable<Integer> {
             FlotillaLoad.setFilters(options.bootstrap, filters);
         }
         List<Reader> readers = await(forEachConsumer(index -> () -> connect(index)));
-        try (LoadProducer producer =
-                options.system.client().producer(options.bootstrap, options.topic, LoadClient.NO_LINGER)) {
+        // Filters are measured at a rate at which a producer would batch.
+        Map<String, String> settings = membership == Membership.FILTERED ? LoadClient.BULK : LoadClient.NO_LINGER;
+        try (LoadProducer producer = options.system.client().producer(options.bootstrap, options.topic, settings)) {
             phases.run(seconds -> send(producer, payload, readers, seconds));
         }
         // One at a time would take minutes: each of Kafka's consumers waits for its last fetch.
