@@ -111,8 +111,22 @@ final class Evaluation {
             case KEY -> key().whole();
             case VALUE -> value().whole();
             case KEY_FIELD -> key().field(operand);
-            case VALUE_FIELD -> value().field(operand);
+            case VALUE_FIELD -> valueField(operand);
         };
+    }
+
+    private @Nullable FieldValue valueField(int operand) {
+        JsonIndex index = record.valueIndex();
+        JsonIndex.Known known = index == null ? null : index.known(operands.path(operand));
+        if (known != null) {
+            return known.value();
+        }
+        FieldValue read = value().field(operand);
+        index = record.valueIndex();
+        if (index != null && !value().isEncoded()) { // with a schema, the result depends on the registry
+            index.remember(operands.path(operand), read);
+        }
+        return read;
     }
 
     private @Nullable Part whole(int operand) {
@@ -186,6 +200,7 @@ final class Evaluation {
             if (bytes != null && !isEncoded() && !hasReadJson) {
                 hasReadJson = true;
                 if (JsonFields.startsAsObject(bytes)) {
+                    allowIndex(bytes);
                     fields.setJson(fields.root(), bytes);
                 } else if (isBinary(bytes)) {
                     String part = fields.root() == operands.key ? "key" : "value";
@@ -194,6 +209,12 @@ final class Evaluation {
             }
             String failure = fields.problem();
             return failure == null ? found[operand] : FieldValue.unreadable(failure);
+        }
+
+        private void allowIndex(ByteBuffer json) {
+            if (fields.root() == operands.value) {
+                fields.allowIndex(record, json);
+            }
         }
 
         /** The first call decodes it. */
@@ -221,6 +242,7 @@ final class Evaluation {
                         .flip();
             }
             if (schema != null) {
+                allowIndex(stored);
                 record.decode(schema, payload, fields);
             }
             return schema != null;

@@ -20,6 +20,9 @@ public final class Field {
     private final Map<String, Field> byName = new LinkedHashMap<>();
     private final Map<ByteBuffer, Field> byUtf8 = new LinkedHashMap<>();
 
+    /** For each child, the bit that the hash of its name selects. */
+    private long childHashBits;
+
     Field(int operand, @Nullable Field parent) {
         this.operand = operand;
         this.parent = parent == null ? this : parent;
@@ -28,7 +31,13 @@ public final class Field {
     Field addChild(String name, IntSupplier newOperand) {
         Field child = byName.computeIfAbsent(name, absent -> new Field(newOperand.getAsInt(), this));
         byUtf8.put(Operands.utf8(name), child);
+        childHashBits |= 1L << JsonIndex.hash(Operands.utf8(name));
         return child;
+    }
+
+    /** False if no child's name has this {@link JsonIndex#hash}. */
+    boolean mayHaveChild(short nameHash) {
+        return (childHashBits & (1L << nameHash)) != 0;
     }
 
     public Map<String, Field> children() {

@@ -4,7 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
-/** What a record has under one name of a filter. The buffers are not copied. One thread. */
+/** What a record has under one name of a filter. The buffers are not copied, and never changed. Thread-safe. */
 public final class FieldValue {
     /** A record, a message, a map or an array of a schema. */
     public static final FieldValue CONTAINER = new FieldValue(Type.CONTAINER, ByteBuffer.allocate(0), null);

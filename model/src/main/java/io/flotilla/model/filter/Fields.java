@@ -13,6 +13,11 @@ public final class Fields {
 
     private @Nullable String problem;
 
+    /** The bytes that {@link #indexed} may have an index for. */
+    private @Nullable ByteBuffer indexable;
+
+    private @Nullable FilterInput indexed;
+
     Fields(Field root, @Nullable FieldValue[] found) {
         this.root = root;
         this.found = found;
@@ -28,11 +33,23 @@ public final class Fields {
     }
 
     /** Sets a field and those below it from JSON, or fails all fields if that is malformed. */
+    @SuppressWarnings("ReferenceEquality") // a decoder may pass on the payload, or JSON that it has generated
     public void setJson(Field field, ByteBuffer json) {
+        JsonIndex index = indexed != null && json == indexable ? indexed.indexValue(json) : null;
+        if (index != null && index.fits(json)) {
+            JsonFields.read(json, index, field, found);
+            return;
+        }
         String defect = JsonFields.read(json, field, found);
         if (defect != null) {
             fail(defect);
         }
+    }
+
+    /** @param value see {@link FilterInput#indexValue} */
+    void allowIndex(FilterInput record, ByteBuffer value) {
+        indexed = record;
+        indexable = value;
     }
 
     /** Makes all fields unreadable, even those that are set. */

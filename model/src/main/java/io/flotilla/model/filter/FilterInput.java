@@ -16,6 +16,20 @@ public interface FilterInput {
     void forEachHeader(HeaderVisitor visitor);
 
     /**
+     * {@link JsonIndex#of} the JSON, if the record keeps that for several filters; otherwise null.
+     *
+     * @param json the value, or what follows its schema's id
+     */
+    default @Nullable JsonIndex indexValue(ByteBuffer json) {
+        return null;
+    }
+
+    /** What {@link #indexValue} has returned for this record, to any filter; otherwise null. */
+    default @Nullable JsonIndex valueIndex() {
+        return null;
+    }
+
+    /**
      * Sets the fields of a key or value that names a schema, or {@link Fields#fail fails} them. Called at most once for
      * each.
      *

@@ -19,6 +19,7 @@ final class JsonFields {
     private static final String ESCAPED = "\"\\/\b\f\n\r\t";
     private static final String REPLACEMENT_CHARACTER = "\uFFFD";
     private static final int END = -1;
+    private static final Field NO_FIELDS = new Field(0, null);
 
     private final ByteBuffer json;
     private final @Nullable FieldValue[] found;
@@ -41,6 +42,9 @@ final class JsonFields {
     /** Whether the last string has an escape. */
     private boolean hasEscape;
 
+    /** Takes every member; null unless an index is being built. */
+    private JsonIndex.@Nullable Builder indexed;
+
     private JsonFields(ByteBuffer json, Field root, @Nullable FieldValue[] found) {
         this.json = json;
         this.found = found;
@@ -55,12 +59,47 @@ final class JsonFields {
      */
     static @Nullable String read(ByteBuffer json, Field root, @Nullable FieldValue[] found) {
         var reader = new JsonFields(json, root, found);
-        if (reader.value(root) && reader.members() && reader.nextToken() == END) {
+        if (reader.document(root)) {
             return null;
         }
         return reader.depth > DEPTH_MAX
                 ? "the JSON is nested more than " + DEPTH_MAX + " levels deep"
                 : "the JSON is malformed";
+    }
+
+    /** As {@link #read}, but visits only the members that may be wanted. The index is that of this JSON. */
+    static void read(ByteBuffer json, JsonIndex index, Field root, @Nullable FieldValue[] found) {
+        var reader = new JsonFields(json, root, found);
+        reader.value(root);
+        for (int i = 0; i < index.size(); i++) {
+            int memberDepth = index.depth(i);
+            while (reader.depth > memberDepth) {
+                reader.close();
+            }
+            if (memberDepth == reader.parentDepth && reader.parent.mayHaveChild(index.nameHash(i))) {
+                reader.at = json.position() + index.position(i);
+                reader.member();
+                if (reader.parentDepth > memberDepth && reader.readsElements()) {
+                    reader.members(memberDepth);
+                }
+            }
+        }
+    }
+
+    /** Whether the innermost container, which the filter names, is an array with wanted elements. No index has them. */
+    private boolean readsElements() {
+        return arrays.get(depth) && parent.hasChildren();
+    }
+
+    /** Adds all members, and returns whether the JSON is valid and they fit. */
+    static boolean index(ByteBuffer json, JsonIndex.Builder target) {
+        var reader = new JsonFields(json, NO_FIELDS, new FieldValue[0]);
+        reader.indexed = target;
+        return reader.document(null);
+    }
+
+    private boolean document(@Nullable Field root) {
+        return value(root) && members(0) && nextToken() == END;
     }
 
     static boolean startsAsObject(ByteBuffer json) {
@@ -71,7 +110,7 @@ final class JsonFields {
     /** The position after any byte order mark and white space. */
     private static int start(ByteBuffer json) {
         int at = json.position();
-        if (json.remaining() >= 3 && json.slice(at, 3).equals(BYTE_ORDER_MARK)) {
+        if (json.remaining() >= 3 && json.get(at) < 0 && json.slice(at, 3).equals(BYTE_ORDER_MARK)) {
             at += 3;
         }
         while (at < json.limit() && isSpace(json.get(at))) {
@@ -99,12 +138,12 @@ final class JsonFields {
     }
 
     /**
-     * Consumes the rest of the open objects and arrays. This and the following methods return whether what they consume
-     * is valid.
+     * Consumes the container that has just been opened at this depth. This and the following methods return whether
+     * what they consume is valid.
      */
-    private boolean members() {
+    private boolean members(int outerDepth) {
         boolean isFirst = true;
-        while (depth > 0) {
+        while (depth > outerDepth) {
             int before = depth;
             boolean inArray = arrays.get(depth);
             if (acceptToken(inArray ? ']' : '}')) {
@@ -133,6 +172,8 @@ final class JsonFields {
     private boolean member() {
         int start = nextToken() == '"' ? at : END;
         if (start == END || !string()) {
+            return false;
+        } else if (indexed != null && !indexed.add(start - json.position(), depth, content(start))) {
             return false;
         }
         Field field = depth == parentDepth ? parent.child(content(start)) : null;

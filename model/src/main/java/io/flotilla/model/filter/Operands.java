@@ -25,10 +25,13 @@ final class Operands {
     /** By operand, for error messages. */
     private final List<String> names = new ArrayList<>();
 
-    /** By operand, the fields that have a condition. */
-    private final Map<Integer, List<String>> paths = new LinkedHashMap<>();
+    /** By operand; empty except for the fields that have a condition. */
+    private final List<List<String>> paths = new ArrayList<>();
 
     private final Map<ByteBuffer, Integer> headers = new LinkedHashMap<>();
+
+    /** For each header, the bit that the length of its name selects. It saves hashing most other names. */
+    private long headerLengthBits;
 
     final Field key = new Field(add(Source.KEY, "$key"), null);
     final Field value = new Field(add(Source.VALUE, "$value"), null);
@@ -39,6 +42,7 @@ final class Operands {
     int valueSchemaHeader = -1;
 
     int header(String name) {
+        headerLengthBits |= 1L << utf8(name).remaining();
         return headers.computeIfAbsent(utf8(name), bytes -> add(Source.HEADER, "header " + name));
     }
 
@@ -61,7 +65,7 @@ final class Operands {
         }
         if (!path.isEmpty()) {
             names.set(field.operand, name(root.operand) + "." + String.join(".", path));
-            paths.put(field.operand, path);
+            paths.set(field.operand, path);
         }
         return field.operand;
     }
@@ -69,6 +73,7 @@ final class Operands {
     private int add(Source source, String name) {
         sources.add(source);
         names.add(name);
+        paths.add(List.of());
         return sources.size() - 1;
     }
 
@@ -94,12 +99,12 @@ final class Operands {
 
     /** Empty unless the operand is a field. */
     List<String> path(int operand) {
-        return paths.getOrDefault(operand, List.of());
+        return paths.get(operand);
     }
 
     /** Null if the filter does not name the header. */
     @Nullable
     Integer ofHeader(ByteBuffer name) {
-        return headers.get(name);
+        return (headerLengthBits & (1L << name.remaining())) == 0 ? null : headers.get(name);
     }
 }

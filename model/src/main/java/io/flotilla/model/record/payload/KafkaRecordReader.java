@@ -3,6 +3,8 @@ package io.flotilla.model.record.payload;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.bytes.Varint;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the records of a {@code KafkaBatch}. A record is its length, an unused attributes byte, the timestamp and
@@ -14,7 +16,11 @@ final class KafkaRecordReader extends RecordReader {
     private int headersLeft;
 
     KafkaRecordReader(BatchView batch) {
-        super(batch);
+        this(batch, null);
+    }
+
+    KafkaRecordReader(BatchView batch, @Nullable ByteBuffer decompressed) {
+        super(batch, decompressed);
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.flotilla.model.record.CorruptBatchException;
 import io.flotilla.model.record.ProtoCursor;
 import io.flotilla.model.record.bytes.Varint;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /** Reads a {@code RecordSet}. Accepts any protobuf encoding of it, and skips unknown fields. */
 final class ProtobufRecordReader extends RecordReader {
@@ -18,7 +19,11 @@ final class ProtobufRecordReader extends RecordReader {
     static final int HEADER_VALUE_TAG = 2 << 3 | ProtoCursor.WIRE_BYTES;
 
     ProtobufRecordReader(BatchView batch) {
-        super(batch);
+        this(batch, null);
+    }
+
+    ProtobufRecordReader(BatchView batch, @Nullable ByteBuffer decompressed) {
+        super(batch, decompressed);
     }
 
     @Override

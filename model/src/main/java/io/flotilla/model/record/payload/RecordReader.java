@@ -53,14 +53,16 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
     int headerValuePosition;
     int headerValueLength;
 
-    RecordReader(BatchView batch) {
+    /** @param decompressed null if the reader is to decompress the batch itself */
+    RecordReader(BatchView batch, @Nullable ByteBuffer decompressed) {
         boolean compressed = batch.codec() != Codec.NONE;
         this.batch = batch;
         this.baseOffset = batch.baseOffset();
         this.lastOffsetDelta = batch.lastOffsetDelta();
         this.appendTimestamps = batch.hasAppendTimestamps();
         this.baseTimestampMs = appendTimestamps ? batch.maxTimestampMs() : batch.baseTimestampMs();
-        this.payload = compressed ? Decompression.records(batch) : batch.buffer();
+        this.payload =
+                !compressed ? batch.buffer() : decompressed == null ? Decompression.records(batch) : decompressed;
         this.payloadStart = compressed ? 0 : batch.recordsPosition();
         this.payloadEnd = compressed ? payload.limit() : batch.end();
         this.nextRecord = payloadStart;
@@ -71,7 +73,14 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
      * Opens a batch that {@code BatchCheck} has passed, decompressing it into at most its {@code uncompressed_size}.
      */
     public static RecordReader of(BatchView batch) {
-        return batch.isKafkaEncoded() ? new KafkaRecordReader(batch) : new ProtobufRecordReader(batch);
+        return of(batch, null);
+    }
+
+    /** @param decompressed the batch's {@link Decompression#records}, if at hand. Readers do not change them */
+    public static RecordReader of(BatchView batch, @Nullable ByteBuffer decompressed) {
+        return batch.isKafkaEncoded()
+                ? new KafkaRecordReader(batch, decompressed)
+                : new ProtobufRecordReader(batch, decompressed);
     }
 
     /** Reads the length prefix of the record at the cursor, and checks that the record fits in the payload. */
@@ -120,6 +129,11 @@ public abstract sealed class RecordReader permits ProtobufRecordReader, KafkaRec
 
     public long offset() {
         return baseOffset + offsetDelta;
+    }
+
+    /** How many records of the batch precede the current one. */
+    public int number() {
+        return recordsRead - 1;
     }
 
     /** The encoded size of the record. */
