@@ -83,6 +83,10 @@ final class ShareEngine {
                     "share_partitions_bytes", "Estimated heap of the share partitions led here.", quota.usedBytes());
             readings.gauge(
                     "share_partitions_limit_bytes", "The value of share.partitions.max.bytes.", quota.limitBytes());
+            readings.gauge(
+                    "share_batch_cache_bytes",
+                    "Estimated heap of the batches that groups with a filter share.",
+                    partitions.cachedBytes());
         };
     }
 }

@@ -115,6 +115,11 @@ final class AcquireRequest {
         leaveAll();
     }
 
+    /** A stream asks again by itself, so an empty result promises nothing to its worker. */
+    boolean isOfStream() {
+        return params.streamBrokerEpoch() != 0;
+    }
+
     boolean isServed() {
         return served;
     }

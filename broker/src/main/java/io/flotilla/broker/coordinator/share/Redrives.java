@@ -9,6 +9,7 @@ import io.flotilla.broker.coordinator.share.core.ShareGroups;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.id.TopicName;
@@ -234,7 +235,8 @@ public final class Redrives {
         } else if (config.filter().isEmpty()) {
             return reader.readEach(partitions.readers(), offsets, (part, some) -> part.scanAt(some, config));
         }
-        var filter = new ScanFilter(config.filter(), "", partitions.schemas(), loaded, Integer.MAX_VALUE);
+        var filter = new ScanFilter(
+                RecordFilter.parse(config.filter()), "", partitions.schemas(), loaded, Integer.MAX_VALUE);
         return reader.readEach(partitions.readers(), offsets, (part, some) -> part.scanAt(some, config, filter))
                 .thenCompose(kept -> filter.loadMissing(reader.readableEnd())
                         .thenCompose(next -> scanFiltered(

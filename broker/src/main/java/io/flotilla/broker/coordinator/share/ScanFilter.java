@@ -5,6 +5,7 @@ import io.flotilla.broker.coordinator.share.core.SkippedRecords;
 import io.flotilla.broker.storage.segment.DecompressionLimit;
 import io.flotilla.model.filter.Fields;
 import io.flotilla.model.filter.FilterInput;
+import io.flotilla.model.filter.JsonIndex;
 import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.filter.Verdict;
 import io.flotilla.model.id.SchemaKey;
@@ -65,29 +66,27 @@ public final class ScanFilter {
     }
 
     /**
-     * Each scan parses the filter again, so that an idle share partition holds none of its tables.
-     *
      * @param queue the bound queue whose own topic has the records, or empty. There the filter selects all, but for
      *     those that were redriven as unreadable, which it tests again
      */
-    ScanFilter(String filter, String queue, ValueSchemas schemas, Loaded loaded, int unreadableMax) {
+    ScanFilter(RecordFilter filter, String queue, ValueSchemas schemas, Loaded loaded, int unreadableMax) {
         this.queue = queue;
         this.unreadableLeft = Math.max(0, unreadableMax);
-        this.filter = RecordFilter.parse(filter);
+        this.filter = filter;
         this.schemas = schemas;
         this.loaded = loaded;
     }
 
     /** Null if the group does not keep the record. It is then {@link #skipped}, unless the filter has stopped. */
     @Nullable
-    Verdict test(RecordReader record) {
+    Verdict test(VerifiedBatch batch, RecordReader record) {
         if (decodedBytes >= DECODED_BYTES_MAX || isFull()) {
             stopOffset = Math.min(stopOffset, record.offset());
             return null;
         } else if (missing.size() >= MISSING_MAX) {
             return null;
         }
-        var input = new Input(record);
+        var input = new Input(batch, record);
         Verdict verdict = !queue.isEmpty() && !wasUnreadable(record) ? Verdict.SELECTED : filter.test(input);
         if (hasMissing()) {
             if (!hasStopped()) { // the next scan needs the schemas of its key and its value together
@@ -167,9 +166,11 @@ public final class ScanFilter {
 
     private final class Input implements FilterInput {
         final List<SchemaKey> schemasUsed = new ArrayList<>();
+        private final VerifiedBatch batch;
         private final RecordReader record;
 
-        Input(RecordReader record) {
+        Input(VerifiedBatch batch, RecordReader record) {
+            this.batch = batch;
             this.record = record;
         }
 
@@ -186,6 +187,16 @@ public final class ScanFilter {
         @Override
         public void forEachHeader(RecordReader.HeaderVisitor visitor) {
             record.forEachHeader(visitor);
+        }
+
+        @Override
+        public @Nullable JsonIndex indexValue(ByteBuffer json) {
+            return batch.indexValue(record, json);
+        }
+
+        @Override
+        public @Nullable JsonIndex valueIndex() {
+            return batch.valueIndex(record);
         }
 
         @Override

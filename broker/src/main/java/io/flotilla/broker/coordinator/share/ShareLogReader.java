@@ -53,8 +53,7 @@ import org.jspecify.annotations.Nullable;
  * records. Its methods block, so call them through {@link #async}, on the {@link #executor} of their first offset. They
  * read only the view, so a remote offset needs the reader {@link #at} it.
  */
-public record ShareLogReader(CommittedLog log, boolean readCommitted) {
-
+public final class ShareLogReader {
     private static final int SLICE_BYTES_MAX = 1 << 20;
 
     /** Smaller, because a scan of tiny records reaches its limit early and reads the rest again. */
@@ -76,6 +75,31 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
     /** A guess of what batch headers add to a record in the log. If it is too low, another read follows. */
     private static final int BATCH_OVERHEAD_BYTES = 16;
+
+    private final CommittedLog log;
+    private final boolean readCommitted;
+
+    /** Null unless the group has a filter. */
+    private final BatchCache.@Nullable Member cache;
+
+    public ShareLogReader(CommittedLog log, boolean readCommitted) {
+        this(log, readCommitted, null);
+    }
+
+    ShareLogReader(CommittedLog log, boolean readCommitted, BatchCache.@Nullable Member cache) {
+        this.log = log;
+        this.readCommitted = readCommitted;
+        this.cache = cache;
+    }
+
+    public CommittedLog log() {
+        return log;
+    }
+
+    /** How many other groups filter the partition, if this one does. */
+    int otherFilteredGroups() {
+        return cache == null ? 0 : cache.groups() - 1;
+    }
 
     /**
      * @param end the offset after the scanned ones
@@ -118,7 +142,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
 
     /** A reader whose view has the offset, unless that is out of range; see {@link CommittedLog#at}. */
     CompletableFuture<ShareLogReader> at(long offset) {
-        return log.at(offset).thenApply(part -> new ShareLogReader(part, readCommitted));
+        return log.at(offset).thenApply(part -> new ShareLogReader(part, readCommitted, cache));
     }
 
     /** Runs a read with the reader {@link #at} its first offset. */
@@ -215,7 +239,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
      * stops, the scan ends there, which can be where it began.
      */
     public Scan scan(long from, int limit, ShareGroupConfig config, @Nullable ScanFilter filter) {
-        return withBatches(from, SCAN_BYTES, batches -> scan(batches, from, limit, config, filter));
+        return withBatches(from, SCAN_BYTES, /* shares= */ true, batches -> scan(batches, from, limit, config, filter));
     }
 
     private static Scan scan(
@@ -228,7 +252,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
         for (Batch next : batches) {
             BatchView batch = next.view();
             if (next.visible()) {
-                scanBatch(batch, from, limit, config, filter, records);
+                scanBatch(next.verified(), from, limit, config, filter, records);
             }
             long stopOffset = filter == null ? Long.MAX_VALUE : filter.stopOffset();
             if (stopOffset > Math.max(from, batch.baseOffset())) {
@@ -278,7 +302,7 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
                     if (first != null && first < end && batch.visible()) {
                         List<ScannedRecord> scanned = new ArrayList<>();
                         int limit = (int) (Objects.requireNonNull(offsets.lower(end)) - first + 1);
-                        scanBatch(batch.view(), first, limit, config, filter, scanned);
+                        scanBatch(batch.verified(), first, limit, config, filter, scanned);
                         scanned.stream()
                                 .filter(record -> offsets.contains(record.offset()))
                                 .forEach(records::add);
@@ -291,19 +315,21 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     }
 
     private static void scanBatch(
-            BatchView batch,
+            VerifiedBatch verified,
             long from,
             int limit,
             ShareGroupConfig config,
             @Nullable ScanFilter filter,
             List<ScannedRecord> target) {
+        BatchView batch = verified.view();
         int sizeBytes = batch.uncompressedSize() / batch.recordCount();
         DecompressionLimit.run(batch, () -> {
-            RecordReader record = RecordReader.of(batch);
+            RecordReader record = verified.records();
             while (target.size() < limit && record.next()) {
                 ByteBuffer key = config.orderedByKey() ? record.key() : null;
-                Verdict verdict =
-                        record.offset() < from ? null : filter == null ? Verdict.SELECTED : filter.test(record);
+                Verdict verdict = record.offset() < from
+                        ? null
+                        : filter == null ? Verdict.SELECTED : filter.test(verified, record);
                 if (verdict != null) {
                     target.add(new ScannedRecord(
                             record.offset(),
@@ -348,7 +374,8 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
                 for (Batch next : batches) {
                     BatchView batch = next.view();
                     if (next.visible() && collector.wanted() < batch.nextOffset()) {
-                        DecompressionLimit.run(batch, () -> collector.addAll(RecordReader.of(batch)));
+                        DecompressionLimit.run(
+                                batch, () -> collector.addAll(next.verified().records()));
                     }
                     collector.skipTo(batch.nextOffset());
                 }
@@ -448,36 +475,66 @@ public record ShareLogReader(CommittedLog log, boolean readCommitted) {
     }
 
     /** @param visible whether it has records that the group may receive */
-    private record Batch(BatchView view, boolean visible) {}
+    private record Batch(VerifiedBatch verified, boolean visible) {
+        BatchView view() {
+            return verified.view();
+        }
+    }
 
-    /** Runs work on verified batches, starting with the one that contains the offset. */
     private <T> T withBatches(long from, int bytesMax, Function<List<Batch>, T> work) {
+        return withBatches(from, bytesMax, /* shares= */ false, work);
+    }
+
+    /**
+     * Runs work on verified batches, starting with the one that contains the offset. The group's own slice decides
+     * which batches it gets and which are aborted; the cache only saves reading them.
+     *
+     * @param shares whether to add those that it reads to the cache
+     */
+    private <T> T withBatches(long from, int bytesMax, boolean shares, Function<List<Batch>, T> work) {
         try (LogSlice slice = slice(from, bytesMax, readableEnd())) {
             if (slice.isEmpty()) {
                 throw unreadable("offset " + from + " is out of range");
             }
-            return slice.withCopy(bytes -> work.apply(verified(slice, bytes)));
+            return DecompressionLimit.runOnStored(slice.length(), () -> work.apply(batches(slice, shares)));
         }
     }
 
-    private static List<Batch> verified(LogSlice slice, ByteBuffer bytes) {
+    private List<Batch> batches(LogSlice slice, boolean shares) {
         List<Batch> batches = new ArrayList<>();
         long offset = slice.baseOffset();
-        for (int position = 0; position < bytes.limit(); ) {
-            BatchDefect defect = BatchCheck.stored(bytes, position, bytes.limit());
-            if (defect != null || BatchView.at(bytes, position).baseOffset() != offset) {
-                throw slice.corrupt(
-                        offset, position, defect == null ? "expected a batch at offset " + offset : defect.message());
+        ByteBuffer rest = null; // of the slice, from the first batch that is not cached
+        for (int position = 0; position < slice.length(); ) {
+            VerifiedBatch next = cache == null || rest != null ? null : cache.get(log.view(), offset);
+            if (next == null) {
+                if (rest == null) {
+                    rest = ByteBuffer.allocate(slice.length() - position);
+                    slice.read(position, rest);
+                    rest.flip();
+                }
+                next = verify(slice, position, offset, rest);
+                next = cache != null && shares ? cache.share(log.view(), next) : next;
             }
-            BatchView batch = BatchView.at(bytes, position);
+            BatchView batch = next.view();
             batches.add(new Batch(
-                    batch,
+                    next,
                     batch.recordCount() > 0
                             && !batch.isControl()
                             && !slice.aborted().contains(batch)));
             offset = batch.nextOffset();
-            position = batch.end();
+            position += batch.sizeBytes();
         }
         return batches;
+    }
+
+    /** @param rest the last bytes of the slice, which include those from the position on */
+    private static VerifiedBatch verify(LogSlice slice, int position, long offset, ByteBuffer rest) {
+        int at = position - (slice.length() - rest.limit());
+        BatchDefect defect = BatchCheck.stored(rest, at, rest.limit());
+        if (defect != null || BatchView.at(rest, at).baseOffset() != offset) {
+            throw slice.corrupt(
+                    offset, position, defect == null ? "expected a batch at offset " + offset : defect.message());
+        }
+        return new VerifiedBatch(BatchView.at(rest, at));
     }
 }

@@ -106,6 +106,9 @@ final class SharePartitionLeader {
     /** Whether a consumer other than Kafka's has asked for records. */
     private boolean issuesReceipts;
 
+    /** Null unless the group has a filter. */
+    private BatchCache.@Nullable Member cache;
+
     private Status status = Status.NEW;
 
     /** Null before the status is SERVING. */
@@ -126,9 +129,16 @@ final class SharePartitionLeader {
      *
      * @param deadLetterMemory the broker's heap for copying large records
      * @param sweepScans admits one scan at a time of the broker's sweeps of groups with a filter
+     * @param pacer the loop's
      * @param dropWarning the group's, so that one group cannot silence another
      */
-    record Shared(ControlLoop loop, MemoryPool deadLetterMemory, MemoryPool sweepScans, ThrottledWarning dropWarning) {}
+    record Shared(
+            ControlLoop loop,
+            MemoryPool deadLetterMemory,
+            MemoryPool sweepScans,
+            BatchCache batches,
+            ScanPacer pacer,
+            ThrottledWarning dropWarning) {}
 
     private enum Status {
         /** Waits for the log, or for the memory to load the state. */
@@ -164,7 +174,14 @@ final class SharePartitionLeader {
         this.onUnloaded = onUnloaded;
         this.memory = ports.quota().open(group, () -> loop.execute(context::wake));
         this.scanner = new ShareScanner(
-                context, memory, shared.sweepScans(), purges, recordRequests, () -> config, this::failRequests);
+                context,
+                memory,
+                shared.sweepScans(),
+                shared.pacer(),
+                purges,
+                recordRequests,
+                () -> config,
+                this::failRequests);
         this.watcher = changed -> loop.execute(context::wake);
         this.lastLogNanos = ports.clock().nanos();
         this.createdNanos = lastLogNanos;
@@ -272,7 +289,7 @@ final class SharePartitionLeader {
         if (!waiting.isEmpty()) {
             lastUsedNanos = now.nanos();
             scanner.deferSweeps(now.nanos());
-            context.partition.publisher().watch(watcher); // before reading the log, so that no change is missed
+            watchLog(now); // before reading the log, so that no change is missed
         }
         CommittedLog log = context.log();
         lastLogNanos = log == null ? lastLogNanos : now.nanos();
@@ -297,7 +314,17 @@ final class SharePartitionLeader {
             load(new ShareLogReader(log, config.readCommitted()));
             schedule(now, now.nanos() + TICK_NANOS);
         } else {
-            run(running, new ShareLogReader(log, config.readCommitted()), now);
+            run(running, new ShareLogReader(log, config.readCommitted(), cache), now);
+        }
+    }
+
+    /** While scans pause, an append need not wake the share partition. Only a stream may miss what is in the log. */
+    private void watchLog(EventTime now) {
+        if (now.nanos() < scanner.pauseEndNanos() && expired.stream().allMatch(AcquireRequest::isOfStream)) {
+            schedule(now, scanner.pauseEndNanos());
+        } else {
+            scanner.endPause();
+            context.partition.publisher().watch(watcher);
         }
     }
 
@@ -329,6 +356,7 @@ final class SharePartitionLeader {
         }
         configRevision = image.revision();
         config = image.shareGroupConfig(context.group);
+        useCache(!config.filter().isEmpty());
         standby = image.topics()
                 .withId(id().topic())
                 .filter(TopicImage::isMirrored)
@@ -340,6 +368,15 @@ final class SharePartitionLeader {
                 .filter(state ->
                         state.leaderEpoch() == context.leaderEpoch && state.leader() == context.ports.brokerId())
                 .isPresent();
+    }
+
+    private void useCache(boolean wanted) {
+        if (wanted && cache == null) {
+            cache = shared.batches().join(id());
+        } else if (!wanted && cache != null) {
+            cache.close();
+            cache = null;
+        }
     }
 
     /** Only a request for records or for their removal creates a group. */
@@ -600,6 +637,7 @@ final class SharePartitionLeader {
         timer.cancel();
         context.partition.publisher().unwatch(watcher);
         memory.close();
+        useCache(false);
         purges.close(reason);
         recordRequests.failAll(reason);
         scanner.failSweep(reason);

@@ -46,9 +46,10 @@ public final class SharePartitionManager {
     private final List<Shard> shards;
     private final MemoryPool deadLetterMemory;
     private final MemoryPool sweepScans = new MemoryPool(1, count -> {});
+    private final BatchCache batches;
 
     /** The groups of one loop. */
-    private record Shard(ControlLoop loop, Map<String, Group> groups) {}
+    private record Shard(ControlLoop loop, ScanPacer pacer, Map<String, Group> groups) {}
 
     private static final class Group {
         final Map<PartitionId, SharePartitionLeader> partitions = new TreeMap<>();
@@ -67,8 +68,10 @@ public final class SharePartitionManager {
     public SharePartitionManager(SharePorts ports, List<ControlLoop> loops) {
         this.ports = ports;
         this.deadLetterMemory = new MemoryPool(ports.quota().limitBytes() / 2, bytes -> {});
-        this.shards =
-                loops.stream().map(loop -> new Shard(loop, new TreeMap<>())).toList();
+        this.batches = new BatchCache(ports.quota().limitBytes() / 4, loops.getFirst(), ports.clock());
+        this.shards = loops.stream()
+                .map(loop -> new Shard(loop, new ScanPacer(), new TreeMap<>()))
+                .toList();
     }
 
     /**
@@ -178,6 +181,11 @@ public final class SharePartitionManager {
         return result;
     }
 
+    /** The heap that the batches may take which groups with a filter are sharing. */
+    public long cachedBytes() {
+        return batches.usedBytes();
+    }
+
     SharePorts ports() {
         return ports;
     }
@@ -265,6 +273,8 @@ public final class SharePartitionManager {
                                     shard.loop(),
                                     deadLetterMemory,
                                     sweepScans,
+                                    batches,
+                                    shard.pacer(),
                                     new ThrottledWarning(SharePartitionLeader.class, ports.clock()))));
             leader = new SharePartitionLeader(
                     ports, known.shared, group, topic.name(), partition, state.leaderEpoch(), () -> {

@@ -6,7 +6,9 @@ import io.flotilla.broker.coordinator.share.core.ScannedRecord;
 import io.flotilla.broker.coordinator.share.core.SharePartition;
 import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.image.ShareGroupConfig;
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.concurrent.CompletableFuture;
@@ -30,6 +32,7 @@ final class ShareScanner {
     private final ShareContext context;
     private final ShareQuota.Account memory;
     private final MemoryPool sweepScans;
+    private final ScanPacer pacer;
     private final PendingPurges purges;
     private final PendingRecordRequests recordRequests;
     private final Supplier<ShareGroupConfig> config;
@@ -38,6 +41,12 @@ final class ShareScanner {
     private Status status = Status.IDLE;
     private @Nullable Sweep sweep;
     private long nextSweepNanos = Long.MIN_VALUE;
+
+    /** Until then, new records are not scanned for requests that can wait. */
+    private long pauseEndNanos = Long.MIN_VALUE;
+
+    /** The last scan's. Weak, so that an idle share partition holds none of its tables. */
+    private WeakReference<RecordFilter> parsedFilter = new WeakReference<>(null);
 
     /** The sweep's place in {@link #sweepScans}, from its request until its scan ends. */
     private MemoryPool.@Nullable Lease turn;
@@ -65,6 +74,7 @@ final class ShareScanner {
             ShareContext context,
             ShareQuota.Account memory,
             MemoryPool sweepScans,
+            ScanPacer pacer,
             PendingPurges purges,
             PendingRecordRequests recordRequests,
             Supplier<ShareGroupConfig> config,
@@ -72,6 +82,7 @@ final class ShareScanner {
         this.context = context;
         this.memory = memory;
         this.sweepScans = sweepScans;
+        this.pacer = pacer;
         this.purges = purges;
         this.recordRequests = recordRequests;
         this.config = config;
@@ -80,6 +91,16 @@ final class ShareScanner {
 
     Status status() {
         return status;
+    }
+
+    /** In the past unless the {@link ScanPacer} has paused the scans of new records. */
+    long pauseEndNanos() {
+        return pauseEndNanos;
+    }
+
+    /** For a request that must see every record that has been written. */
+    void endPause() {
+        pauseEndNanos = Long.MIN_VALUE;
     }
 
     boolean hasSweep() {
@@ -110,6 +131,9 @@ final class ShareScanner {
     /** Starts the most urgent scan. Returns whether waiting requests may still get records from a scan. */
     boolean scanNext(
             SharePartition state, ShareStateWriter writer, ShareLogReader reader, boolean wanted, EventTime now) {
+        if (sweep != null || !purges.isEmpty() || !recordRequests.isEmpty()) {
+            endPause();
+        }
         boolean requestFirst = !recordRequests.isEmpty()
                 && recordRequests.firstOffset() < state.progress().nextOffset();
         if (!requestFirst && (wanted || !purges.isEmpty()) && scan(state, reader, now)) {
@@ -184,11 +208,12 @@ final class ShareScanner {
         SharePartition.Rescan rescan = state.nextRescan(reader.readableEnd(), now);
         return rescan != null
                 ? rescan(state, reader, rescan, scanned -> state.onRescanned(rescan, scanned, context.now()))
-                : scanNew(
-                        state,
-                        reader,
-                        state.scanLimit(),
-                        scan -> state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now()));
+                : now.nanos() >= pauseEndNanos
+                        && scanNew(
+                                state,
+                                reader,
+                                state.scanLimit(),
+                                scan -> state.onScanned(scan.records(), scan.end(), scan.leaderEpoch(), context.now()));
     }
 
     private boolean scanForRecord(SharePartition state, ShareLogReader reader, EventTime now) {
@@ -237,17 +262,7 @@ final class ShareScanner {
         if (state.unreadableLimit() <= 0 && new Stop(from, current).equals(stop)) {
             return false;
         } else if (limit > 0) {
-            ScanFilter filter = hasFilter()
-                    ? new ScanFilter(
-                            current.filter(),
-                            context.group.equals(context.topic)
-                                            && !current.source().isEmpty()
-                                    ? context.group
-                                    : "",
-                            context.ports.schemas(),
-                            loadedSchemas,
-                            state.unreadableLimit())
-                    : null;
+            ScanFilter filter = hasFilter() ? newFilter(current, state.unreadableLimit()) : null;
             startScan(
                     state,
                     state.scanBytes(limit, limit),
@@ -260,6 +275,11 @@ final class ShareScanner {
                         if (state.progress().nextOffset() == from && current.equals(config.get())) {
                             count(state.progress(), scan);
                             onScanned.accept(scan);
+                            if (scan.end() >= reader.readableEnd()) {
+                                pauseEndNanos = pacer.onCaughtUp(
+                                        reader.otherFilteredGroups(),
+                                        context.ports.clock().nanos());
+                            }
                             stop = filter != null && filter.isFull() ? new Stop(scan.end(), current) : null;
                             if (filter != null && filter.hasMissing()) {
                                 await(
@@ -271,6 +291,18 @@ final class ShareScanner {
                     });
         }
         return limit > 0;
+    }
+
+    private ScanFilter newFilter(ShareGroupConfig current, int unreadableMax) {
+        RecordFilter filter = parsedFilter.get();
+        if (filter == null || !filter.toString().equals(current.filter())) {
+            filter = RecordFilter.parse(current.filter());
+            parsedFilter = new WeakReference<>(filter);
+        }
+        boolean isOwnTopic =
+                context.group.equals(context.topic) && !current.source().isEmpty();
+        return new ScanFilter(
+                filter, isOwnTopic ? context.group : "", context.ports.schemas(), loadedSchemas, unreadableMax);
     }
 
     /** Counts the scanned offsets whose records the group does not get. */

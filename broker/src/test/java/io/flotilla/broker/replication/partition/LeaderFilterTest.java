@@ -23,6 +23,7 @@ import io.flotilla.broker.loop.SimulatedLoop;
 import io.flotilla.broker.membership.metadata.Cluster;
 import io.flotilla.broker.replication.partition.request.Acks;
 import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.delta.MetadataRecord;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
@@ -55,6 +56,7 @@ class LeaderFilterTest {
     private static final String EU = "{\"region\":\"eu\"}";
     private static final String US = "{\"region\":\"us\"}";
     private static final int WAIT_MS = 20_000;
+    private static final AcquireParams TEN_RECORDS = new AcquireParams(null, 10, 1 << 20, WAIT_MS, false);
 
     private final PartitionFixture leader = PartitionFixture.synced().leadsWith(EPOCH, 0, 1, 1);
     private final SimulatedLoop loop = new SimulatedLoop();
@@ -342,6 +344,178 @@ class LeaderFilterTest {
         assertCounts(GROUP, 0, 0);
     }
 
+    @Test
+    void changedFilterAppliesToBatchesThatAnotherGroupHasScanned() {
+        shareScans("other");
+        produce(padded("eu"), padded("us"));
+        assertThat(offsets(receive("other"))).containsExactly(0L);
+
+        configure(GROUP, Map.of("share.filter", "$value.region = 'us'"));
+
+        assertThat(offsets(receive(GROUP))).containsExactly(1L);
+        assertThat(partitions.cachedBytes()).isPositive();
+        loop.pass(3_000);
+        assertThat(partitions.cachedBytes()).isZero();
+    }
+
+    @Test
+    void schemaThatWasUnknownToOneGroupIsLoadedForTheNext() {
+        shareScans("other");
+        produce(encoded(8, new String(padded("eu"), UTF_8)), plain(EU));
+        assertThat(offsets(receive("other"))).containsExactly(1L);
+
+        registry.registered.put(SchemaKey.of(8), LeaderFilterTest::readJson);
+
+        assertThat(offsets(receive(GROUP))).containsExactly(0L, 1L);
+    }
+
+    /** rabbitmq/rabbitmq-server#14255: a scan of a long stream held back its one match, and other consumers. */
+    @Test
+    void scanOfALongBacklogHoldsUpNeitherItsFirstMatchNorAnotherGroup() {
+        shareScans("other");
+        configure("other", Map.of("share.filter", "$value.region = 'ap'"));
+        produce(padded("eu"));
+        IntStream.range(0, 2_000).forEach(i -> produce(padded("us")));
+        readsRun = 0;
+
+        var nothing = partitions.acquire("other", List.of(ORDERS_0), TEN_RECORDS, WAIT_MS);
+        var readsUntilMatch = partitions
+                .acquire(GROUP, List.of(ORDERS_0), TEN_RECORDS, WAIT_MS)
+                .thenApply(result -> readsRun);
+
+        assertThat(settled(readsUntilMatch)).isCompletedWithValue(2);
+        assertThat(nothing).isNotDone();
+        assertThat(readsRun).isGreaterThan(50);
+    }
+
+    /** apache/pulsar#14495: subscriptions that all sought back missed the cache. */
+    @Test
+    void groupsThatWereResetShareTheBacklog() {
+        shareScans("other");
+        produce(padded("eu"), padded("us"));
+        List<String> both = List.of(GROUP, "other");
+        both.forEach(group -> assertThat(offsets(receive(group))).containsExactly(0L));
+        loop.pass(3_000);
+        for (String group : both) {
+            groups.reset(group, Map.of(ORDERS_0, 0L));
+            partitions.unload(group);
+        }
+        leader.storage.takeSegmentReads();
+
+        both.stream()
+                .map(group -> partitions.acquire(group, List.of(ORDERS_0), TEN_RECORDS, WAIT_MS))
+                .toList()
+                .forEach(received -> assertThat(offsets(settled(received))).containsExactly(0L));
+
+        assertThat(leader.storage.takeSegmentReads())
+                .as("the header for each group, and the batch once")
+                .isEqualTo(3);
+    }
+
+    @Test
+    void groupsShareRemoteBatches() {
+        shareScans("other");
+        for (String region : List.of("eu", "us", "us", "eu")) {
+            produce(padded(region));
+        }
+        configure(GROUP, Map.of("share.filter", "$value.region = 'us'"));
+        new RemoteHistory(leader, 3).open(0);
+
+        assertThat(List.of(offsets(receive("other")), offsets(receive("other"))))
+                .containsExactly(List.of(0L), List.of(3L));
+        long cachedBytes = partitions.cachedBytes();
+        assertThat(List.of(offsets(receive(GROUP)), offsets(receive(GROUP)))).containsExactly(List.of(1L), List.of(2L));
+        assertThat(partitions.cachedBytes()).isPositive().isEqualTo(cachedBytes);
+    }
+
+    @Test
+    void returningLeaderDeliversWhatReplacedTheBatchesThatItHadShared() {
+        shareScans("other");
+        produce(padded("eu"), padded("us"));
+        assertThat(offsets(receive("other"))).containsExactly(0L);
+
+        leader.follows(2, EPOCH + 1).diverges(2, EpochEnd.NO_EPOCH, 0).leadsWith(EPOCH + 2, 1, 1, 1);
+        image = Cluster.change(image, new MetadataRecord.PartitionSet(Cluster.ORDERS, 0, Cluster.led(1, EPOCH + 2, 1)))
+                .after();
+        produce(padded("us"), padded("eu"));
+
+        assertThat(offsets(receive(GROUP))).containsExactly(1L);
+    }
+
+    @Test
+    void smallAppendsToManyGroupsShareScansAndAreDelayedByAtMost125Ms() {
+        List<String> others = IntStream.range(1, 64).mapToObj(i -> "g" + i).toList();
+        others.forEach(this::shareScans);
+        others.forEach(group -> assertThat(stream(group)).isNotDone());
+        var received = stream(GROUP);
+        readsRun = 0;
+        for (int ms = 0; ms < 500; ms++) {
+            produce(plain(US));
+            settle();
+            loop.pass(1);
+        }
+        assertThat(readsRun).as("of 32,000 without pauses").isLessThan(2_000);
+
+        produce(plain(EU));
+        settle();
+        assertThat(received).isNotDone();
+        for (int ms = 0; ms < 125; ms++) {
+            loop.pass(1);
+            settle();
+        }
+
+        assertThat(offsets(received)).containsExactly(500L);
+    }
+
+    @Test
+    void requestWithoutAWaitEndsAPause() {
+        shareScans("other");
+        var streamed = stream("other");
+        var ended = stream(GROUP);
+        for (int i = 0; i < 200; i++) {
+            produce(plain(US));
+            settle();
+        }
+        ended.cancel(false);
+        produce(plain(EU));
+
+        assertThat(offsets(poll(GROUP))).containsExactly(200L);
+        assertThat(streamed).isNotDone();
+    }
+
+    @Test
+    void loneFilteredGroupNeverPauses() {
+        var received = stream(GROUP);
+        for (int i = 0; i < 300; i++) {
+            produce(plain(US));
+            settle();
+        }
+        produce(plain(EU));
+
+        assertThat(offsets(settled(received))).containsExactly(300L);
+    }
+
+    /** Loads the group, and another with the same filter. */
+    private void shareScans(String other) {
+        configure(other, Map.of("share.filter", "$value.region = 'eu'"));
+        assertThat(poll(GROUP)).isDone();
+        assertThat(poll(other)).isDone();
+    }
+
+    private CompletableFuture<AcquireResult> poll(String group) {
+        return settled(partitions.acquire(group, List.of(ORDERS_0), TEN_RECORDS, 0));
+    }
+
+    private CompletableFuture<AcquireResult> stream(String group) {
+        return settled(partitions.acquire(
+                group, List.of(ORDERS_0), new AcquireParams(null, 10, 1 << 20, WAIT_MS, false, "", 101), WAIT_MS));
+    }
+
+    /** Long enough to be indexed. */
+    private static byte[] padded(String region) {
+        return plain("{\"note\":\"" + "x".repeat(60) + "\",\"region\":\"" + region + "\"}");
+    }
+
     private void assertCounts(String group, long unfinished, long skipped) {
         loop.pass(50);
         SharePartitionSummary stored =
@@ -399,8 +573,7 @@ class LeaderFilterTest {
     }
 
     private CompletableFuture<AcquireResult> receive(String group) {
-        return settled(partitions.acquire(
-                group, List.of(ORDERS_0), new AcquireParams(null, 10, 1 << 20, WAIT_MS, false), WAIT_MS));
+        return settled(partitions.acquire(group, List.of(ORDERS_0), TEN_RECORDS, WAIT_MS));
     }
 
     private static List<Long> offsets(CompletableFuture<AcquireResult> received) {

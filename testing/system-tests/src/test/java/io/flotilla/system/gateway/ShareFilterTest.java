@@ -39,6 +39,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -167,6 +169,39 @@ class ShareFilterTest {
         }
         assertThat(received).containsExactlyInAnyOrderElementsOf(expected);
         awaitCounts(paid, 0, 600 - expected.size());
+    }
+
+    /** apache/pulsar#22601: under load, the readers of one cached buffer got corrupt messages. */
+    @ParameterizedTest
+    @CsvSource({"none", "zstd"})
+    void groupsThatReadTheSameBatchesAtOnceGetIntactRecords(String codec) throws Exception {
+        create(1, Map.of());
+        List<String> events = IntStream.range(0, 4_000)
+                .mapToObj(i -> "{\"id\":%d,\"note\":\"%s\",\"user\":%d}".formatted(i, "x".repeat(50 + i % 99), i % 8))
+                .toList();
+        Map<String, Object> config = Map.of("bootstrap.servers", CLUSTER.address(1), "compression.type", codec);
+        try (var workers = Executors.newCachedThreadPool();
+                var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+            List<Future<List<String>>> received = IntStream.range(0, 8)
+                    .mapToObj(user -> workers.submit(() -> {
+                        try (var group = new QueueClient(CLUSTER.address(1), topic + "-" + user)) {
+                            group.configure("share.filter=$value.user = " + user);
+                            return work(group, events.size() / 8);
+                        }
+                    }))
+                    .toList();
+            for (String event : events) {
+                var unused = producer.send(new ProducerRecord<>(topic, event));
+            }
+
+            for (int user = 0; user < received.size(); user++) {
+                String end = ":" + user + "}";
+                assertThat(received.get(user).get())
+                        .isEqualTo(events.stream()
+                                .filter(event -> event.endsWith(end))
+                                .toList());
+            }
+        }
     }
 
     /** nats-io/nats-server#7760. */
