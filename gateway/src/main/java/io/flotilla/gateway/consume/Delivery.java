@@ -36,7 +36,8 @@ final class Delivery {
     /** gRPC buffers this much for a stream whatever the size of its responses. */
     private static final int TARGET_BYTES_MIN = 32 << 10;
 
-    private static final int TARGET_BYTES_MAX = RecordChunk.TARGET_BYTES;
+    /** Takes an event loop for about half a millisecond. Smaller responses cost more CPU per record. */
+    private static final int TARGET_BYTES_MAX = 512 << 10;
 
     /** The loop's other streams run after this much is read or decompressed, even if little of it is delivered. */
     private static final int READ_BYTES_MAX = 1 << 20;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RecordChunk {
     /** Encoding stops after the batch that reaches this size, so that the bytes stay in the processor's cache. */
-    static final int TARGET_BYTES = 256 << 10;
+    static final int TARGET_BYTES = 128 << 10;
 
     /** Decompressing more would take an event loop for over a millisecond. */
     static final int DECOMPRESSED_BYTES_MAX = 256 << 10;

@@ -15,7 +15,6 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameSizePolicy;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -91,13 +90,12 @@ final class Http2Output {
     }
 
     /**
-     * Lets the socket take a large response in few system calls. Not with TLS, which would hold an encrypted copy of
-     * the queued bytes outside the memory budget.
+     * Lets the socket take a large response in few system calls. TLS holds an encrypted copy of the queued bytes
+     * outside the memory budget, so it at most doubles what the budget counts for them.
      */
     void onFramed(int bytes) {
         ChannelConfig config = context.channel().config();
-        if (Math.min(bytes, BUFFER_WATER_MARK.high()) > config.getWriteBufferHighWaterMark()
-                && context.pipeline().get(SslHandler.class) == null) {
+        if (Math.min(bytes, BUFFER_WATER_MARK.high()) > config.getWriteBufferHighWaterMark()) {
             config.setWriteBufferWaterMark(BUFFER_WATER_MARK);
         }
     }
