@@ -33,7 +33,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -47,9 +46,6 @@ final class GatewayMember implements RecordFeed.Listener {
     /** A client may still repeat an acknowledgement for this many deleted topics. */
     private static final int DELETED_TOPICS_MAX = 16;
 
-    /** Each commit is a replicated fsync, so a member collects acknowledgements for this long after one. */
-    static final long COMMIT_INTERVAL_MS = 250;
-
     /** The only incarnation. A member never rejoins, as its client may still be processing lost partitions. */
     private static final int LIFE = GroupSnapshot.NONE.incarnation();
 
@@ -59,6 +55,7 @@ final class GatewayMember implements RecordFeed.Listener {
     private final RecordFeed feed;
     private final AckWindow window;
     private final DeliveryPacer pacer;
+    private final CommitPacer commits;
     private final LeaderCheck leaders;
     private final DeliveryLease lease;
     /** Null unless the stream is transactional. */
@@ -92,7 +89,11 @@ final class GatewayMember implements RecordFeed.Listener {
     private @Nullable FlotillaError readFailure;
 
     GatewayMember(
-            AbstractSession<?> session, SharedChunks chunks, SubscribeSettings settings, @Nullable JsonContext json) {
+            AbstractSession<?> session,
+            SharedChunks chunks,
+            CommitPacer commits,
+            SubscribeSettings settings,
+            @Nullable JsonContext json) {
         GatewayContext context = session.context;
         this.session = session;
         this.settings = settings;
@@ -114,6 +115,8 @@ final class GatewayMember implements RecordFeed.Listener {
                         this::onSnapshot,
                         context.newRandom()));
         this.lease = new DeliveryLease(context, group.membership());
+        this.commits = commits;
+        commits.onMemberOpened();
     }
 
     void join() {
@@ -340,7 +343,7 @@ final class GatewayMember implements RecordFeed.Listener {
             if (now < nextCommitNanos && !isCommitAwaited()) {
                 return Math.min(nextCommitNanos - now, group.advance(now));
             }
-            nextCommitNanos = now + TimeUnit.MILLISECONDS.toNanos(COMMIT_INTERVAL_MS);
+            nextCommitNanos = now + commits.intervalNanos();
             Map<GroupPartition, Committed> offsets = new TreeMap<>();
             uncommitted.entrySet().stream()
                     .limit(OFFSETS_PER_REQUEST_MAX)
@@ -492,6 +495,7 @@ final class GatewayMember implements RecordFeed.Listener {
     }
 
     void close() {
+        commits.onMemberClosed();
         feed.close();
         group.close();
         window.close();

@@ -40,6 +40,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
 
     private final JsonContext json;
     private final SharedChunks chunks;
+    private final CommitPacer commits;
     private final AtomicLong queuedBytes = new AtomicLong();
     private @Nullable GatewayMember member;
     private long subscriptionBytes;
@@ -64,10 +65,12 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             CallContext caller,
             ResponseSink<RecordsResponse<ConsumeResponse>> sink,
             JsonContext json,
-            SharedChunks chunks) {
+            SharedChunks chunks,
+            CommitPacer commits) {
         super(context, memory, loop, caller, sink);
         this.json = json;
         this.chunks = chunks;
+        this.commits = commits;
         this.sentNanos = context.clock().nanos();
         this.deadlineNanos = sentNanos + Limits.TIMEOUT_NANOS;
     }
@@ -110,7 +113,7 @@ final class GroupSession extends AbstractSession<RecordsResponse<ConsumeResponse
             sink.memory().charge(bytes);
             deadlineNanos = now + Limits.TIMEOUT_NANOS;
             member = new GatewayMember(
-                    this, chunks, settings, request.getSubscribe().getDecode() ? json : null);
+                    this, chunks, commits, settings, request.getSubscribe().getDecode() ? json : null);
             resolveAndJoin(member, settings.subscription().topics().iterator());
             return;
         }

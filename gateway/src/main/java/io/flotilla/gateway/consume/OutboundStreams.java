@@ -33,6 +33,7 @@ public final class OutboundStreams {
     private final JsonContext json;
     private final ConsumeMemory memory;
     private final SharedChunks chunks;
+    private final CommitPacer commits = new CommitPacer();
     private final AtomicInteger opened = new AtomicInteger();
 
     public OutboundStreams(GatewayContext context, JsonContext json) {
@@ -74,7 +75,7 @@ public final class OutboundStreams {
 
     public ConsumeSession<ConsumeRequest> consume(
             CallContext caller, ResponseSink<RecordsResponse<ConsumeResponse>> sink) {
-        GroupSession session = new GroupSession(context, memory, nextLoop(), caller, sink, json, chunks);
+        GroupSession session = new GroupSession(context, memory, nextLoop(), caller, sink, json, chunks, commits);
         session.wake();
         return session;
     }

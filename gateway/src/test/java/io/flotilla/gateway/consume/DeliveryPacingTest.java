@@ -395,8 +395,8 @@ class DeliveryPacingTest {
 
     /** Lets the last acknowledgement commit first. */
     private long committed() {
-        work(GatewayMember.COMMIT_INTERVAL_MS);
-        idleMs += GatewayMember.COMMIT_INTERVAL_MS;
+        work(CommitPacer.INTERVAL_MS_MIN);
+        idleMs += CommitPacer.INTERVAL_MS_MIN;
         return coordinator.committed.getOrDefault(0, 0L);
     }
 

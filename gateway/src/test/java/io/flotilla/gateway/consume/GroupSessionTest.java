@@ -13,10 +13,13 @@ import io.flotilla.proto.v1.ConsumedRecord;
 import io.flotilla.proto.v1.Position;
 import io.flotilla.proto.v1.RecordAck;
 import io.flotilla.proto.v1.Subscribe;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -57,7 +60,7 @@ class GroupSessionTest {
         assertThat(coordinator.commits)
                 .as("while more acknowledgements are due")
                 .isEmpty();
-        gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
+        gateway.pass(CommitPacer.INTERVAL_MS_MIN);
         assertThat(commit()).isEqualTo(Map.of(0, 6L));
         assertThat(sink.last().getCommittedDeliveryId()).isEqualTo(3);
     }
@@ -74,14 +77,28 @@ class GroupSessionTest {
             }
         }
         assertThat(coordinator.commits).isEmpty();
-        gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
+        gateway.pass(CommitPacer.INTERVAL_MS_MIN);
         assertThat(commit()).isEqualTo(Map.of(0, 3L));
 
-        gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
+        gateway.pass(CommitPacer.INTERVAL_MS_MIN);
         leader.append(0, 1, 1);
         gateway.pass(0);
         send(ack(4));
         assertThat(commit()).isEqualTo(Map.of(0, 4L));
+    }
+
+    @Test
+    void theCommitIntervalGrowsWithTheBrokersMembersUpToASecond() {
+        var pacer = new CommitPacer();
+        List<Long> intervalsMs = new ArrayList<>();
+        for (int members = 1; members <= 1_000; members++) {
+            pacer.onMemberOpened();
+            if (Set.of(50, 100, 1_000).contains(members)) {
+                intervalsMs.add(TimeUnit.NANOSECONDS.toMillis(pacer.intervalNanos()));
+            }
+        }
+
+        assertThat(intervalsMs).containsExactly(250L, 500L, 1_000L);
     }
 
     @Test
@@ -149,11 +166,11 @@ class GroupSessionTest {
         send(ackRecord(1, 1));
         assertThat(commit()).isEqualTo(Map.of(1, 2L));
         send(ackRecord(0, 1));
-        gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
+        gateway.pass(CommitPacer.INTERVAL_MS_MIN);
         assertThat(commit()).containsEntry(0, 2L);
         assertThat(sink.last().getCommittedDeliveryId()).isZero();
         send(ackRecord(0, 3));
-        gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
+        gateway.pass(CommitPacer.INTERVAL_MS_MIN);
         assertThat(commit()).containsEntry(0, 5L);
         assertThat(sink.last().getCommittedDeliveryId()).isEqualTo(2);
     }

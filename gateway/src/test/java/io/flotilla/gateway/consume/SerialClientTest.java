@@ -217,7 +217,7 @@ class SerialClientTest {
     private void commitAll() {
         while (!coordinator.commits.isEmpty()) {
             coordinator.completeCommit();
-            gateway.pass(GatewayMember.COMMIT_INTERVAL_MS);
+            gateway.pass(CommitPacer.INTERVAL_MS_MIN);
         }
         gateway.pass(1_000);
     }
