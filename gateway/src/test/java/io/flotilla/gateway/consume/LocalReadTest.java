@@ -157,7 +157,7 @@ class LocalReadTest {
 
         assertThat(records(second)).isEqualTo(written);
         assertThat(local.corruptOffsets).isEmpty();
-        assertThat(local.readBytes).isEqualTo(2 * local.log.view().sizeBytes());
+        assertThat(local.readBytes).isEqualTo(2L * local.log.view().sizeBytes());
     }
 
     @Test

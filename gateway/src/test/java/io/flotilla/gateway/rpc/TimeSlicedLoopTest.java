@@ -77,7 +77,7 @@ class TimeSlicedLoopTest {
         var ran = new AtomicInteger();
         var unused = group.submit(() -> {
             loop.execute(ran::incrementAndGet);
-            var stopping = group.shutdownGracefully(0, 0, TimeUnit.SECONDS);
+            var unusedStop = group.shutdownGracefully(0, 0, TimeUnit.SECONDS);
         });
         group.terminationFuture().syncUninterruptibly();
 
