@@ -455,7 +455,7 @@ class LocalReadTest {
         for (int i = 0; i < records; i++) {
             byte[] value = new byte[valueBytes];
             ByteBuffer.wrap(value).putLong(random.nextLong());
-            long timestampMs = 1 + random.nextInt(1_000);
+            long timestampMs = 1L + random.nextInt(1_000);
             builder.add(timestampMs, null, value, List.of(new RecordHeader("h", UTF_8.encode("v"))));
             expected.add(ConsumedRecord.newBuilder()
                     .setTopic(ConsumeFixture.TOPIC)
