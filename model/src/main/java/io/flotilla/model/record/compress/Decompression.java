@@ -1,7 +1,6 @@
 package io.flotilla.model.record.compress;
 
 import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdDecompressCtx;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.CorruptBatchException;
@@ -12,9 +11,6 @@ import java.io.IOException;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
-import java.util.Objects;
-import java.util.Queue;
-import java.util.concurrent.ArrayBlockingQueue;
 import java.util.zip.CRC32;
 import java.util.zip.DataFormatException;
 import java.util.zip.GZIPInputStream;
@@ -29,10 +25,6 @@ public final class Decompression {
     static final int ZSTD_MAGIC = 0xFD2FB528;
     private static final int GZIP_FLAGS_POSITION = 3;
     private static final int GZIP_RESERVED_FLAGS = 0xE0;
-
-    /** Creating a context costs as much as decompressing a small batch. Each has about 100 KiB of native memory. */
-    private static final Queue<ZstdDecompressCtx> IDLE_ZSTD =
-            new ArrayBlockingQueue<>(Runtime.getRuntime().availableProcessors());
 
     private Decompression() {}
 
@@ -160,18 +152,13 @@ public final class Decompression {
         return !framed;
     }
 
-    private static void zstd(ByteBuffer input, byte[] output) {
-        ZstdDecompressCtx context = Objects.requireNonNullElseGet(IDLE_ZSTD.poll(), ZstdDecompressCtx::new);
-        try {
-            checkSize(
-                    context.decompressByteArray(
-                            output, 0, output.length, input.array(), input.arrayOffset(), input.remaining()),
-                    output.length);
-        } finally {
-            if (!IDLE_ZSTD.offer(context)) {
-                context.close();
-            }
+    private static void zstd(ByteBuffer input, byte[] output) throws IOException {
+        long size = Zstd.decompressByteArray(
+                output, 0, output.length, input.array(), input.arrayOffset(), input.remaining());
+        if (Zstd.isError(size)) {
+            throw new IOException(Zstd.getErrorName(size));
         }
+        checkSize(size, output.length);
     }
 
     private static boolean isOneZstdFrame(ByteBuffer input) {
