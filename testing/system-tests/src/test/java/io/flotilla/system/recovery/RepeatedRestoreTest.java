@@ -10,6 +10,7 @@ import io.flotilla.broker.remote.backup.CheckpointKey;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.proto.v1.MetadataServiceDescribeRequest;
 import io.flotilla.proto.v1.ReadRequest;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.RemoteFixture;
@@ -117,12 +118,12 @@ class RepeatedRestoreTest {
         cluster.start();
         try (var survivor = new Producer(cluster.config(Map.of()))) {
             send(survivor, "lost");
+            long lostRevision = revision();
             cluster.stop(1);
             loseHost();
             assertThat(restore.run()).contains("in generation 1");
-            cluster.start().stop(1); // passes the revision and the leader epoch that the survivor has seen
             cluster.start();
-
+            restartBeyond(lostRevision);
             try (var fresh = new Producer(cluster.config(Map.of()))) {
                 send(fresh, "first");
                 send(fresh, "second");
@@ -130,6 +131,27 @@ class RepeatedRestoreTest {
             send(survivor, "survivor");
         }
         assertThat(read()).containsExactly("first", "second", "survivor");
+    }
+
+    /**
+     * Both restores have one history id, so the survivor resumes its watch at the revision at which the lost cluster
+     * stopped. A restart from a later revision passes that, and the leader epoch that the survivor has seen.
+     */
+    private void restartBeyond(long lostRevision) {
+        long stoppedFrom;
+        do {
+            stoppedFrom = revision();
+            cluster.stop(1);
+            cluster.start();
+        } while (stoppedFrom <= lostRevision);
+    }
+
+    private long revision() {
+        try (var stub = new StubClient(cluster.address(1))) {
+            return stub.metadata()
+                    .describe(MetadataServiceDescribeRequest.getDefaultInstance())
+                    .getRevision();
+        }
     }
 
     private void loseHost() throws IOException {
