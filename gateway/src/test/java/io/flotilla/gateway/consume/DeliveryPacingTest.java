@@ -34,7 +34,6 @@ class DeliveryPacingTest {
     private int collected;
     private long firstBatchMs = -1;
     private long heldMax;
-    private long idleMs;
     private long delivered;
 
     /** What a program that collects records does with a response that has none. */
@@ -72,7 +71,7 @@ class DeliveryPacingTest {
         for (int hours = 1; hours <= 20 && committed() < 10_000; hours++) {
             run(hours * 3_600_000L, ignoringEmpty(guidesLoop(records -> records * recordMs)));
 
-            assertThat(committed()).isGreaterThanOrEqualTo(Math.min(20_000, (nowMs() - idleMs) / recordMs));
+            assertThat(committed()).isGreaterThanOrEqualTo(Math.min(20_000, nowMs() / recordMs));
         }
         assertThat(sink.responses).allMatch(response -> response.getRecordsCount() <= 70);
         assertThat(heldMax * recordMs).isLessThanOrEqualTo(Math.max(60_000, 2 * recordMs));
@@ -138,6 +137,7 @@ class DeliveryPacingTest {
             response.getRecordsList().forEach(this::ackRecord);
         });
 
+        work(CommitPacer.INTERVAL_MS_MIN);
         assertThat(committed()).isGreaterThan(20_000);
     }
 
@@ -349,7 +349,7 @@ class DeliveryPacingTest {
         gateway.pass(0);
     }
 
-    /** Passes each response to the program until the time. */
+    /** Passes each response to the program until the time, and then pauses briefly. */
     private void run(long untilMs, Consumer<ConsumeResponse> program) {
         while (nowMs() < untilMs) {
             if (nextResponse == sink.responses.size()) {
@@ -363,6 +363,7 @@ class DeliveryPacingTest {
             program.accept(response);
             assertThat(sink.status).as("after %d ms", nowMs()).isEqualTo("open");
         }
+        work(50);
     }
 
     /** Commits complete meanwhile. */
@@ -393,10 +394,7 @@ class DeliveryPacingTest {
         gateway.pass(0);
     }
 
-    /** Lets the last acknowledgement commit first. */
     private long committed() {
-        work(CommitPacer.INTERVAL_MS_MIN);
-        idleMs += CommitPacer.INTERVAL_MS_MIN;
         return coordinator.committed.getOrDefault(0, 0L);
     }
 
