@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -81,27 +82,49 @@ final class LocalPartitions {
      * the metadata. Runs {@code otherwise} for any other lookup, and after an error.
      */
     void findOffset(PartitionPosition partition, OffsetSpec spec, OffsetListener listener, Runnable otherwise) {
-        LocalReplica leader = context.transports()
-                .localReplica(partition.id(), ports.session().caller)
-                .filter(LocalReplica::isLeader)
-                .orElse(null);
+        LocalReplica leader = findLeader(partition);
         CommittedLog log = leader == null ? null : leader.log();
         if (leader == null || log == null) {
             otherwise.run();
         } else if (spec == OffsetSpec.EARLIEST && log.logStart() >= 0) {
             listener.found(new FoundOffset(log.logStart(), -1, log.leaderEpoch()));
         } else if (spec == OffsetSpec.LATEST) {
-            var end = leader.findEnd(ports.readCommitted(), context.clock().nanos() + LOOKUP_NANOS);
-            ControlLoop.Timer timeout = context.loop(0).after(LOOKUP_NANOS, () -> end.complete(OptionalLong.empty()));
-            var unused = end.thenAccept(found -> {
-                timeout.cancel();
-                ports.session()
-                        .execute(() -> found.ifPresentOrElse(
-                                offset -> listener.found(new FoundOffset(offset, -1, log.leaderEpoch())), otherwise));
-            });
+            await(leader.findEnd(ports.readCommitted(), lookupDeadline()), leader, listener, otherwise);
         } else {
             otherwise.run();
         }
+    }
+
+    /** As {@link #findOffset}, for the offset at which a leader epoch ends. */
+    void findEpochEnd(PartitionPosition partition, int epoch, OffsetListener listener, Runnable otherwise) {
+        LocalReplica leader = findLeader(partition);
+        if (leader == null || leader.log() == null) {
+            otherwise.run();
+        } else {
+            await(leader.findEpochEnd(epoch, lookupDeadline()), leader, listener, otherwise);
+        }
+    }
+
+    private @Nullable LocalReplica findLeader(PartitionPosition partition) {
+        return context.transports()
+                .localReplica(partition.id(), ports.session().caller)
+                .filter(LocalReplica::isLeader)
+                .orElse(null);
+    }
+
+    private long lookupDeadline() {
+        return context.clock().nanos() + LOOKUP_NANOS;
+    }
+
+    private void await(
+            CompletableFuture<OptionalLong> lookup, LocalReplica leader, OffsetListener listener, Runnable otherwise) {
+        ControlLoop.Timer timeout = context.loop(0).after(LOOKUP_NANOS, () -> lookup.complete(OptionalLong.empty()));
+        var unused = lookup.thenAccept(found -> {
+            timeout.cancel();
+            ports.session()
+                    .execute(() -> found.ifPresentOrElse(
+                            offset -> listener.found(new FoundOffset(offset, -1, leader.leaderEpoch())), otherwise));
+        });
     }
 
     /** @param replica from {@link #findReplica} */

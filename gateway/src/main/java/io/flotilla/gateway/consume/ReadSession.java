@@ -231,9 +231,7 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             }
             startInRange(partition, offset, latest);
         });
-        Objects.requireNonNull(feed)
-                .lookup()
-                .findEndOfEpoch(partition.name, seen.getLeaderEpoch(), Limits.TIMEOUT_MS, check);
+        Objects.requireNonNull(feed).findEpochEnd(partition, seen.getLeaderEpoch(), check);
     }
 
     private void startInRange(PartitionPosition partition, long offset, FoundOffset latest) {

@@ -183,6 +183,14 @@ final class RecordFeed {
                 () -> lookup.find(partition.name, query, Limits.TIMEOUT_MS, listener));
     }
 
+    void findEpochEnd(PartitionPosition partition, int epoch, OffsetListener listener) {
+        local.findEpochEnd(
+                partition,
+                epoch,
+                listener,
+                () -> lookup.findEndOfEpoch(partition.name, epoch, Limits.TIMEOUT_MS, listener));
+    }
+
     OffsetLookup lookup() {
         return lookup;
     }

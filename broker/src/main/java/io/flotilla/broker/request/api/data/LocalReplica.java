@@ -3,11 +3,13 @@ package io.flotilla.broker.request.api.data;
 import io.flotilla.broker.replication.partition.Partition;
 import io.flotilla.broker.replication.partition.context.CommittedLogPublisher;
 import io.flotilla.broker.replication.partition.request.CommittedLog;
+import io.flotilla.broker.replication.partition.request.EpochEndParams;
 import io.flotilla.broker.replication.partition.request.OffsetSearchParams;
 import io.flotilla.broker.replication.partition.request.OffsetSpec;
 import io.flotilla.broker.replication.partition.request.ResultCallback;
 import io.flotilla.broker.request.api.TopicReference;
 import io.flotilla.broker.storage.segment.LogReaders;
+import io.flotilla.broker.storage.truncation.EpochEnd;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.PartitionId;
 import io.flotilla.model.image.BrokerRegistration;
@@ -80,6 +82,24 @@ public final class LocalReplica {
                 new OffsetSearchParams(leaderEpoch, OffsetSpec.LATEST, 0, deadlineNanos, readCommitted),
                 ResultCallback.of(
                         search -> end.complete(OptionalLong.of(search.run().offset())),
+                        error -> end.complete(OptionalLong.empty())));
+        return end;
+    }
+
+    /**
+     * As {@link #findEnd}, for the offset at which a leader epoch ends.
+     *
+     * @return -1 if the epoch is older than the whole log
+     */
+    public CompletableFuture<OptionalLong> findEpochEnd(int epoch, long deadlineNanos) {
+        var end = new CompletableFuture<OptionalLong>();
+        partition.findEpochEnd(
+                new EpochEndParams(leaderEpoch, epoch, deadlineNanos),
+                ResultCallback.of(
+                        found -> end.complete(OptionalLong.of(
+                                found.end().epoch() == EpochEnd.NO_EPOCH
+                                        ? -1
+                                        : found.end().endOffset())),
                         error -> end.complete(OptionalLong.empty())));
         return end;
     }
