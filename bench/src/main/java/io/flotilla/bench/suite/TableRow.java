@@ -31,10 +31,21 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
             plain("stub-publish-stream-100", WRITERS),
             plain("kafka-topic-zstd", WRITERS),
             plain("stub-read", DEFAULTS),
+            plain("stub-consume", DEFAULTS),
+            plain("stub-read-zstd", DEFAULTS),
+            tls("stub-read", DEFAULTS),
+            plain("http-pages", NO_PEER),
             plain("kafka-read-published", DEFAULTS),
             plain("kafka-read-compacted", DEFAULTS),
             plain("kafka-read-backlog", DEFAULTS),
             plain("kafka-consume-1k-old", DEFAULTS),
+            plain("stub-tail-read-10", DEFAULTS),
+            plain("stub-tail-read-200", DEFAULTS),
+            plain("stub-tail-consume-10", DEFAULTS),
+            plain("stub-tail-consume-200", DEFAULTS),
+            plain("kafka-tail-10", DEFAULTS),
+            plain("kafka-tail-200", DEFAULTS),
+            plain("stub-filter-64", NO_PEER),
             plain("stub-publish-rf3", WRITERS),
             plain("kafka-produce-rf3-json", WRITERS),
             plain("ack-rf3", WRITERS),
@@ -45,22 +56,11 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
             plain("idle", DEFAULTS),
             plain("idle-rf3", DEFAULTS),
             plain("stub-commit-40k", WRITERS),
-            plain("leader-kill", DEFAULTS));
+            plain("leader-kill", DEFAULTS),
+            plain("restart-1k-crash", DEFAULTS));
 
     /** Rows that run only when they are named. */
     static final List<TableRow> OPTIONAL = List.of(
-            plain("stub-consume", DEFAULTS),
-            plain("stub-read-zstd", DEFAULTS),
-            tls("stub-read", DEFAULTS),
-            plain("http-pages", NO_PEER),
-            plain("stub-tail-read-10", DEFAULTS),
-            plain("stub-tail-read-200", DEFAULTS),
-            plain("stub-tail-consume-10", DEFAULTS),
-            plain("stub-tail-consume-200", DEFAULTS),
-            plain("kafka-tail-10", DEFAULTS),
-            plain("kafka-tail-200", DEFAULTS),
-            plain("stub-filter-64", NO_PEER),
-            plain("restart-1k-crash", DEFAULTS),
             tls("produce-1k", List.of(REPLICATED, KAFKA, KAFKA_FSYNC)),
             tls("consume-1k", NO_FSYNC));
 
