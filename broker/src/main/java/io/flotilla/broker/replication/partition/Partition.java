@@ -709,7 +709,7 @@ public final class Partition implements FollowerPartition {
         context.updateTiering(role instanceof LeaderReplica || role instanceof UncleanLeader ? role : null);
         if (role instanceof LeaderReplica && !executor.isPaused()) {
             publisher().publish(log(), role.highWatermark(), role.leaderEpoch());
-        } else if (role instanceof FollowerReplica follower && follower.servesConsumers() && !executor.isPaused()) {
+        } else if (role instanceof FollowerReplica follower && follower.isReadable() && !executor.isPaused()) {
             publisher().publishAsFollower(log(), role.highWatermark(), role.leaderEpoch());
         } else {
             publisher().withdraw();

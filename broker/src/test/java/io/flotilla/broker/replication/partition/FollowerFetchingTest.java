@@ -35,10 +35,8 @@ class FollowerFetchingTest {
     }
 
     @Test
-    void followerPublishesItsLogOnlyAfterAConsumerHasFetchedAndNeverAsALeaders() {
+    void followerPublishesItsLogBeforeAnyFetchAndNeverAsALeaders() {
         followsWithTwoOfThreeCommitted();
-        assertThat(replica.partition.publisher().ofFollower()).isNull();
-        fetch(0);
         assertThat(replica.partition.publisher().ofFollower().highWatermark()).isEqualTo(2);
         assertThat(replica.partition.publisher().current()).isNull();
         replica.leadsIn(EPOCH + 1, 1, 2);

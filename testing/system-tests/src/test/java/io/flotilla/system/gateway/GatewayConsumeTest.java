@@ -21,6 +21,7 @@ import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.RecordAck;
 import io.flotilla.proto.v1.StreamServiceGrpc;
 import io.flotilla.proto.v1.Subscribe;
+import io.flotilla.system.support.Scrape;
 import io.flotilla.system.support.TestCluster;
 import io.flotilla.testkit.internal.Await;
 import io.grpc.ManagedChannel;
@@ -75,6 +76,19 @@ class GatewayConsumeTest {
                 .containsExactlyInAnyOrder("0@9", "1@9", "2@9");
         assertThat(read(toEnd("ten").setTimestampMs(Long.MAX_VALUE).putOffsets(1, 9)))
                 .containsExactly("1@9");
+    }
+
+    @Test
+    void readTakesABacklogFromTheBrokersOwnFollowers() {
+        Await.until("the followers have the high watermark, and serve a whole read", TIMEOUT, () -> {
+            double before = bytesOut(2) + bytesOut(3);
+            assertThat(read(toEnd("ten"))).hasSize(30).doesNotHaveDuplicates();
+            return bytesOut(2) + bytesOut(3) == before;
+        });
+    }
+
+    private static double bytesOut(int broker) {
+        return Scrape.of(CLUSTER.http(broker)).value("flotilla_bytes_out_total");
     }
 
     @Test

@@ -68,7 +68,7 @@ public final class FollowerReplica implements ReplicaRole {
     private boolean matchesLeader;
     /** The log has been empty in this role, so all its records are from this leader. */
     private boolean copiedFromStart;
-    /** Null until a consumer fetches from this follower, so that other followers do no work for consumers. */
+    /** Null until a consumer fetches from this follower. */
     private @Nullable PendingFetches consumerFetches;
     /** Null unless a truncation waits for its reads. No fetch is in flight meanwhile. */
     private @Nullable DiskRead truncationRead;
@@ -478,10 +478,10 @@ public final class FollowerReplica implements ReplicaRole {
     }
 
     /**
-     * After an unclean election, records below an earlier epoch's high watermark may diverge from the leader's. A log
-     * without committed records needs no confirmation, and its leader sends none.
+     * Whether consumers may read this log. After an unclean election, records below an earlier epoch's high watermark
+     * may diverge from the leader's. A log without committed records needs no confirmation, and its leader sends none.
      */
-    private boolean isReadable() {
+    public boolean isReadable() {
         return matchesLeader || highWatermark() <= context.log().logStart();
     }
 
@@ -508,11 +508,6 @@ public final class FollowerReplica implements ReplicaRole {
 
     private OffsetSearch known(long offset) {
         return new KnownOffset(new OffsetSearchResult(offset, -1, leaderEpoch(), EpochEnd.NO_EPOCH));
-    }
-
-    /** Whether consumers have fetched from this follower, and may read its log now. */
-    public boolean servesConsumers() {
-        return consumerFetches != null && isReadable();
     }
 
     @Override
