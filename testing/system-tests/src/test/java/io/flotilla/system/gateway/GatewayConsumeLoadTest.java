@@ -41,10 +41,15 @@ import org.junit.jupiter.params.provider.CsvSource;
 class GatewayConsumeLoadTest {
     private static final Duration TIMEOUT = Duration.ofMinutes(3);
     private static final int STREAMS = Integer.getInteger("flotilla.gateway.streams", 600);
+    private static final int HEAP_MIB = Integer.getInteger("flotilla.gateway.heap.mib", 512);
 
     @RegisterExtension
     static final TestCluster CLUSTER =
             TestCluster.ofNodes(1, Map.of("log.durability", "replicated", "max.connections", "3100"));
+
+    static {
+        CLUSTER.node(1).withJvmOptions(List.of("-Xmx" + HEAP_MIB + "m"));
+    }
 
     private final List<ManagedChannel> channels = new ArrayList<>();
     private final List<Throwable> failures = new CopyOnWriteArrayList<>();
@@ -105,7 +110,7 @@ class GatewayConsumeLoadTest {
                     STREAMS,
                     1,
                     Reading.WINDOW_STALLED);
-            Await.until("memory is short", TIMEOUT, () -> metric("network_memory_bytes") > 48 << 20);
+            Await.until("memory is short", TIMEOUT, () -> metric("network_memory_bytes") > (HEAP_MIB << 20) / 32 * 3);
             consume(topic);
             produce(topic, 15, records, valueBytes);
             awaitReceived(20L * records);
