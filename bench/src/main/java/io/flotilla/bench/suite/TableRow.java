@@ -60,9 +60,8 @@ record TableRow(String name, Workload workload, boolean secure, List<Variant> va
             plain("restart-1k-crash", DEFAULTS));
 
     /** Rows that run only when they are named. */
-    static final List<TableRow> OPTIONAL = List.of(
-            tls("produce-1k", List.of(REPLICATED, KAFKA, KAFKA_FSYNC)),
-            tls("consume-1k", NO_FSYNC));
+    static final List<TableRow> OPTIONAL =
+            List.of(tls("produce-1k", List.of(REPLICATED, KAFKA, KAFKA_FSYNC)), tls("consume-1k", NO_FSYNC));
 
     private static TableRow plain(String workload, List<Variant> variants) {
         return new TableRow(workload, Workloads.named(workload), false, variants);

@@ -19,6 +19,7 @@ import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
 import java.net.URL;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -251,7 +252,7 @@ public class LocalCluster<N extends TestNode> implements AutoCloseable {
                 admin.close();
             }
             nodes.values().forEach(TestNode::close);
-            if (!failed) {
+            if (!failed && Files.exists(folder)) {
                 MoreFiles.deleteRecursively(folder, RecursiveDeleteOption.ALLOW_INSECURE);
             }
         } catch (IOException e) {
