@@ -191,10 +191,6 @@ final class RecordFeed {
                 () -> lookup.findEndOfEpoch(partition.name, epoch, Limits.TIMEOUT_MS, listener));
     }
 
-    OffsetLookup lookup() {
-        return lookup;
-    }
-
     /** Finds offsets up to the high watermark, whatever the feed's isolation level. */
     OffsetLookup uncommittedLookup() {
         return uncommittedLookup;
