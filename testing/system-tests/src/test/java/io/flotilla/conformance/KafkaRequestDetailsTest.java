@@ -140,8 +140,7 @@ class KafkaRequestDetailsTest {
         assertThat(error(startCreating(name, 1))).isEqualTo(Errors.INVALID_REQUEST);
 
         CLUSTER.createTopic(new NewTopic(name, 1, 1));
-        int leader = CLUSTER.awaitLeader(name, 0).leader();
-        assertThat(produce(leader, name)).isEqualTo(Errors.NONE);
+        assertThat(produce(awaitServingLeader(name), name)).isEqualTo(Errors.NONE);
         assertThat(error(startCreating(name, 1))).isEqualTo(Errors.TOPIC_ALREADY_EXISTS);
     }
 
@@ -366,7 +365,19 @@ class KafkaRequestDetailsTest {
 
     private static void create(String topic, Integer... replicas) throws Exception {
         startCreating(topic, replicas).get();
-        CLUSTER.awaitLeader(topic, 0);
+        awaitServingLeader(topic);
+    }
+
+    /** As in Kafka, the metadata names a leader before that broker has opened the log. */
+    private static int awaitServingLeader(String topic) {
+        int leader = CLUSTER.leader(topic, 0);
+        Await.until(
+                "the leader serves " + topic,
+                TIMEOUT,
+                () -> listOffsets(leader, topic, ListOffsetsRequest.CONSUMER_REPLICA_ID, -1)
+                                .errorCode()
+                        == 0);
+        return leader;
     }
 
     private static KafkaFuture<Void> startCreating(String topic, Integer... replicas) {
