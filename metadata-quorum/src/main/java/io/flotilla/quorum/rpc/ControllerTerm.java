@@ -271,7 +271,8 @@ final class ControllerTerm {
         tickedAtNanos = nowNanos;
         if (excess > 0) {
             LOG.warn(
-                    "this controller was paused for {} ms; extending broker sessions by that time",
+                    "this controller was paused for {} ms; extending broker sessions by {} ms",
+                    (excess + TICK_NANOS_MAX) / NANOS_PER_MS,
                     excess / NANOS_PER_MS);
             sessions.discountPause(excess, nowNanos);
             reachability.discountPause(excess, nowNanos);
