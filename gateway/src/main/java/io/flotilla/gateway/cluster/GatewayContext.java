@@ -5,6 +5,7 @@ import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.request.api.data.ProducerIdSource;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.client.internal.routing.PartitionName;
+import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
@@ -58,6 +59,14 @@ public record GatewayContext(
     public static final FlotillaError ISOLATED = FlotillaError.notApplied(
             ErrorCode.LEADER_NOT_AVAILABLE,
             "this broker can reach neither the controller nor a working leader; retry on another broker");
+
+    /**
+     * Completes once the image has the changes that were committed before this call, if a controller responds. A read
+     * that started on an older image would miss a new partition, or take a recreated topic for its predecessor.
+     */
+    public CompletableFuture<?> catchUp(CallContext caller) {
+        return topics.catchUp(controllerLost.getAsBoolean(), caller);
+    }
 
     /** This broker's rack; empty if it has none or has not registered yet. */
     public String rack() {

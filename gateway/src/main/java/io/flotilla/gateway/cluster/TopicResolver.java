@@ -22,6 +22,7 @@ public final class TopicResolver {
     private final Supplier<MetadataImage> image;
     private final Supplier<CompletableFuture<Long>> controllerRevision;
     private final BiFunction<Long, CallContext, CompletableFuture<MetadataImage>> awaitRevision;
+    private volatile boolean lastCatchUpFailed;
 
     /**
      * @param controllerRevision the active controller's revision; negative if there is none
@@ -102,6 +103,20 @@ public final class TopicResolver {
             if (revision < 0) {
                 throw error(ErrorCode.LEADER_NOT_AVAILABLE, "this broker cannot reach the controller; retry later");
             }
+            return awaitRevision.apply(Math.max(1, revision), caller);
+        });
+    }
+
+    /**
+     * As {@link #latestImage}, but settles for this broker's image if no controller responds. During an outage, only
+     * the first caller waits to learn that.
+     */
+    CompletableFuture<MetadataImage> catchUp(boolean controllerLost, CallContext caller) {
+        if (controllerLost && lastCatchUpFailed) {
+            return CompletableFuture.completedFuture(image.get());
+        }
+        return controllerRevision.get().thenCompose(revision -> {
+            lastCatchUpFailed = revision < 0;
             return awaitRevision.apply(Math.max(1, revision), caller);
         });
     }

@@ -12,15 +12,19 @@ import io.flotilla.gateway.stream.ConsumeSession;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.security.AclOperation;
 import io.flotilla.proto.v1.ConsumeRequest;
 import io.flotilla.proto.v1.ConsumeResponse;
 import io.flotilla.proto.v1.ReadRequest;
+import io.flotilla.proto.v1.ReadRequestOrBuilder;
 import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.ReceiveStreamRequest;
 import io.flotilla.proto.v1.ReceiveStreamResponse;
 import io.flotilla.proto.v1.WatchKeysRequest;
 import io.flotilla.proto.v1.WatchKeysResponse;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
@@ -45,11 +49,20 @@ public final class OutboundStreams {
 
     public StreamSession read(
             ReadRequest request, CallContext caller, ResponseSink<RecordsResponse<ReadResponse>> sink) {
-        return startRead(request, null, true, caller, sink);
+        ReadSession session = new ReadSession(context, memory, nextLoop(), caller, sink, request, json, chunks);
+        session.execute(() -> session.start(null, /* keepalives= */ true));
+        return session;
+    }
+
+    /** Finds the topic of a read in metadata that has caught up with the controller's. */
+    public CompletableFuture<TopicImage> resolve(ReadRequestOrBuilder request, CallContext caller) {
+        return context.catchUp(caller)
+                .thenCompose(done -> context.topics()
+                        .resolve(request.getTopic(), request.getPartition(), AclOperation.READ, caller));
     }
 
     /**
-     * Reads decoded records, without keepalives.
+     * Reads decoded records, without keepalives. Call {@link #resolve} first.
      *
      * @param endOffsets if not null, the read ends before these offsets and omits the other partitions. A start offset
      *     outside the log then moves to its nearest end. Needs {@code stop_at_end}
@@ -59,17 +72,12 @@ public final class OutboundStreams {
             @Nullable Map<Integer, Long> endOffsets,
             CallContext caller,
             ResponseSink<ReadResponse> sink) {
-        return startRead(request, endOffsets, false, caller, new DecodingSink<>(sink, ReadResponse.parser()));
-    }
-
-    private StreamSession startRead(
-            ReadRequest request,
-            @Nullable Map<Integer, Long> endOffsets,
-            boolean keepalives,
-            CallContext caller,
-            ResponseSink<RecordsResponse<ReadResponse>> sink) {
-        ReadSession session = new ReadSession(context, memory, nextLoop(), caller, sink, request, json, chunks);
-        session.execute(() -> session.start(endOffsets, keepalives));
+        var decoding = new DecodingSink<>(sink, ReadResponse.parser());
+        ReadSession session = new ReadSession(context, memory, nextLoop(), caller, decoding, request, json, chunks);
+        session.execute(() -> {
+            session.skipCatchUp();
+            session.start(endOffsets, /* keepalives= */ false);
+        });
         return session;
     }
 

@@ -157,7 +157,6 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
                     return;
                 }
             }
-            // Look up the end first: an unmatched timestamp starts there, and must not skip newer records.
             find(partition, OffsetSpec.LATEST, end -> findStart(partition, end));
         });
     }
@@ -182,18 +181,13 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             long offset = request.getOffsetsOrDefault(number, request.getOffset());
             if (endOffsets == null && offset > end && readCommitted) {
                 // An offset behind an open transaction is valid, and waits for it.
-                Objects.requireNonNull(feed)
-                        .uncommittedLookup()
-                        .find(
-                                partition.name,
-                                new OffsetQuestion(OffsetSpec.LATEST, 0),
-                                Limits.TIMEOUT_MS,
-                                awaiting(highWatermark -> resume(partition, offset, highWatermark)));
+                findUncommitted(
+                        partition, OffsetSpec.LATEST, highWatermark -> resume(partition, offset, highWatermark));
             } else {
                 resume(partition, offset, latest);
             }
         } else if (request.hasTimestampMs()) {
-            find(partition, OffsetSpec.TIMESTAMP, found -> startAt(partition, found.offset() < 0 ? latest : found));
+            startAtTimestamp(partition);
         } else if (request.getPosition() == Position.POSITION_LATEST) {
             startAt(partition, latest);
         } else {
@@ -249,6 +243,20 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         });
     }
 
+    /**
+     * Searches behind open transactions too, or the read would start with their older records. The end is looked up
+     * first: an unmatched timestamp starts there, and must not skip newer records.
+     */
+    private void startAtTimestamp(PartitionPosition partition) {
+        findUncommitted(
+                partition,
+                OffsetSpec.LATEST,
+                end -> findUncommitted(
+                        partition,
+                        OffsetSpec.TIMESTAMP,
+                        found -> startAt(partition, found.offset() < 0 ? end : found)));
+    }
+
     private void startAtEarliest(PartitionPosition partition) {
         atEarliest.add(partition);
         find(partition, OffsetSpec.EARLIEST, found -> startAt(partition, found));
@@ -270,6 +278,11 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
     private void find(PartitionPosition partition, OffsetSpec spec, Consumer<FoundOffset> then) {
         OffsetQuestion query = new OffsetQuestion(spec, request.getTimestampMs());
         Objects.requireNonNull(feed).findOffset(partition, query, awaiting(then));
+    }
+
+    private void findUncommitted(PartitionPosition partition, OffsetSpec spec, Consumer<FoundOffset> then) {
+        OffsetQuestion query = new OffsetQuestion(spec, request.getTimestampMs());
+        Objects.requireNonNull(feed).uncommittedLookup().find(partition.name, query, Limits.TIMEOUT_MS, awaiting(then));
     }
 
     /** A listener for one lookup, which holds back the first response. */

@@ -16,6 +16,7 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,10 @@ public abstract class AbstractSession<R> implements StreamSession {
     protected final ControlLoop loop;
     private final Lease state;
     private final Map<String, TopicId> requiredTopics = new TreeMap<>();
+
+    /** Null until the first topic is looked up. Its value is not the image, which a long stream would keep alive. */
+    private @Nullable CompletableFuture<Void> caughtUp;
+
     private long checkedRevision = -1;
     private ControlLoop.Timer timer = ControlLoop.Timer.NONE;
     private long timerNanos = NEVER;
@@ -128,14 +133,16 @@ public abstract class AbstractSession<R> implements StreamSession {
         return new Retrier(context, loop, context.clock().nanos() + Limits.TIMEOUT_NANOS, code -> closed);
     }
 
+    /** For a caller that has just run {@link GatewayContext#catchUp} itself. */
+    public final void skipCatchUp() {
+        caughtUp = CompletableFuture.completedFuture(null);
+    }
+
     /** Looks up a topic that must exist for as long as the stream does, and continues on the loop. */
     protected final void requireTopic(String name, int partition, Consumer<TopicImage> then) {
-        var unused = context.topics()
-                .resolve(
-                        name,
-                        partition,
-                        AclOperation.READ,
-                        caller.until(context.clock().nanos() + Limits.TIMEOUT_NANOS))
+        CallContext lookup = caller.until(context.clock().nanos() + Limits.TIMEOUT_NANOS);
+        caughtUp = caughtUp == null ? context.catchUp(lookup).thenAccept(image -> {}) : caughtUp;
+        var unused = caughtUp.thenCompose(done -> context.topics().resolve(name, partition, AclOperation.READ, lookup))
                 .whenComplete((topic, failure) -> execute(() -> {
                     if (failure != null) {
                         Throwable cause = StatusErrors.unwrap(failure);

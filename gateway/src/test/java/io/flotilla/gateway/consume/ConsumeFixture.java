@@ -70,6 +70,8 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     private final List<Runnable> watchers = new ArrayList<>();
     Runnable afterTask = () -> {};
     boolean controllerLost;
+    CompletableFuture<Long> controllerRevision = CompletableFuture.completedFuture(1L);
+    private Runnable catchUp = () -> {};
     List<Integer> unreachable = List.of();
     List<Integer> isolatedPartitions = List.of();
 
@@ -157,8 +159,13 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         createTopic(TOPIC_ID);
         TopicResolver topics = new TopicResolver(
                 () -> image,
-                () -> CompletableFuture.completedFuture(1L),
-                (revision, caller) -> CompletableFuture.completedFuture(image),
+                () -> controllerRevision,
+                (revision, caller) -> {
+                    if (revision > image.revision()) {
+                        catchUp.run();
+                    }
+                    return CompletableFuture.completedFuture(image);
+                },
                 Authorizer.DISABLED);
         context = new GatewayContext(
                 BROKER,
@@ -183,6 +190,15 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
         TopicImage topic =
                 TopicImage.empty(TOPIC, id).withPartition(0, ledBy(1)).withPartition(1, ledBy(secondLeader));
         image = image.withTopics(MetadataImage.EMPTY.topics().with(topic)).withRevision(image.revision() + 1);
+    }
+
+    /** The broker falls back to an older state of the topic, with one partition, until it asks the controller. */
+    void lagBehind(TopicId id) {
+        MetadataImage latest = image.withRevision(image.revision() + 1);
+        image = image.withTopics(
+                MetadataImage.EMPTY.topics().with(TopicImage.empty(TOPIC, id).withPartition(0, ledBy(1))));
+        controllerRevision = CompletableFuture.completedFuture(latest.revision());
+        catchUp = () -> image = latest;
     }
 
     /** Starts a new leader epoch. */
@@ -225,11 +241,11 @@ public final class ConsumeFixture extends ManualLoop implements Transports {
     }
 
     /** As {@link #read}, for a gRPC client. */
-    Sink<ReadResponse> readOverGrpc(int capacity) {
+    Sink<ReadResponse> readOverGrpc(ReadRequest.Builder request, int capacity) {
         Sink<ReadResponse> sink = new Sink<>();
         sink.capacity = capacity;
         sessions.add(api.read(
-                ReadRequest.newBuilder().setTopic(TOPIC).build(),
+                request.setTopic(TOPIC).build(),
                 CallContext.internal("test"),
                 new DecodingSink<>(sink, ReadResponse.parser())));
         pass(0);

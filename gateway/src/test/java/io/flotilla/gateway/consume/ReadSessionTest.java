@@ -7,6 +7,7 @@ import io.flotilla.gateway.consume.ConsumeFixture.Sink;
 import io.flotilla.gateway.stream.Limits;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchPatch;
 import io.flotilla.model.record.Codec;
@@ -24,6 +25,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -141,6 +144,41 @@ class ReadSessionTest {
         assertThat(resume(6, 6, 2).status).isEqualTo("OK");
         assertThat(resume(6, 6, 3).status).startsWith("UNKNOWN_LEADER_EPOCH");
         assertThat(resume(6, 6, -1).status).startsWith("INVALID_REQUEST");
+    }
+
+    @Test
+    void aLaggingBrokerReadsAPartitionThatWasAddedBeforeTheCall() {
+        leader.append(
+                1,
+                new RecordBatchBuilder(Codec.NONE, 0).add(7, null, new byte[1]).build());
+        gateway.lagBehind(ConsumeFixture.TOPIC_ID);
+
+        assertThat(offsets(gateway.readOverGrpc(toEnd(), ALWAYS_READY))).containsExactly(0L);
+    }
+
+    @Test
+    void aLaggingBrokerResumesAReadOfARecreatedTopic() {
+        gateway.lagBehind(new TopicId(new UUID(7, 7)));
+
+        assertThat(gateway.readOverGrpc(toEnd().setTopicId(Ids.bytes(ConsumeFixture.TOPIC_ID)), ALWAYS_READY).status)
+                .isEqualTo("OK");
+    }
+
+    @Test
+    void onlyTheFirstReadWaitsForALostController() {
+        gateway.controllerLost = true;
+        gateway.controllerRevision = new CompletableFuture<>();
+        var first = gateway.readOverGrpc(toEnd(), ALWAYS_READY);
+        assertThat(first.status).isEqualTo("open");
+        gateway.controllerRevision.complete(-1L);
+        gateway.pass(0);
+        assertThat(first.status).isEqualTo("OK");
+
+        gateway.controllerRevision = new CompletableFuture<>();
+        assertThat(gateway.readOverGrpc(toEnd(), ALWAYS_READY).status).isEqualTo("OK");
+
+        gateway.controllerLost = false;
+        assertThat(gateway.readOverGrpc(toEnd(), ALWAYS_READY).status).isEqualTo("open");
     }
 
     private Sink<ReadResponse> resume(long offset, long epochOffset, int epoch) {
@@ -266,8 +304,8 @@ class ReadSessionTest {
 
     @Test
     void anIdleGrpcReadGetsAKeepaliveEveryTenSecondsWhileItsClientReads() {
-        var reading = gateway.readOverGrpc(ALWAYS_READY);
-        var stalled = gateway.readOverGrpc(3);
+        var reading = gateway.readOverGrpc(ReadRequest.newBuilder(), ALWAYS_READY);
+        var stalled = gateway.readOverGrpc(ReadRequest.newBuilder(), 3);
         var http = gateway.read(ReadRequest.newBuilder(), ALWAYS_READY);
         gateway.pass(65_000);
 

@@ -1023,8 +1023,8 @@ class QueueApiTest {
                 .withFeatureLevel(FeatureRange.SHARE_GROUPS);
         var topics = new TopicResolver(
                 () -> image,
-                CompletableFuture::new,
-                (revision, caller) -> new CompletableFuture<>(),
+                () -> CompletableFuture.completedFuture(1L),
+                (revision, caller) -> CompletableFuture.completedFuture(image),
                 Authorizer.DISABLED);
         return new GatewayContext(
                 new Endpoint("localhost", 1),

@@ -19,7 +19,7 @@ record OffsetsRoute(ApiCall call) implements ResponseSink<ReadResponse> {
 
     static void list(ApiCall call) {
         ReadRequest.Builder request = ReadRoute.request(call, false).setMaxRecords(1);
-        call.execute(() -> {
+        ReadRoute.withTopic(call, request, topic -> {
             ReadRoute.open(call, request, null, new OffsetsRoute(call));
             call.exchange().every(TIMEOUT_MS, () -> call.exchange().fail(new HttpException(ReadRoute.timedOut())));
         });

@@ -9,7 +9,6 @@ import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.filter.RecordFilter;
 import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
-import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.QuotaKey;
 import io.flotilla.proto.v1.IsolationLevel;
 import io.flotilla.proto.v1.Position;
@@ -99,16 +98,11 @@ final class ReadRoute {
 
     /** Continues on a worker thread if the caller may read the topic, with memory charged for a cursor. */
     static void withTopic(ApiCall call, ReadRequest.Builder request, Consumer<TopicImage> next) {
-        call.then(
-                call.backend()
-                        .topics()
-                        .resolve(call.resource(), request.getPartition(), AclOperation.READ, call.lookup()),
-                topic -> {
-                    int partitions =
-                            request.hasPartition() ? 1 : topic.partitions().size();
-                    call.memory().charge((long) CURSOR_BYTES_PER_PARTITION * partitions);
-                    next.accept(topic);
-                });
+        call.then(call.backend().streams().resolve(request, call.lookup()), topic -> {
+            int partitions = request.hasPartition() ? 1 : topic.partitions().size();
+            call.memory().charge((long) CURSOR_BYTES_PER_PARTITION * partitions);
+            next.accept(topic);
+        });
     }
 
     static StreamSession open(

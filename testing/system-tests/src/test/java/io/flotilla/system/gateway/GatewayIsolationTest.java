@@ -76,8 +76,6 @@ class GatewayIsolationTest {
         assertThat(read(ReadRequest.newBuilder())).isEqualTo("[before] until 3");
         assertThat(read(ReadRequest.newBuilder().setPosition(Position.POSITION_LATEST)))
                 .isEqualTo("[] until 3");
-        assertThat(read(ReadRequest.newBuilder().setTimestampMs(Long.MAX_VALUE)))
-                .isEqualTo("[] until 3");
         assertThat(read(ReadRequest.newBuilder().setIsolationLevel(UNCOMMITTED)))
                 .isEqualTo("[before, aborted, open, behind] until 5");
         assertThatThrownBy(() -> read(ReadRequest.newBuilder().setIsolationLevelValue(3)))
@@ -88,6 +86,19 @@ class GatewayIsolationTest {
                 "the read passes the marker",
                 TIMEOUT,
                 () -> read(ReadRequest.newBuilder()).equals("[before, open, behind] until 6"));
+    }
+
+    @Test
+    void aTimestampIsFoundBehindAnOpenTransaction() {
+        long laterMs = System.currentTimeMillis() + 60_000;
+        client.streams()
+                .publish(PublishRequest.newBuilder()
+                        .setTopic(name)
+                        .addRecords(PublishRecord.newBuilder().setTimestampMs(laterMs))
+                        .build());
+
+        assertThat(read(ReadRequest.newBuilder().setTimestampMs(laterMs))).isEqualTo("[] until 5");
+        assertThat(read(ReadRequest.newBuilder().setTimestampMs(laterMs + 1))).isEqualTo("[] until 6");
     }
 
     @Test
