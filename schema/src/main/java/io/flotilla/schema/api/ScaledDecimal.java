@@ -7,9 +7,9 @@ import java.math.BigInteger;
 /** A decimal that is stored as a record of its scale and its unscaled value, as Debezium and Confluent write some. */
 public final class ScaledDecimal {
     /** Printing takes more than linear time. These hold over 2,000 digits. */
-    private static final int BYTES_MAX = 1_000;
+    public static final int BYTES_MAX = 1_000;
 
-    private static final int SCALE_MAX = 2_000;
+    public static final int SCALE_MAX = 2_000;
 
     private ScaledDecimal() {}
 

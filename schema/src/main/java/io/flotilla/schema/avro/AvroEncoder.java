@@ -3,6 +3,7 @@ package io.flotilla.schema.avro;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.api.SchemaLimits;
+import io.flotilla.schema.text.FloatingPoint;
 import io.flotilla.schema.text.JsonReader;
 import io.flotilla.schema.text.Output;
 import java.nio.charset.StandardCharsets;
@@ -11,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
 
 /** Converts one plain JSON value to Avro. Avro's own JSON decoder needs wrapped unions, and drops unknown fields. */
@@ -20,6 +22,7 @@ final class AvroEncoder {
 
     private static final int STEPS_PER_FAILED_BRANCH = 40;
     private static final int CHARS_PER_STEP = 16;
+    private static final int DECIMAL_DIGITS_PER_STEP = 2;
     private static final int RANKS = 3;
     private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
 
@@ -129,7 +132,8 @@ final class AvroEncoder {
                     } catch (Mismatch e) {
                         spend(STEPS_PER_FAILED_BRANCH * (1L + e.depth()));
                         out.truncate(start);
-                        closest = closest == null || wrapped || e.depth() > closest.depth() ? e : closest;
+                        boolean rounds = UnionWrapping.isReal(branch);
+                        closest = closest == null || wrapped || rounds || e.depth() > closest.depth() ? e : closest;
                     }
                 }
             }
@@ -231,6 +235,11 @@ final class AvroEncoder {
         boolean single = type.getType() == Schema.Type.FLOAT;
         double number = value.isTextual() ? value.asDouble() : single ? value.floatValue() : value.doubleValue();
         expect(value.isTextual() || Double.isFinite(number), type, value);
+        if (value.isNumber() && !inDefault && !FloatingPoint.holds(value.decimalValue(), number, single)) {
+            throw new Mismatch("a " + type.getName() + " would change " + JsonReader.describe(value) + " to "
+                    + (single ? Float.toString((float) number) : Double.toString(number))
+                    + "; round it, or use a long or a decimal in the schema");
+        }
         long bits = single ? Float.floatToIntBits((float) number) : Double.doubleToLongBits(number);
         for (int shift = 0; shift < (single ? 32 : 64); shift += 8) {
             out.put((int) (bits >>> shift));
@@ -250,11 +259,14 @@ final class AvroEncoder {
         expect(hasShape(type, value), type, value);
         byte[] bytes;
         if (inDefault && value.isTextual()) {
+            expect(value.textValue().chars().allMatch(c -> c <= 0xff), type, value);
             bytes = value.textValue().getBytes(StandardCharsets.ISO_8859_1);
         } else if (type.getLogicalType() != null) {
-            spend(STEPS_PER_FAILED_BRANCH);
+            int scale = type.getLogicalType() instanceof LogicalTypes.Decimal decimal ? decimal.getScale() : 0;
+            spend(STEPS_PER_FAILED_BRANCH + (value.asText().length() + scale) / DECIMAL_DIGITS_PER_STEP);
             bytes = LogicalValues.parseBytes(type, value);
         } else {
+            LogicalValues.checkIsBase64(type, value);
             try {
                 bytes = Base64.getDecoder().decode(value.textValue());
             } catch (IllegalArgumentException e) {

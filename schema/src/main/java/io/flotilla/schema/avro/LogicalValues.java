@@ -1,9 +1,11 @@
 package io.flotilla.schema.avro;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.flotilla.schema.api.ScaledDecimal;
 import io.flotilla.schema.text.JsonReader;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.math.RoundingMode;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -15,6 +17,7 @@ import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.Arrays;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import org.apache.avro.LogicalType;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
@@ -24,8 +27,14 @@ import org.jspecify.annotations.Nullable;
 final class LogicalValues {
     private static final long NANOS_PER_SECOND = 1_000_000_000;
 
-    /** Holds any decimal of {@link JsonReader#DIGITS_MAX} digits. */
-    private static final int DECIMAL_BYTES_MAX = JsonReader.DIGITS_MAX / 2;
+    /** Holds any decimal of {@link ScaledDecimal#BYTES_MAX} bytes. */
+    private static final int DECIMAL_CHARS_MAX = 2_500;
+
+    private static final Pattern DECIMAL = Pattern.compile("-?\\d+(\\.\\d+)?");
+    private static final Pattern NUMBER = Pattern.compile("[-+]?[\\d.]+([eE][-+]?\\d+)?");
+
+    /** The property of bytes that some readers take for a decimal, although they have no valid logical type. */
+    private static final String DECLARED_SCALE = "scale";
 
     private LogicalValues() {}
 
@@ -51,15 +60,32 @@ final class LogicalValues {
         };
         if (logical != null) {
             logical.addToSchema(type);
+        } else if ((type.getType() == Schema.Type.BYTES || type.getType() == Schema.Type.FIXED)
+                && (definition.path("logicalType").asText().endsWith("decimal")
+                        || definition.path(ConnectTimes.NAME).asText().endsWith(".connect.data.Decimal"))) {
+            int connectScale =
+                    definition.path("connect.parameters").path("scale").asInt();
+            type.addProp(DECLARED_SCALE, Integer.toString(given.asInt(connectScale)));
         }
     }
 
     private static @Nullable LogicalType decimal(Schema type, int precision, int scale) {
-        int bytes = type.getType() == Schema.Type.FIXED ? type.getFixedSize() : DECIMAL_BYTES_MAX;
-        boolean valid = precision > 0 && precision <= JsonReader.DIGITS_MAX - 3 && scale >= 0 && scale <= precision;
-        return valid && bytes <= DECIMAL_BYTES_MAX && precision <= Math.log10(2) * (8 * bytes - 1)
+        boolean fits = type.getType() == Schema.Type.BYTES
+                || (type.getFixedSize() <= ScaledDecimal.BYTES_MAX
+                        && precision <= Math.log10(2) * (8 * type.getFixedSize() - 1));
+        return fits && precision > 0 && scale >= 0 && scale <= Math.min(precision, ScaledDecimal.SCALE_MAX)
                 ? LogicalTypes.decimal(precision, scale)
                 : null;
+    }
+
+    /** Digits are also valid base64, whose bytes a reader of decimals would take for another number. */
+    static void checkIsBase64(Schema type, JsonNode value) throws Mismatch {
+        if (type.getProp(DECLARED_SCALE) != null
+                && NUMBER.matcher(value.textValue()).matches()) {
+            throw new Mismatch("expected bytes in base64, but found the number " + JsonReader.describe(value)
+                    + "; to publish numbers, give the type the logical type decimal, with a precision that fits it and"
+                    + " a scale from 0 to the precision, up to " + ScaledDecimal.SCALE_MAX);
+        }
     }
 
     /** What the stored number counts, such as "micros" or "10^-2". Null if the type does not say. */
@@ -126,16 +152,22 @@ final class LogicalValues {
         if (!(type instanceof LogicalTypes.Decimal decimal)) {
             ByteBuffer uuid = ByteBuffer.wrap(bytes, offset, length);
             return new UUID(uuid.getLong(), uuid.getLong()).toString();
-        } else if (length > DECIMAL_BYTES_MAX) {
-            throw new Mismatch("the decimal has " + length + " bytes, and the limit is " + DECIMAL_BYTES_MAX);
         }
+        checkDecimalSize(length);
         BigInteger unscaled = length == 0 ? BigInteger.ZERO : new BigInteger(bytes, offset, length);
         return new BigDecimal(unscaled, decimal.getScale()).toPlainString();
+    }
+
+    private static void checkDecimalSize(int bytes) throws Mismatch {
+        if (bytes > ScaledDecimal.BYTES_MAX) {
+            throw new Mismatch("the decimal has " + bytes + " bytes, and the limit is " + ScaledDecimal.BYTES_MAX);
+        }
     }
 
     static byte[] parseBytes(Schema type, JsonNode value) throws Mismatch {
         if (type.getLogicalType() instanceof LogicalTypes.Decimal decimal) {
             byte[] bytes = unscaled(decimal, value).toByteArray();
+            checkDecimalSize(bytes.length);
             byte[] padded = new byte[type.getType() == Schema.Type.FIXED ? type.getFixedSize() : bytes.length];
             Arrays.fill(padded, (byte) (bytes[0] >> 7));
             System.arraycopy(bytes, 0, padded, padded.length - bytes.length, bytes.length);
@@ -153,11 +185,14 @@ final class LogicalValues {
 
     private static BigInteger unscaled(LogicalTypes.Decimal type, JsonNode value) throws Mismatch {
         String text = value.asText();
-        if (value.isNumber() || (text.length() <= JsonReader.DIGITS_MAX && text.matches("-?\\d+(\\.\\d+)?"))) {
-            BigDecimal unscaled =
-                    new BigDecimal(text).scaleByPowerOfTen(type.getScale()).stripTrailingZeros();
-            if (unscaled.scale() <= 0 && unscaled.precision() - unscaled.scale() <= type.getPrecision()) {
-                return unscaled.toBigInteger();
+        if (text.length() > DECIMAL_CHARS_MAX) {
+            throw new Mismatch(
+                    "the decimal has " + text.length() + " characters, and the limit is " + DECIMAL_CHARS_MAX);
+        } else if (value.isNumber() || DECIMAL.matcher(text).matches()) {
+            BigDecimal written = new BigDecimal(text);
+            BigDecimal stored = written.setScale(type.getScale(), RoundingMode.DOWN);
+            if (stored.compareTo(written) == 0 && stored.precision() <= type.getPrecision()) {
+                return stored.unscaledValue();
             }
         }
         throw new Mismatch("expected a decimal with at most " + (type.getPrecision() - type.getScale())

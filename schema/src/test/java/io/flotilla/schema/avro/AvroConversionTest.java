@@ -12,6 +12,8 @@ import io.flotilla.schema.api.SchemaFormat;
 import io.flotilla.schema.api.SchemaLimits;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -141,6 +143,64 @@ class AvroConversionTest {
         assertThatThrownBy(() -> parse(schema).encode(json, ""))
                 .isInstanceOf(SchemaException.class)
                 .hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ["int","double"] | 9007199254740993 | a double would change 9007199254740993 to 9.007199254740992E15
+            ["long","double"] | 9223372036854775809 | a double would change
+            "double" | 9007199254740993.0 | a double would change
+            "double" | 0.1234567890123456789 | a double would change
+            "double" | 1e-400 | to 0.0
+            "float" | 16777217 | a float would change 16777217 to 1.6777216E7
+            "float" | 1e-60 | to 0.0
+            "float" | 0.1234567890123456789 | a float would change
+            {"type":"bytes","logicalType":"decimal","precision":2,"scale":3} | "1234" | found the number
+            {"type":"bytes","logicalType":"decimal","precision":5,"scale":-2} | "1200" | found the number
+            {"type":"bytes","logicalType":"decimal","precision":9999,"scale":9000} | "1234" | found the number
+            {"type":"bytes","logicalType":"decimal"} | "1e10" | found the number
+            {"type":"bytes","logicalType":"big-decimal"} | "1234" | found the number
+            {"type":"bytes","connect.name":"org.apache.kafka.connect.data.Decimal"} | "1234" | found the number
+            {"type":"fixed","name":"D","size":3,"logicalType":"decimal","precision":9} | "1234" | found the number
+            {"type":"record","name":"R","fields":[{"name":"a","type":"bytes","default":"€"}]} | {} | is invalid
+            """)
+    void numberThatWouldChangeIsRefused(String schema, String json, String message) {
+        assertThatThrownBy(() -> parse(schema).encode(json, ""))
+                .isInstanceOf(SchemaException.class)
+                .hasMessageContaining(message);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ["int","double"] | 9007199254740992 | 9.007199254740992E15
+            ["double",{"type":"bytes","logicalType":"decimal","precision":20}] | 9007199254740993 | \
+                {"bytes":"9007199254740993"}
+            "double" | 9223372036854775808 | 9.223372036854776E18
+            "double" | 0.10000000000000001 | 0.1
+            "double" | 5e-324 | 4.9E-324
+            "float" | 0.10000000149011612 | 0.1
+            "float" | 3.4028234663852886e38 | 3.4028235E38
+            "float" | 0.3333333333333333 | 0.33333334
+            """)
+    void floatingPointTakesWhatProgramsPrint(String schema, String json, String decoded) {
+        assertThat(roundTrip(schema, json)).isEqualTo(decoded);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"398, 2", "1000, 2", "1000, 500", "147455, 2000", "2147483647, 0"})
+    void decimalOfAnyPrecisionIsExact(int precision, int scale) {
+        String schema = "{\"type\":\"bytes\",\"logicalType\":\"decimal\",\"precision\":%d,\"scale\":%d}"
+                .formatted(precision, scale);
+        BigDecimal longest = new BigDecimal(new BigInteger("-" + "9".repeat(Math.min(precision, 2_400))), scale);
+        for (BigDecimal number : List.of(new BigDecimal(1234), longest)) {
+            byte[] bytes = parse(schema).encode('"' + number.toPlainString() + '"', "");
+
+            assertThat(new BigDecimal(new BigInteger(bytes), scale)).isEqualByComparingTo(number);
+            assertThat(decode(schema, bytes))
+                    .isEqualTo('"' + number.setScale(scale).toPlainString() + '"');
+        }
+        assertThatThrownBy(() -> parse(schema).encode('"' + "9".repeat(1 << 20) + '"', ""))
+                .hasMessageContaining("the limit is 2500");
     }
 
     @ParameterizedTest
