@@ -26,6 +26,9 @@ final class AvroCompatibility {
     private static final int DEPTH_MAX = 5 * SchemaLimits.DEPTH_MAX;
     private static final Map<List<Schema.Type>, Boolean> PROMOTIONS = promotions();
 
+    private static final String KEEP_UNIT = "keep the unit or scale, or add a new field with a default; if the producer"
+            + " cannot, make every consumer read each record with the schema that it was written with";
+
     /** The problems of pairs of records, by reader and writer. A pair in progress has none, which ends recursion. */
     private final Map<Schema, Map<Schema, List<Incompatibility>>> records = new IdentityHashMap<>();
 
@@ -95,7 +98,7 @@ final class AvroCompatibility {
             return problem(
                     "the reader's unit is " + readUnit + ", and the writer's is " + writtenUnit
                             + ", but Avro does not convert values",
-                    "keep the logical type and its scale, or add a new field with a default");
+                    KEEP_UNIT);
         }
         return switch (reader.getType()) {
             case ARRAY ->
@@ -128,12 +131,12 @@ final class AvroCompatibility {
         Integer namesake = union.getIndexNamed(writer.getFullName());
         List<Incompatibility> found =
                 namesake == null ? null : compare(union.getTypes().get(namesake), writer, depth);
-        for (int i = 0; i < union.getTypes().size() && (found == null || !found.isEmpty()) && !exhausted(); i++) {
+        for (int i = 0; i < union.getTypes().size() && !isRead(found) && !exhausted(); i++) {
             steps++;
             Schema branch = union.getTypes().get(i);
             if ((namesake == null || namesake != i) && resolves(branch, writer)) {
                 List<Incompatibility> problems = compare(branch, writer, depth);
-                found = found == null || problems.isEmpty() ? problems : found;
+                found = found == null || isRead(problems) ? problems : found;
             }
         }
         return found != null
@@ -142,6 +145,14 @@ final class AvroCompatibility {
                         "the reader's union " + Mismatch.describe(union) + " lacks the writer's "
                                 + Mismatch.describe(writer),
                         "add that type to the reader's union");
+    }
+
+    /** Avro's readers ignore units when they choose a branch, so a later branch does not keep them from misreading. */
+    private static boolean isRead(@Nullable List<Incompatibility> problems) {
+        return problems != null
+                && (problems.isEmpty()
+                        || problems.stream()
+                                .anyMatch(problem -> problem.remedy().equals(KEEP_UNIT)));
     }
 
     private List<Incompatibility> record(Schema reader, Schema writer, int depth) {

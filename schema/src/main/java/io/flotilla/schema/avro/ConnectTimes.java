@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The dates and times of Debezium and Kafka Connect, which have a {@code connect.name} and often no logical type.
- * Filters compare them as times. They stay integers or strings in JSON, and for the compatibility of schemas.
+ * Filters compare them as times, and a new version must keep their unit. They stay integers or strings in JSON.
  */
 final class ConnectTimes {
     static final String NAME = "connect.name";
@@ -44,9 +44,9 @@ final class ConnectTimes {
         return ZONED.equals(string.getProp(NAME));
     }
 
-    /** What an int or a long counts, by its logical type or else its name; null for a plain number. */
-    static @Nullable LogicalType of(Schema integer) {
-        String name = integer.getProp(NAME);
-        return integer.getLogicalType() != null || name == null ? integer.getLogicalType() : TYPES.get(name);
+    /** The logical type, or else the one that the name of an int or a long stands for; null for a plain value. */
+    static @Nullable LogicalType of(Schema type) {
+        String name = type.getProp(NAME);
+        return type.getLogicalType() != null || name == null ? type.getLogicalType() : TYPES.get(name);
     }
 }

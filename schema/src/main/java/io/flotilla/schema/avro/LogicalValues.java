@@ -90,9 +90,12 @@ final class LogicalValues {
 
     /** What the stored number counts, such as "micros" or "10^-2". Null if the type does not say. */
     static @Nullable String unit(Schema type) {
-        LogicalType logical = type.getLogicalType();
+        LogicalType logical = ConnectTimes.of(type);
+        String declaredScale = type.getProp(DECLARED_SCALE);
         if (logical instanceof LogicalTypes.Decimal decimal) {
             return "10^" + -decimal.getScale();
+        } else if (declaredScale != null) {
+            return "10^" + -Long.parseLong(declaredScale);
         } else if (logical == null || type.getType() == Schema.Type.FIXED) {
             return null;
         }

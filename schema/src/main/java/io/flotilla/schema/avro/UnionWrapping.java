@@ -1,6 +1,7 @@
 package io.flotilla.schema.avro;
 
 import java.util.List;
+import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
 
 /**
@@ -62,7 +63,7 @@ final class UnionWrapping {
     private static boolean takesNumbers(Schema type) {
         return switch (type.getType()) {
             case INT, LONG, FLOAT, DOUBLE -> true;
-            default -> LogicalValues.unit(type) != null;
+            default -> type.getLogicalType() instanceof LogicalTypes.Decimal;
         };
     }
 }

@@ -54,6 +54,40 @@ class AvroCompatibilityTest {
                 .allMatch(found -> found.toString().startsWith("R.x: the reader's unit is"));
     }
 
+    /** MaterializeInc/materialize#6536. In the last rows, Avro's reader takes a branch that has no unit. */
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ["null",@scale4,"string"] | ["null",@scale2] | false
+            ["string",@scale4] | @scale2 | false
+            ["null",@micros,"double"] | ["null",@millis] | false
+            ["float",@micros] | @millis | false
+            [@micros,"double"] | @date | false
+            [@a.R(@scale4),@b.R(@scale2)] | @a.R(@scale2) | false
+            [@b.R(@micros),@c.R(@millis)] | @a.R(@millis) | false
+            ["null",@MicroTimestamp] | ["null",@Timestamp] | false
+            @micros | @Timestamp | false
+            @scale12 | @scale11 | false
+            @scale-2 | @scale2 | false
+            @millis | @Timestamp | true
+            ["null",@scale2,"string"] | ["null",@scale2] | true
+            ["double",@micros] | @date | true
+            [@micros,"int"] | @date | true
+            """)
+    void unitMustStayInTheBranchThatIsRead(String reader, String writer, boolean compatible) {
+        assertThat(check(withUnits(reader), withUnits(writer)))
+                .hasSize(compatible ? 0 : 1)
+                .allMatch(found -> found.problem().startsWith("the reader's unit is"));
+    }
+
+    private static String withUnits(String type) {
+        return type.replaceAll("@scale(-?\\d+)", "{'type':'bytes','logicalType':'decimal','precision':9,'scale':$1}")
+                .replaceAll("@(millis|micros)", "{'type':'long','logicalType':'timestamp-$1'}")
+                .replaceAll("@(\\w*Timestamp)", "{'type':'long','connect.name':'io.debezium.time.$1'}")
+                .replace("@date", "{'type':'int','logicalType':'date'}")
+                .replaceAll("@([\\w.]+)\\((.*?)\\)", record("$1", "$2"))
+                .replace('\'', '"');
+    }
+
     @ParameterizedTest
     @CsvSource(delimiter = '|', textBlock = """
             "string" | null | false
