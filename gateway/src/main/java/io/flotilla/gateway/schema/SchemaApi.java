@@ -143,7 +143,8 @@ public final class SchemaApi {
                                             + " schema for subject '"
                                             + subject.getName() + "' ("
                                             + level.name().substring("COMPATIBILITY_".length()) + "): "
-                                            + String.join(" | ", conflicts)));
+                                            + String.join(" | ", conflicts)
+                                            + SchemaChecker.wayOut(subject)));
                         }
                         return writable && mirror.isEmpty()
                                 ? filters.conflicts(subject, candidate.parsed(), caller)

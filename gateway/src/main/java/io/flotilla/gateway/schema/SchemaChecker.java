@@ -199,6 +199,12 @@ final class SchemaChecker {
                 .thenApply(done -> found);
     }
 
+    /** Ends a refusal. A producer such as Debezium derives its schema, and cannot follow the other remedies. */
+    static String wayOut(Subject subject) {
+        return ". To register it anyway, run 'flotilla schemas --alter --subject " + subject.getName()
+                + " --compatibility NONE', and restore the level afterwards";
+    }
+
     private static List<String> differences(ParsedSchema schema, ParsedSchema old, int version, Compatibility level) {
         if (schema.format() != old.format()) {
             return List.of("version " + version + " has type " + old.format() + ", and the new schema "

@@ -89,6 +89,19 @@ class SchemaToolsTest {
     }
 
     @Test
+    void refusalNamesACommandThatAdmitsTheSchema() throws IOException {
+        String decimal = "{\"type\":\"bytes\",\"logicalType\":\"decimal\",\"precision\":9,\"scale\":%d}";
+        String register = "schemas --register --subject rescaled --type avro --file -";
+        ok(decimal.formatted(2), register);
+
+        String refusal = exits(1, decimal.formatted(4), register);
+
+        assertThat(refusal).contains("the reader's unit is 10^-4", "run 'flotilla ");
+        ok("", refusal.replaceFirst("(?s).*run 'flotilla (.*?)'.*", "$1"));
+        assertThat(ok(decimal.formatted(4), register)).contains("registered");
+    }
+
+    @Test
     void checkFailsForAMisspeltSubject() {
         String check = "schemas --check --subject paymnets-value --type avro --file -";
 
