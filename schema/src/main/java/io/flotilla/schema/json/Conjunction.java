@@ -141,9 +141,7 @@ final class Conjunction {
             schemas.add(part.path("properties").get(name));
         }
         for (var entry : part.path("patternProperties").properties()) {
-            Patterns.Regex regex = patterns.get(entry.getKey());
-            budget.spendOn(name, regex.size());
-            if (regex.find(name)) {
+            if (patterns.get(entry.getKey()).find(name, budget)) {
                 schemas.add(entry.getValue());
             }
         }

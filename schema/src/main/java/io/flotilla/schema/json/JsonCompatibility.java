@@ -346,7 +346,7 @@ final class JsonCompatibility {
         budget.spend(declared.size() + names.size());
         // Unchanged patterns that cannot be matched still apply alike to a name that both sides declare.
         boolean skipPatterns = patterns.propertyStream()
-                        .anyMatch(entry -> readerPatterns.get(entry.getKey()).pattern() == null)
+                        .anyMatch(entry -> readerPatterns.get(entry.getKey()).matcher() == null)
                 && hasSame(writer.all("patternProperties"), patterns);
         for (String name : names) {
             String at = child(path, name);

@@ -7,14 +7,15 @@ import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.text.JsonReader;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compiles regular expressions with RE2, which matches in linear time. A pattern that RE2 lacks, such as a lookahead,
- * or that is too large, fails only when it is matched: clients with other engines can still use its schema.
+ * The regular expressions of one schema. RE2 matches those that it can, in linear time, and {@link Backtracker} the
+ * others. A pattern that neither can match fails only when it is used: clients with other engines can use its schema.
  */
 final class Patterns {
-    /** The limits on {@link PatternSize}, of one pattern and of all that one schema compiles. */
+    /** The limits on the size of one pattern, and of all that one schema compiles for one engine. */
     private static final int SIZE_MAX = 10_000;
 
     private static final int TOTAL_SIZE_MAX = 50_000;
@@ -26,20 +27,23 @@ final class Patterns {
     /** RE2/J never finishes folding the case of some letters outside ASCII. */
     private static final Pattern FOLDS_CASE = Pattern.compile("\\(\\?[a-zA-Z]*i");
 
-    private static final Pattern BEYOND_ASCII = Pattern.compile("[^\\x00-\\x7f]|\\\\[xu]");
+    private static final Pattern BEYOND_ASCII = Pattern.compile("[^\\x00-\\x7f]|\\\\[xuS]");
 
-    record Regex(String source, @Nullable Pattern pattern, long size) {
-        boolean find(String text) {
-            if (pattern == null) {
+    /** @param matcher null if the pattern cannot be matched */
+    record Regex(String source, @Nullable BiPredicate<String, Budget> matcher) {
+        boolean find(String text, Budget budget) {
+            if (matcher == null) {
                 throw new SchemaException("the broker cannot match the pattern '" + JsonReader.abbreviate(source)
-                        + "'; use RE2 syntax, without lookaround, backreferences or large repetition counts");
+                        + "'; use the syntax of ECMA-262, and at most " + SIZE_MAX + " characters in a pattern and "
+                        + TOTAL_SIZE_MAX + " in all");
             }
-            return pattern.matcher(text).find();
+            return matcher.test(text, budget);
         }
     }
 
     private final Map<String, Regex> known = new HashMap<>();
-    private long totalSize;
+    private long re2Size;
+    private long backtrackerSize;
 
     /** Not thread-safe. Throws {@link PatternSyntaxException} if brackets do not pair up. */
     void add(String source) {
@@ -48,39 +52,50 @@ final class Patterns {
 
     /** For a pattern that was added. */
     Regex get(String source) {
-        return known.getOrDefault(source, new Regex(source, null, 0));
+        return known.getOrDefault(source, new Regex(source, null));
     }
 
     long heapBytes() {
-        return BYTES_PER_UNIT * (totalSize + known.size());
+        return BYTES_PER_UNIT * (re2Size + backtrackerSize + known.size());
     }
 
     private Regex compile(String source) {
-        if (source.length() > SIZE_MAX
-                || totalSize >= TOTAL_SIZE_MAX
+        if (source.length() > SIZE_MAX || Math.min(re2Size, backtrackerSize) >= TOTAL_SIZE_MAX) {
+            return get(source);
+        }
+        RegexParser.Parsed parsed = RegexParser.parse(source);
+        String re2 = parsed == null ? source : parsed.re2();
+        BiPredicate<String, Budget> matcher = re2 == null ? null : linear(source, re2);
+        if (matcher == null && parsed != null && backtrackerSize < TOTAL_SIZE_MAX) {
+            backtrackerSize += source.length();
+            RegexNode tree = parsed.tree();
+            matcher = (text, budget) -> Backtracker.find(tree, text, budget);
+        }
+        return new Regex(source, matcher);
+    }
+
+    /** Null if RE2 cannot compile the pattern within the limits. */
+    private @Nullable BiPredicate<String, Budget> linear(String source, String re2) {
+        long size = 10 + PatternSize.estimate(re2, SIZE_MAX);
+        long stored = size + source.length() / 4 + UNICODE_CLASS_SIZE * (source.split("\\\\[pP]", -1).length - 1L);
+        if (stored > SIZE_MAX
+                || re2Size >= TOTAL_SIZE_MAX
                 || (FOLDS_CASE.matcher(source).find()
                         && BEYOND_ASCII.matcher(source).find())) {
-            return get(source);
+            return null;
         }
-        String translated = translate(source);
-        long size = 10 + PatternSize.estimate(translated, SIZE_MAX);
-        long stored = size + source.length() / 4 + UNICODE_CLASS_SIZE * (source.split("\\\\[pP]", -1).length - 1L);
-        if (stored > SIZE_MAX) {
-            return get(source);
-        }
-        totalSize += stored;
+        re2Size += stored;
         try {
-            return new Regex(source, Pattern.compile(translated), size);
+            Pattern pattern = Pattern.compile(re2);
+            return (text, budget) -> {
+                budget.spendOn(text, size);
+                return pattern.matcher(text).find();
+            };
         } catch (PatternSyntaxException e) {
             if (e.getDescription().startsWith("missing closing") && !source.contains("[^]")) {
                 throw e;
             }
-            return get(source);
+            return null;
         }
-    }
-
-    /** Rewrites ECMAScript's escapes of UTF-16 units in RE2's syntax. */
-    private static String translate(String source) {
-        return source.replaceAll("(?<!\\\\)((?:\\\\\\\\)*+)\\\\u(\\p{XDigit}{4})", "$1\\\\x{$2}");
     }
 }

@@ -60,7 +60,8 @@ final class Validation extends ExecutionContext {
 
     static Schema compile(JsonNode schema, Patterns patterns) {
         SchemaRegistryConfig config = SchemaRegistryConfig.builder()
-                .regularExpressionFactory(source -> patterns.get(source)::find)
+                // The library passes no context, so charge() has made the same match within the run's budget.
+                .regularExpressionFactory(source -> name -> patterns.get(source).find(name, new Budget()))
                 .pathType(PathType.JSON_PATH)
                 .preloadSchema(false)
                 .build();
@@ -136,8 +137,8 @@ final class Validation extends ExecutionContext {
                     budget.spendOn(name, 1);
                     keyword.schema()
                             .path("patternProperties")
-                            .forEachEntry((source, schema) ->
-                                    budget.spendOn(name, patterns.get(source).size()));
+                            .forEachEntry(
+                                    (source, schema) -> patterns.get(source).find(name, budget));
                 });
             case "dependentRequired" -> argument.forEach(names -> budget.spend(1 + names.size()));
             case "properties", "required" -> budget.spend(argument.size() / 4);
@@ -161,9 +162,9 @@ final class Validation extends ExecutionContext {
             var values = argument.propertyStream().limit(5).map(entry -> JsonReader.abbreviate(entry.getKey()));
             return JsonReader.describe(value) + " is not an allowed value, such as " + values.toList();
         } else if (keyword.equals("pattern") && value.isTextual()) {
-            Patterns.Regex regex = patterns.get(argument.textValue());
-            budget.spendOn(value.textValue(), regex.size());
-            return regex.find(value.textValue()) ? null : "does not match the pattern " + JsonReader.describe(argument);
+            return patterns.get(argument.textValue()).find(value.textValue(), budget)
+                    ? null
+                    : "does not match the pattern " + JsonReader.describe(argument);
         } else if (keyword.equals("multipleOf") && value.isNumber()) {
             budget.spend(4 * digits(argument));
             return value.decimalValue().remainder(argument.decimalValue()).signum() == 0

@@ -25,6 +25,7 @@ class JsonCompatibilityTest {
             {"maxItems":3} | {"maxItems":2} | maxItems of 2
             {"multipleOf":0.5} | {"multipleOf":1.5} | multipleOf of 1.5
             {} | {"pattern":"a"} | 'pattern'
+            {"pattern":"^(?!a)"} | {"enum":["b"]} | 'enum'
             {"uniqueItems":false} | {"uniqueItems":true} | 'uniqueItems'
             {"enum":["a","b"]} | {"const":"a"} | rejects the writer's value "b"
             {"type":"string","maxLength":2} | {"enum":["a","bb"]} | 'enum'
@@ -84,10 +85,11 @@ class JsonCompatibilityTest {
                 .isEmpty();
     }
 
-    @Test
-    void unchangedPatternThatRe2LacksDoesNotBlockOtherChanges() {
-        String schema =
-                "{\"patternProperties\":{\"^(?!x)\":{\"type\":\"number\"}},\"properties\":{\"a\":{\"maximum\":%d}}}";
+    @ParameterizedTest
+    @CsvSource({"^(?!x)", "(?x) a"})
+    void unchangedPatternThatRe2LacksDoesNotBlockOtherChanges(String pattern) {
+        String schema = "{\"patternProperties\":{\"" + pattern
+                + "\":{\"type\":\"number\"}},\"properties\":{\"a\":{\"maximum\":%d}}}";
         assertThat(check(schema.formatted(2), schema.formatted(1))).isEmpty();
         assertThat(check(schema.formatted(1), schema.formatted(2))).isNotEmpty();
     }

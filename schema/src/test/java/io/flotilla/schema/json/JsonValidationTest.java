@@ -57,9 +57,12 @@ class JsonValidationTest {
             {"uniqueItems":true} | [1,"1"] | [{"a":1},{"a":1.0}] | unique
             {"pattern":"^\\\\u00e9+$"} | "é" | "e" | does not match
             {"pattern":"^(a+)+$"} | "a" | "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa!" | does not match
-            {"pattern":"^(?!a)"} | 1 | "b" | use RE2 syntax
-            {"pattern":"((a{999}){999}){999}"} | 1 | "b" | use RE2 syntax
-            {"pattern":"(?i)[\\u1c80-\\u1c88]"} | 1 | "b" | use RE2 syntax
+            {"pattern":"^(?!a)"} | "b" | "a" | does not match
+            {"pattern":"(?x) a"} | 1 | "a" | use the syntax of ECMA-262
+            {"patternProperties":{"^(?!x-)":false}} | {"x-a":1} | {"a":1} | $.a
+            {"patternProperties":{"^(?!x-)":true},"additionalProperties":false} | {"a":1} | {"x-a":1} | 'x-a'
+            {"pattern":"((a{999}){999}){999}"} | 1 | "b" | does not match
+            {"pattern":"(?i)[\\u1c80-\\u1c88]"} | "\\u1c80" | "b" | does not match
             {"format":"email","maxLength":1} | "x" | "xx" | at most 1
             {"minimum":1,"exclusiveMinimum":true} | 2 | 1 | exclusive minimum
             {"items":[{"type":"null"}],"additionalItems":false} | [null] | [null,1] | $
