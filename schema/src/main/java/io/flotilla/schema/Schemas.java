@@ -20,6 +20,15 @@ public final class Schemas {
 
     /** Ignores a byte order mark. Throws {@link SchemaException} if the schema is invalid or exceeds a limit. */
     public static ParsedSchema parse(SchemaFormat format, String text, List<Reference> references) {
+        ParsedSchema schema = parseStored(format, text, references);
+        if (schema.defect().isPresent()) {
+            throw new SchemaException(schema.defect().get());
+        }
+        return schema;
+    }
+
+    /** Like {@link #parse}, for a schema that a registry may hold: it may have a {@link ParsedSchema#defect}. */
+    public static ParsedSchema parseStored(SchemaFormat format, String text, List<Reference> references) {
         checkSize(text);
         Set<String> names = new HashSet<>();
         for (Reference reference : references) {

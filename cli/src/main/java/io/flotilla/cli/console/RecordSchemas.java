@@ -133,7 +133,7 @@ final class RecordSchemas implements AutoCloseable {
             case SCHEMA_TYPE_PROTOBUF -> SchemaFormat.PROTOBUF;
             default -> SchemaFormat.AVRO;
         };
-        return Schemas.parse(format, schema.getText(), references);
+        return Schemas.parseStored(format, schema.getText(), references);
     }
 
     /**

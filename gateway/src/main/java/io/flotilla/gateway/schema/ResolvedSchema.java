@@ -45,7 +45,7 @@ public record ResolvedSchema(
             hashes.put(name, reference.hash.toByteArray());
             depth = Math.max(depth, reference.depth + 1);
         }
-        ParsedSchema parsed = Schemas.parse(format(schema.getType()), schema.getText(), named);
+        ParsedSchema parsed = Schemas.parseStored(format(schema.getType()), schema.getText(), named);
         return new ResolvedSchema(
                 id,
                 parsed,

@@ -295,9 +295,12 @@ public final class SchemaApi {
         Subject subject = found.getDescription().getSubject();
         Compatibility level = found.getDescription().getEffective().getCompatibility();
         boolean registered = found.hasMatch() && !found.getMatch().getDeleted();
+        if (registered && version == 0) {
+            return CompletableFuture.completedFuture(List.of());
+        }
         List<SchemaVersion> versions = version != 0
                 ? List.of(Subjects.version(subject, version, /* includeDeleted= */ false))
-                : registered ? List.of() : SchemaChecker.toCompare(subject, level);
+                : SchemaChecker.toCompare(subject, level);
         return checker.compare(schema, versions, level, caller)
                 .thenCompose(conflicts -> conflicts.isEmpty() && !registered && version <= 0
                         ? filters.conflicts(subject, schema, caller)

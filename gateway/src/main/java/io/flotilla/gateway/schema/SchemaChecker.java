@@ -180,8 +180,22 @@ final class SchemaChecker {
         return level.name().endsWith("_TRANSITIVE") ? live : live.subList(0, Math.min(1, live.size()));
     }
 
-    /** Why the schema conflicts with the first of the versions that it conflicts with; empty if there is none. */
+    /**
+     * Why a new schema conflicts with the first of the versions that it conflicts with; empty if there is none. Fails
+     * if it has a defect, unless the first version has one too: an imported subject must be able to evolve.
+     */
     CompletableFuture<List<String>> compare(
+            ParsedSchema schema, List<SchemaVersion> versions, Compatibility level, CallContext caller) {
+        CompletableFuture<Boolean> tolerated = schema.defect().isEmpty() || versions.isEmpty()
+                ? CompletableFuture.completedFuture(schema.defect().isEmpty())
+                : resolver.load(versions.getFirst().getId(), caller)
+                        .thenApply(latest -> latest.parsed().defect().isPresent());
+        return tolerated.thenCompose(valid -> valid
+                ? conflicts(schema, versions, level, caller)
+                : CompletableFuture.failedFuture(invalid(schema.defect().orElseThrow())));
+    }
+
+    private CompletableFuture<List<String>> conflicts(
             ParsedSchema schema, List<SchemaVersion> versions, Compatibility level, CallContext caller) {
         List<String> found = new ArrayList<>();
         return RegistryCalls.inOrder(

@@ -4,6 +4,7 @@ import io.flotilla.model.filter.DeclaredType;
 import io.flotilla.model.filter.Fields;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A valid schema with its references resolved. Immutable and thread-safe. For any input, a method throws nothing but
@@ -25,6 +26,14 @@ public interface ParsedSchema {
 
     /** Equal for all spellings of a schema. Ids are derived from it, so it must never change between releases. */
     byte[] canonicalForm();
+
+    /**
+     * What is invalid about a schema that can still be used, such as the Avro name {@code order-id}. Other registries
+     * and earlier releases have stored such schemas, so only a new one is refused for it.
+     */
+    default Optional<String> defect() {
+        return Optional.empty();
+    }
 
     /** An upper estimate of the heap that this object keeps, without its references, in bytes. */
     long heapBytes();

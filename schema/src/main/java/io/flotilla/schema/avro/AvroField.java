@@ -1,5 +1,6 @@
 package io.flotilla.schema.avro;
 
+import com.fasterxml.jackson.core.io.JsonStringEncoder;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.charset.StandardCharsets;
 import org.apache.avro.Schema;
@@ -9,12 +10,13 @@ import org.jspecify.annotations.Nullable;
 final class AvroField extends Schema.Field {
     final @Nullable JsonNode defaultJson;
 
-    /** The quoted name and a colon. A valid name needs no escapes. */
+    /** The quoted name and a colon. */
     final byte[] jsonKey;
 
     AvroField(String name, Schema schema, @Nullable JsonNode defaultJson) {
         super(name, schema);
         this.defaultJson = defaultJson;
-        this.jsonKey = ('"' + name + "\":").getBytes(StandardCharsets.UTF_8);
+        this.jsonKey = ('"' + new String(JsonStringEncoder.getInstance().quoteAsString(name)) + "\":")
+                .getBytes(StandardCharsets.UTF_8);
     }
 }

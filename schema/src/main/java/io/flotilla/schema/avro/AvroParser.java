@@ -18,7 +18,9 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.avro.AvroRuntimeException;
+import org.apache.avro.NameValidator;
 import org.apache.avro.Schema;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the types and the canonical form of one schema. Avro's own parser logs users' text, consults the class path
@@ -62,18 +64,39 @@ final class AvroParser {
 
     private long nameChars;
     private long heapBytes;
+    private @Nullable String defect;
 
     AvroParser(Map<String, Schema> imported) {
         this.imported = imported;
     }
 
+    @SuppressWarnings("deprecation") // Only Avro's own parser has another way to choose the validator.
     Parsed parse(JsonNode tree) {
         path.add(tree.path("name").isTextual() ? tree.path("name").textValue() : "schema");
+        // Avro's types check their names with the thread's validator.
+        NameValidator outer = Schema.getNameValidator();
+        Schema.setNameValidator(new NameValidator() {
+            @Override
+            public Result validate(String name) {
+                Result result = UTF_VALIDATOR.validate(name);
+                if (!result.isOK()) {
+                    tolerate(result.getErrors() + "; use only letters, digits and underscores");
+                }
+                return OK;
+            }
+        });
         try {
             return type(tree, "", 0);
         } catch (AvroRuntimeException e) {
-            throw invalid(e.getMessage() + "; names must be unique, and consist of letters, digits and underscores");
+            throw invalid(e.getMessage() + "; names must be unique, and differ from those of Avro's own types");
+        } finally {
+            Schema.setNameValidator(outer);
         }
+    }
+
+    @Nullable
+    String defect() {
+        return defect;
     }
 
     Map<String, Schema> definedTypes() {
@@ -197,7 +220,8 @@ final class AvroParser {
         if (fallback == null) {
             canonical.remove("default");
         } else if (!symbols.contains(fallback)) {
-            throw invalid("the enum's default '" + JsonReader.abbreviate(fallback) + "' is not a symbol; add it");
+            tolerate("the enum's default '" + JsonReader.abbreviate(fallback) + "' is not a symbol; add it");
+            fallback = null;
         }
         canonical.set("symbols", node.get("symbols"));
         return define(Schema.createEnum(definedName(node, namespace), null, null, symbols, fallback), node, canonical);
@@ -300,6 +324,10 @@ final class AvroParser {
             throw invalid("types are nested deeper than the limit of " + SchemaLimits.DEPTH_MAX + "; flatten them");
         }
         return depth + 1;
+    }
+
+    private void tolerate(String problem) {
+        defect = defect == null ? invalid(problem).getMessage() : defect;
     }
 
     private SchemaException invalid(String problem) {

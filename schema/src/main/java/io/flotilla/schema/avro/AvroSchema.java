@@ -16,10 +16,12 @@ import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.apache.avro.Schema;
+import org.jspecify.annotations.Nullable;
 
 /** A parsed Avro schema. Immutable and thread-safe. */
 public final class AvroSchema extends AbstractSchema {
@@ -33,12 +35,14 @@ public final class AvroSchema extends AbstractSchema {
     /** By union, including those of the references. */
     private final IdentityHashMap<Schema, UnionWrapping> unions = new IdentityHashMap<>();
 
+    private final @Nullable String defect;
     private final long heapBytes;
 
     private AvroSchema(String source, List<Reference> references, AvroParser parser, AvroParser.Parsed parsed) {
         super(SchemaFormat.AVRO, references, JsonReader.minify(source), CanonicalJson.bytes(parsed.canonical()));
         this.root = parsed.schema();
         this.types = parser.definedTypes();
+        this.defect = parser.defect();
         parser.unions().forEach(union -> unions.put(union, new UnionWrapping(union)));
         references.forEach(reference -> unions.putAll(((AvroSchema) reference.schema()).unions));
         this.heapBytes =
@@ -66,6 +70,11 @@ public final class AvroSchema extends AbstractSchema {
             }
         }
         return imported;
+    }
+
+    @Override
+    public Optional<String> defect() {
+        return Optional.ofNullable(defect);
     }
 
     @Override

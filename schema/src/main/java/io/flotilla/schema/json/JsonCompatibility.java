@@ -183,7 +183,8 @@ final class JsonCompatibility {
                 accepts(value, writer.of(writer.all(keyword)).and(STRING), child(path, "(name)"));
             case "if" -> unchanged(reader, writer, path, "if", "then", "else");
             case "contains" -> unchanged(reader, writer, path, "contains", "minContains", "maxContains");
-            case "not", "pattern", "uniqueItems", "enum" -> unchanged(reader, writer, path, keyword);
+            case "not", "pattern", "uniqueItems", "enum", Normalizer.UNRESOLVED ->
+                unchanged(reader, writer, path, keyword);
             case "unevaluatedProperties", "unevaluatedItems" -> {
                 if (!value.booleanValue()) {
                     report(

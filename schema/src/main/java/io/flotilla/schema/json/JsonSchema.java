@@ -16,21 +16,30 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /** A parsed JSON Schema, of draft 4 to 2020-12. Immutable and thread-safe. */
 public final class JsonSchema extends AbstractSchema {
     private final Target root;
+    private final @Nullable String defect;
     private final long heapBytes;
 
     private JsonSchema(String source, List<Reference> references, JsonNode tree) {
         super(SchemaFormat.JSON, references, JsonReader.minify(source), CanonicalJson.bytes(tree));
         Normalizer normalizer = new Normalizer(new RefResolver(tree, references));
         this.root = normalizer.normalize(tree);
+        this.defect = normalizer.defect();
         this.heapBytes = 4_096 + 4L * text().length() + canonicalForm().length + normalizer.heapBytes();
     }
 
     public static ParsedSchema parse(String text, List<Reference> references) {
         return new JsonSchema(text, references, JsonReader.readSchema(text));
+    }
+
+    @Override
+    public Optional<String> defect() {
+        return Optional.ofNullable(defect);
     }
 
     /** Includes the parts of the references that this schema uses, because it has its own copy of them. */

@@ -23,8 +23,14 @@ import org.jspecify.annotations.Nullable;
  * Checks a schema of any draft, and rewrites it in a subset of draft 2020-12 for validation and comparison. Only
  * assertions remain. A {@code $ref} has no siblings, and holds its {@link Target}; a dynamic one is resolved like any
  * other. {@code const} becomes {@code enum}, which is an object whose keys are the values' canonical texts.
+ *
+ * <p>A malformed keyword is left out, and reported as a defect. Confluent's registry stores such schemas, since it
+ * reads only the keywords of a subschema's type.
  */
 final class Normalizer {
+    /** The keyword that stands for a {@code $ref} without a target. No value can be validated against it. */
+    static final String UNRESOLVED = "unresolved";
+
     /** Bounds the heap, with the validators. */
     private static final int SUBSCHEMAS_MAX = 20_000;
 
@@ -32,12 +38,19 @@ final class Normalizer {
     private static final int SUBSCHEMA_BYTES = 500;
     private static final int KEYWORD_BYTES = 400;
     private static final int PATH_CHARS_MAX = 300;
+    private static final String NO_SCHEMA = "expected a schema, which is an object or a boolean";
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
     private static final Set<String> TYPES =
             Set.of("null", "boolean", "integer", "number", "string", "array", "object");
     private static final List<String> IN_PLACE = List.of("$ref", "allOf", "anyOf", "oneOf", "if", "dependentSchemas");
 
     private record Pending(JsonNode source, Target target, String path) {}
+
+    private static final class MalformedKeyword extends RuntimeException {
+        MalformedKeyword(String problem) {
+            super(problem, null, false, /* writableStackTrace= */ false);
+        }
+    }
 
     private final RefResolver resolver;
     private final Patterns patterns = new Patterns();
@@ -47,12 +60,16 @@ final class Normalizer {
     private int keywords;
     private int entries;
     private long dataBytes;
+    private @Nullable String defect;
 
     Normalizer(RefResolver resolver) {
         this.resolver = resolver;
     }
 
     Target normalize(JsonNode root) {
+        if (!isSchema(root)) {
+            throw invalid("#", NO_SCHEMA);
+        }
         Target first = target(root, "#");
         for (Pending next = pending.poll(); next != null; next = pending.poll()) {
             next.target().define(schema(next.source(), next.path(), 0));
@@ -60,15 +77,21 @@ final class Normalizer {
         for (Target target : targets.values()) {
             JsonNode schema = target.schema();
             for (int hops = 0; schema.has("$ref"); hops++) {
-                expect(
-                        hops < SchemaLimits.DEPTH_MAX,
-                        "#",
-                        "a chain of $ref to end in a schema within the limit of " + SchemaLimits.DEPTH_MAX
-                                + " steps; remove the cycle");
+                if (hops == SchemaLimits.DEPTH_MAX) {
+                    throw invalid(
+                            "#",
+                            "expected a chain of $ref to end in a schema within the limit of " + SchemaLimits.DEPTH_MAX
+                                    + " steps; remove the cycle");
+                }
                 schema = Target.of(schema.get("$ref")).schema();
             }
         }
         return first;
+    }
+
+    @Nullable
+    String defect() {
+        return defect;
     }
 
     long heapBytes() {
@@ -87,7 +110,6 @@ final class Normalizer {
     }
 
     private JsonNode schema(JsonNode in, String path, int depth) {
-        expect(in.isObject() || in.isBoolean(), path, "a schema, which is an object or a boolean");
         if (depth > SchemaLimits.DEPTH_MAX) {
             throw invalid(path, "schemas are nested deeper than the limit of " + SchemaLimits.DEPTH_MAX + "; use $ref");
         } else if (++subschemas > SUBSCHEMAS_MAX || keywords > KEYWORDS_MAX) {
@@ -95,6 +117,9 @@ final class Normalizer {
                     path,
                     "the limit is " + SUBSCHEMAS_MAX + " subschemas and " + KEYWORDS_MAX
                             + " keywords, those of references included; use $ref for repeated parts");
+        } else if (!isSchema(in)) {
+            tolerate(path + ": " + NO_SCHEMA);
+            return BooleanNode.TRUE;
         } else if (in.isBoolean()) {
             return in;
         }
@@ -104,9 +129,13 @@ final class Normalizer {
             String name = keyword.getKey();
             // Until draft 7, the siblings of $ref have no effect.
             if (draft >= firstDraft(name) && (draft > 7 || !in.has("$ref") || name.equals("$ref"))) {
-                JsonNode value = keyword(in, name, child(path, name), depth + 1);
-                if (value != null) {
-                    out.set(name, value);
+                try {
+                    JsonNode value = keyword(in, name, child(path, name), depth + 1);
+                    if (value != null) {
+                        out.set(name, value);
+                    }
+                } catch (MalformedKeyword e) {
+                    tolerate(String.valueOf(e.getMessage()));
                 }
             }
         }
@@ -114,6 +143,10 @@ final class Normalizer {
         rewriteOldForms(out, draft);
         simplify(out);
         return out.isEmpty() ? BooleanNode.TRUE : out;
+    }
+
+    private static boolean isSchema(JsonNode node) {
+        return node.isObject() || node.isBoolean();
     }
 
     private static int firstDraft(String keyword) {
@@ -163,13 +196,18 @@ final class Normalizer {
         keep(ref, path);
         JsonNode source = resolver.resolve(in, ref);
         if (source == null) {
-            throw invalid(
-                    path,
-                    "'" + JsonReader.abbreviate(ref) + "' is neither in the schema nor in a"
-                            + " reference, and is never fetched;"
-                            + " register that schema, and add a reference with this name");
+            tolerate(path + ": " + unresolved(ref));
+            Target unknown = new Target(patterns);
+            unknown.define(NODES.objectNode().put(UNRESOLVED, ref));
+            dataBytes += 2 * SUBSCHEMA_BYTES;
+            return NODES.pojoNode(unknown);
         }
         return NODES.pojoNode(target(source, JsonReader.abbreviate(ref)));
+    }
+
+    static String unresolved(String ref) {
+        return "'" + JsonReader.abbreviate(ref) + "' is neither in the schema nor in a reference, and is never fetched;"
+                + " register that schema, and add a reference with this name";
     }
 
     private JsonNode type(JsonNode value, String path) {
@@ -200,10 +238,10 @@ final class Normalizer {
     private JsonNode pattern(String source, String path) {
         try {
             patterns.add(keep(source, path));
-            return NODES.textNode(source);
         } catch (PatternSyntaxException e) {
-            throw invalid(path, "the regular expression is invalid: " + e.getDescription());
+            tolerate(path + ": the regular expression is invalid: " + e.getDescription());
         }
+        return NODES.textNode(source);
     }
 
     private static JsonNode count(JsonNode value, String path) {
@@ -301,15 +339,19 @@ final class Normalizer {
 
     private static JsonNode checked(JsonNode value, boolean valid, String path, String expected) {
         if (!valid) {
-            throw invalid(path, "expected " + expected + ", but found " + JsonReader.describe(value));
+            throw new MalformedKeyword(path + ": expected " + expected + ", but found " + JsonReader.describe(value));
         }
         return value;
     }
 
     private static void expect(boolean valid, String path, String expected) {
         if (!valid) {
-            throw invalid(path, "expected " + expected);
+            throw new MalformedKeyword(path + ": expected " + expected);
         }
+    }
+
+    private void tolerate(String problem) {
+        defect = defect == null ? problem : defect;
     }
 
     private static SchemaException invalid(String path, String problem) {

@@ -14,6 +14,7 @@ import com.networknt.schema.dialect.Dialect;
 import com.networknt.schema.dialect.Dialects;
 import com.networknt.schema.keyword.Keyword;
 import com.networknt.schema.keyword.KeywordValidator;
+import com.networknt.schema.keyword.NonValidationKeyword;
 import com.networknt.schema.path.NodePath;
 import com.networknt.schema.path.PathType;
 import io.flotilla.schema.api.SchemaException;
@@ -33,13 +34,15 @@ import org.jspecify.annotations.Nullable;
  * large integers, or take quadratic time when hash codes collide. Its {@code pattern} logs failures.
  */
 final class Validation extends ExecutionContext {
-    private static final Set<String> OWN_KEYWORDS = Set.of("$ref", "enum", "uniqueItems", "multipleOf", "pattern");
+    private static final Set<String> OWN_KEYWORDS =
+            Set.of("$ref", "enum", "uniqueItems", "multipleOf", "pattern", Normalizer.UNRESOLVED);
     private static final Dialect DIALECT = Dialect.builder("urn:flotilla:normalized")
             .specificationVersion(SpecificationVersion.DRAFT_2020_12)
             .keywords(Dialects.getDraft202012().getKeywords().values().stream()
                     .filter(keyword -> !keyword.getValue().equals("format"))
                     .map(MeteredKeyword::new)
                     .toList())
+            .keyword(new MeteredKeyword(new NonValidationKeyword(Normalizer.UNRESOLVED)))
             .build();
     private static final ExecutionConfig CONFIG =
             ExecutionConfig.builder().locale(Locale.ROOT).build();
@@ -158,7 +161,9 @@ final class Validation extends ExecutionContext {
     }
 
     private @Nullable String problem(String keyword, JsonNode argument, JsonNode value) {
-        if (keyword.equals("enum") && !argument.has(canonical(value))) {
+        if (keyword.equals(Normalizer.UNRESOLVED)) {
+            throw new SchemaException(Normalizer.unresolved(argument.textValue()));
+        } else if (keyword.equals("enum") && !argument.has(canonical(value))) {
             var values = argument.propertyStream().limit(5).map(entry -> JsonReader.abbreviate(entry.getKey()));
             return JsonReader.describe(value) + " is not an allowed value, such as " + values.toList();
         } else if (keyword.equals("pattern") && value.isTextual()) {

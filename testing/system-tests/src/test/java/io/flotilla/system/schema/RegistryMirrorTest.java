@@ -148,7 +148,7 @@ class RegistryMirrorTest {
         awaitRound();
         assertThat(registry.requests).allMatch(path -> path.matches("/subjects|/config|/subjects/[^/]+/versions"));
 
-        registry.add("orders-value", "'int'", "");
+        registry.add("orders-value", "{'type':'record','name':'R','fields':[{'name':'order-id','type':'int'}]}", "");
         registry.softDelete("orders-value", 1);
         registry.purge("shop/money 1");
         await(() -> versions("orders-value") + " and " + versions("shop/money 1"), "1:2x 2:3x 3:4 and 1:1x");

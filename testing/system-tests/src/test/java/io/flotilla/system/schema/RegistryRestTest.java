@@ -218,6 +218,34 @@ class RegistryRestTest {
         registry.fails(42205, "POST", versions, avro("\"long\""));
     }
 
+    /** Confluent's registry stores such a name unless it is told to validate new schemas. */
+    @Test
+    void anImportedSchemaWithAnInvalidNameIsUsableAndCanEvolve() {
+        String field = "{'name':'order-id','type':'int'}";
+        String text = record("Legacy", field);
+        String versions = "/subjects/legacy-value/versions";
+        assertThat(registry.fails(42201, "POST", versions, avro(text))).contains("order-id");
+        registry.ok("PUT", "/mode/legacy-value", mode("IMPORT"));
+
+        registry.ok("POST", versions, avro(text).put("id", 43).put("version", 1));
+
+        registry.ok("PUT", "/mode/legacy-value?force=true", mode("READWRITE"));
+        assertThat(registry.get("/schemas/ids/43").get("schema").asText()).isEqualTo(text);
+        assertThat(registry.register("legacy-value", text)).isEqualTo(43);
+        assertThat(registry.ok("POST", "/subjects/legacy-value", avro(text))
+                        .get("id")
+                        .asInt())
+                .isEqualTo(43);
+        assertThat(registry.ok("POST", "/compatibility" + versions, avro(text))
+                        .get("is_compatible")
+                        .asBoolean())
+                .isTrue();
+        assertThat(registry.register("legacy-value", record("Legacy", field, OPTIONAL_A)))
+                .isNotEqualTo(43);
+        registry.register("valid-value", record("Legacy"));
+        registry.fails(42201, "POST", "/subjects/valid-value/versions", avro(text));
+    }
+
     /** Also confluentinc/schema-registry#4420, in which a restart revives a deleted schema. */
     @Test
     void anotherClusterGivesASchemaTheSameIdEvenAfterItsDeletion() {

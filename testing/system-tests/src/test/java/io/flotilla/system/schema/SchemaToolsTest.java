@@ -159,6 +159,22 @@ class SchemaToolsTest {
     }
 
     @Test
+    void importedSchemaWithAnInvalidNameConvertsRecords() {
+        CLUSTER.createTopic(new NewTopic("legacy", 1, 1));
+        new Subjects(CLUSTER.admin().schemas())
+                .importAs("legacy-value", 43, Subjects.avro(V1.replace("\"id\"", "\"order-id\"")));
+
+        ok("{\"order-id\":7}\n", "console-producer --topic legacy --encode");
+
+        assertThat(consume("legacy", 1, "")).startsWith("{\"order-id\":7}\n");
+        assertThat(ok("", "schemas --describe --id 43")).contains("order-id");
+        try (var client = new JsonClient(CLUSTER.address(1))) {
+            assertThat(client.read("legacy", /* decode= */ true).getFirst().getValueJson())
+                    .isEqualTo("{\"order-id\":7}");
+        }
+    }
+
+    @Test
     void keysMessagesReferencesAndTombstonesRoundTrip() throws IOException {
         CLUSTER.createTopic(new NewTopic("proto", 1, 1));
         String register = "schemas --register --file - --type ";
