@@ -59,6 +59,7 @@ class SchemaFitTest {
               "id":{"oneOf":[{"type":"null"},{"type":"string"}]},
               "line1":{"enum":["a","b"]},
               "extra":{},
+              "pair":{"type":"array","prefixItems":[{"type":"string"},{"type":"string"}]},
               "labels":{"type":"object","additionalProperties":{"type":"string"}},
               "lines":{"type":"array","items":{"$ref":"#/definitions/line"}}},
              "allOf":[{"properties":{"region":{"type":"string"}}}],
@@ -120,6 +121,7 @@ class SchemaFitTest {
             JSON     | $value.lines.0.name = 'x'      | it has sku
             JSON     | $value.total.cents = 5         | $value.total has no field 'cents'
             JSON     | $value.id = 5                  | is a text
+            JSON     | $value.pair.0 = 5              | is a text
             JSON     | $value.line1 = 5               | is a text
             """)
     void filterIsRefused(SchemaFormat format, String filter, String message) {

@@ -28,6 +28,8 @@ class StoredSchemaTest {
             JSON | {"properties":{"a":7},"additionalProperties":false} | {"a":1} | #/properties/a
             JSON | {"properties":{"a":{"$ref":"address.json"}}} | {} | never fetched
             JSON | {"type":"integer","pattern":"(a"} | 1 | regular expression
+            JSON | {"prefixItems":{},"minContains":-1,"dependentRequired":[]} | [1] | #/prefixItems
+            JSON | {"$recursiveRef":"#"} | 1 | remove the cycle
             """)
     void schemaWithADefectConvertsItsRecords(SchemaFormat format, String text, String json, String defect) {
         ParsedSchema stored = Schemas.parseStored(format, text, List.of());

@@ -25,16 +25,22 @@ public final class JsonSchema extends AbstractSchema {
     private final @Nullable String defect;
     private final long heapBytes;
 
-    private JsonSchema(String source, List<Reference> references, JsonNode tree) {
+    private JsonSchema(String source, List<Reference> references, JsonNode tree, @Nullable String beyondLimit) {
         super(SchemaFormat.JSON, references, JsonReader.minify(source), CanonicalJson.bytes(tree));
-        Normalizer normalizer = new Normalizer(new RefResolver(tree, references));
+        Normalizer normalizer = new Normalizer(new RefResolver(tree, references), beyondLimit == null);
         this.root = normalizer.normalize(tree);
-        this.defect = normalizer.defect();
+        this.defect = beyondLimit == null ? normalizer.defect() : beyondLimit;
         this.heapBytes = 4_096 + 4L * text().length() + canonicalForm().length + normalizer.heapBytes();
     }
 
     public static ParsedSchema parse(String text, List<Reference> references) {
-        return new JsonSchema(text, references, JsonReader.readSchema(text));
+        JsonNode tree = JsonReader.readSchema(text);
+        try {
+            return new JsonSchema(text, references, tree, null);
+        } catch (SchemaException e) {
+            // 1.1.0 read a schema without $schema as draft 7, so a stored one may exceed a limit in its other keywords.
+            return new JsonSchema(text, references, tree, e.getMessage());
+        }
     }
 
     @Override

@@ -53,6 +53,7 @@ final class Normalizer {
     }
 
     private final RefResolver resolver;
+    private final boolean anyDraft;
     private final Patterns patterns = new Patterns();
     private final Map<JsonNode, Target> targets = new IdentityHashMap<>();
     private final Queue<Pending> pending = new ArrayDeque<>();
@@ -62,8 +63,10 @@ final class Normalizer {
     private long dataBytes;
     private @Nullable String defect;
 
-    Normalizer(RefResolver resolver) {
+    /** @param anyDraft see {@link RefResolver#applies} */
+    Normalizer(RefResolver resolver, boolean anyDraft) {
         this.resolver = resolver;
+        this.anyDraft = anyDraft;
     }
 
     Target normalize(JsonNode root) {
@@ -123,12 +126,10 @@ final class Normalizer {
         } else if (in.isBoolean()) {
             return in;
         }
-        int draft = resolver.draft(in);
         ObjectNode out = NODES.objectNode();
         for (var keyword : in.properties()) {
             String name = keyword.getKey();
-            // Until draft 7, the siblings of $ref have no effect.
-            if (draft >= firstDraft(name) && (draft > 7 || !in.has("$ref") || name.equals("$ref"))) {
+            if (resolver.applies(in, name, anyDraft)) {
                 try {
                     JsonNode value = keyword(in, name, child(path, name), depth + 1);
                     if (value != null) {
@@ -140,24 +141,13 @@ final class Normalizer {
             }
         }
         keywords += out.size();
-        rewriteOldForms(out, draft);
+        rewriteOldForms(out);
         simplify(out);
         return out.isEmpty() ? BooleanNode.TRUE : out;
     }
 
     private static boolean isSchema(JsonNode node) {
         return node.isObject() || node.isBoolean();
-    }
-
-    private static int firstDraft(String keyword) {
-        return switch (keyword) {
-            case "const", "contains", "propertyNames" -> 6;
-            case "if", "then", "else" -> 7;
-            case "dependentRequired", "dependentSchemas", "minContains", "maxContains", "$recursiveRef" -> 2019;
-            case "unevaluatedItems", "unevaluatedProperties" -> 2019;
-            case "prefixItems", "$dynamicRef" -> 2020;
-            default -> 4;
-        };
     }
 
     /** Null for an annotation or an unknown keyword. */
@@ -272,12 +262,14 @@ final class Normalizer {
         return map;
     }
 
-    private static void rewriteOldForms(ObjectNode out, int draft) {
+    private static void rewriteOldForms(ObjectNode out) {
         JsonNode additionalItems = out.remove("additionalItems");
         if (out.path("items").isArray()) {
-            out.set("prefixItems", out.remove("items"));
+            ObjectNode owner =
+                    out.has("prefixItems") ? out.withArrayProperty("allOf").addObject() : out;
+            owner.set("prefixItems", out.remove("items"));
             if (additionalItems != null) {
-                out.set("items", additionalItems);
+                owner.set("items", additionalItems);
             }
         }
         for (var bound : Map.of("exclusiveMinimum", "minimum", "exclusiveMaximum", "maximum")
@@ -289,10 +281,13 @@ final class Normalizer {
             }
         }
         JsonNode dependencies = out.remove("dependencies");
-        if (dependencies != null && draft <= 7) {
-            dependencies.forEachEntry(
-                    (name, value) -> out.withObjectProperty(value.isArray() ? "dependentRequired" : "dependentSchemas")
-                            .set(name, value));
+        if (dependencies != null) {
+            ObjectNode owner = out.has("dependentRequired") || out.has("dependentSchemas")
+                    ? out.withArrayProperty("allOf").addObject()
+                    : out;
+            dependencies.forEachEntry((name, value) -> owner.withObjectProperty(
+                            value.isArray() ? "dependentRequired" : "dependentSchemas")
+                    .set(name, value));
         }
     }
 

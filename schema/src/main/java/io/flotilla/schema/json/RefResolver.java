@@ -8,6 +8,7 @@ import io.flotilla.schema.text.JsonReader;
 import java.net.URI;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -24,6 +25,26 @@ final class RefResolver {
     private static final Set<String> SCHEMA_MAPS =
             Set.of("properties", "patternProperties", "definitions", "$defs", "dependencies", "dependentSchemas");
 
+    /** The keywords that a draft after 4 has added, with that draft. */
+    private static final Map<String, Integer> FIRST_DRAFTS = Map.ofEntries(
+            Map.entry("const", 6),
+            Map.entry("contains", 6),
+            Map.entry("propertyNames", 6),
+            Map.entry("if", 7),
+            Map.entry("then", 7),
+            Map.entry("else", 7),
+            Map.entry("$defs", 2019),
+            Map.entry("$anchor", 2019),
+            Map.entry("$recursiveRef", 2019),
+            Map.entry("dependentRequired", 2019),
+            Map.entry("dependentSchemas", 2019),
+            Map.entry("minContains", 2019),
+            Map.entry("maxContains", 2019),
+            Map.entry("unevaluatedItems", 2019),
+            Map.entry("unevaluatedProperties", 2019),
+            Map.entry("$dynamicRef", 2020),
+            Map.entry("prefixItems", 2020));
+
     /** Stands for a metaschema, which describes a value that is itself a schema. */
     private static final JsonNode ANY_SCHEMA = JsonReader.readSchema("{\"type\":[\"object\",\"boolean\"]}");
 
@@ -31,10 +52,16 @@ final class RefResolver {
      * A document, or a subschema with an {@code $id}.
      *
      * @param draft 4, 6, 7, 2019 or 2020
+     * @param namesDraft whether it or an enclosing schema of its document has a known {@code $schema}
      * @param names the resources that its document defines or references, by URI
      */
     private record Resource(
-            JsonNode root, String base, int draft, Map<String, JsonNode> anchors, Map<String, Resource> names) {}
+            JsonNode root,
+            String base,
+            int draft,
+            boolean namesDraft,
+            Map<String, JsonNode> anchors,
+            Map<String, Resource> names) {}
 
     private final Map<JsonNode, Resource> owners = new IdentityHashMap<>();
     private final Map<ParsedSchema, Resource> documents = new IdentityHashMap<>();
@@ -42,15 +69,29 @@ final class RefResolver {
     /** The names of all documents, for a URI that only an indirect reference defines. */
     private final Map<String, Resource> allNames = new HashMap<>();
 
+    /** The documents that have a keyword of a draft after 7, by their {@link Resource#names}. */
+    private final Set<Map<String, Resource>> recent = Collections.newSetFromMap(new IdentityHashMap<>());
+
     private long uriChars;
 
     RefResolver(JsonNode root, List<Reference> references) {
         load(root, "", references, 7);
     }
 
-    int draft(JsonNode schema) {
+    /**
+     * Whether a keyword of a subschema has an effect. Until draft 7, the siblings of {@code $ref} have none.
+     *
+     * @param anyDraft whether a document that names no draft may use the keywords of all, as Pydantic's do. Only one
+     *     with a keyword of a later draft is then taken to mean the siblings.
+     */
+    boolean applies(JsonNode schema, String keyword, boolean anyDraft) {
         Resource owner = owners.get(schema);
-        return owner == null ? 7 : owner.draft();
+        int draft = owner == null ? 7 : owner.draft();
+        boolean open = anyDraft && owner != null && !owner.namesDraft();
+        if (schema.has("$ref") && !keyword.equals("$ref") && draft <= 7) {
+            return open && owner != null && recent.contains(owner.names());
+        }
+        return open || (keyword.equals("dependencies") ? draft <= 7 : draft >= FIRST_DRAFTS.getOrDefault(keyword, 4));
     }
 
     /** Null if there is no such target. */
@@ -81,7 +122,8 @@ final class RefResolver {
     }
 
     private Resource load(JsonNode root, String name, List<Reference> references, int draft) {
-        Resource unnamed = new Resource(root, name, draftOf(root, draft), new HashMap<>(), new HashMap<>());
+        Resource unnamed =
+                new Resource(root, name, draftOf(root, draft), draftOf(root, 0) > 0, new HashMap<>(), new HashMap<>());
         index(root, unnamed);
         Resource document = owners.getOrDefault(root, unnamed);
         for (Reference reference : references) {
@@ -108,7 +150,9 @@ final class RefResolver {
         boolean ignored = outer.draft() <= 7 && node.has("$ref") && owners.containsKey(outer.root());
         if (id != null && !ignored && !withoutFragment(id).isEmpty()) {
             String base = resolveUri(outer.base(), withoutFragment(id));
-            resource = new Resource(node, base, draftOf(node, outer.draft()), new HashMap<>(), outer.names());
+            boolean namesDraft = outer.namesDraft() || draftOf(node, 0) > 0;
+            resource =
+                    new Resource(node, base, draftOf(node, outer.draft()), namesDraft, new HashMap<>(), outer.names());
             outer.names().putIfAbsent(base, resource);
         }
         if (id != null && id.contains("#")) {
@@ -120,6 +164,9 @@ final class RefResolver {
             node.forEach(element -> index(element, outer));
         }
         for (var keyword : node.properties()) {
+            if (FIRST_DRAFTS.getOrDefault(keyword.getKey(), 4) > 7) {
+                recent.add(resource.names());
+            }
             if (keyword.getKey().equals("$anchor") || keyword.getKey().equals("$dynamicAnchor")) {
                 resource.anchors().putIfAbsent(keyword.getValue().asText(), node);
             } else if (SCHEMA_MAPS.contains(keyword.getKey())) {

@@ -39,6 +39,10 @@ class JsonCompatibilityTest {
             {"dependencies":{"a":["b"]}} | {"dependencies":{"a":["b","c"]}} | $.c
             {"items":{"type":"number"}} | {"items":{"type":"integer"}} | $[]: the writer
             {"items":[{},{}],"additionalItems":false} | {"items":[{}],"additionalItems":false} | $[1]
+            {"prefixItems":[{"type":"number"}]} | {"prefixItems":[{"type":"integer"}]} | $[0]: the writer
+            {"dependentRequired":{"a":["b"]}} | {"dependentRequired":{"a":["b","c"]}} | $.c
+            {} | {"unevaluatedProperties":false} | leave the model open
+            {"$ref":"#/$defs/a","$defs":{"a":{}}} | {"$ref":"#/$defs/a","maximum":1,"$defs":{"a":{}}} | maximum of 1
             {"anyOf":[{"type":"null"},{"type":"string"}]} | {"type":"string"} | the writer allows null
             {"oneOf":[{"type":"null"},{"type":"array","maxItems":2}]} | \
                 {"oneOf":[{"type":"array","maxItems":1},{"type":"null"}]} | maxItems of 1

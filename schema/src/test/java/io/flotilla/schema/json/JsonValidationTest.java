@@ -77,6 +77,19 @@ class JsonValidationTest {
             {"$schema":"https://json-schema.org/draft/2020-12/schema","$ref":"#/$defs/a","unevaluatedProperties":false,\
                 "$defs":{"a":{"properties":{"a":true}}}} | {"a":1} | {"a":1,"b":1} | 'b'
             {"$schema":"https://json-schema.org/draft/2020-12/schema","contains":true,"maxContains":0} | 1 | [1] | $
+            {"prefixItems":[{"type":"integer"},{"type":"string"}]} | [1,"a"] | [1,2] | $[1]: integer found
+            {"prefixItems":[{"type":"integer"}],"items":{"type":"string"}} | [1,"a"] | [1,2] | $[1]: integer found
+            {"prefixItems":[{"minimum":1}],"items":[{"maximum":1}]} | [1] | [0] | minimum
+            {"prefixItems":[true],"unevaluatedItems":false} | [1] | [1,2] | $
+            {"$schema":"http://json-schema.org/schema#","prefixItems":[false]} | [] | [1] | $[0]
+            {"$schema":"http://json-schema.org/draft-07/schema#","prefixItems":[false],"maxItems":1} | [1] | [1,2] | 1
+            {"dependentRequired":{"a":["b"]},"dependencies":{"a":["c"]}} | {"a":1,"b":1,"c":1} | {"a":1,"c":1} | 'b'
+            {"dependentSchemas":{"a":{"required":["b"]}}} | {"b":1} | {"a":1} | 'b'
+            {"contains":{"const":1},"minContains":2,"maxContains":2} | [1,1] | [1] | $
+            {"allOf":[{"properties":{"a":true}}],"unevaluatedProperties":false} | {"a":1} | {"b":1} | 'b'
+            {"$ref":"#/$defs/a","maximum":1,"$defs":{"a":{"type":"integer"}}} | 1 | 2 | maximum
+            {"type":"array","items":{"$recursiveRef":"#"}} | [[]] | [1] | array expected
+            {"items":{"$dynamicRef":"#a"},"$defs":{"a":{"$dynamicAnchor":"a","type":"null"}}} | [null] | [1] | null
             {"anyOf":[{"type":"null"},{"$ref":"#"}]} | null | 1 | deeper than the limit
             """)
     void valuesAreValidated(String schema, String valid, String invalid, String message) {
@@ -140,6 +153,14 @@ class JsonValidationTest {
                 new Reference(name, id));
         assertThat(order.encode("[ 1 ]", "")).asString(UTF_8).isEqualTo("[1]");
         assertThatThrownBy(() -> order.encode("[true]", "")).hasMessageContaining("$[0]: boolean found");
+    }
+
+    @Test
+    void referenceThatNamesNoDraftKeepsItsKeywords() {
+        ParsedSchema schema = parse(
+                "{\"$schema\":\"http://json-schema.org/draft-07/schema#\",\"$ref\":\"pair\"}",
+                new Reference("pair", parse("{\"prefixItems\":[{\"type\":\"null\"}]}")));
+        assertThatThrownBy(() -> schema.encode("[1]", "")).hasMessageContaining("null expected");
     }
 
     @Test

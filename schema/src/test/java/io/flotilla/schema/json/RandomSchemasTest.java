@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Checks the rewriting and the comparison against an unmodified validator, on small random schemas and values. */
 class RandomSchemasTest {
@@ -49,8 +49,8 @@ class RandomSchemasTest {
     private final Random random = new Random(SEED);
 
     @ParameterizedTest
-    @EnumSource(names = {"DRAFT_7", "DRAFT_2020_12"})
-    void readerThatPassesAcceptsEveryValueOfTheWriter(SpecificationVersion draft) {
+    @CsvSource({"DRAFT_7, $schema", "DRAFT_2020_12, $schema", "DRAFT_2020_12, title"})
+    void readerThatPassesAcceptsEveryValueOfTheWriter(SpecificationVersion draft, String draftKeyword) {
         String all = draft == SpecificationVersion.DRAFT_7
                 ? KEYWORDS.replaceFirst(".*maxContains.*\n", DRAFT_7_KEYWORDS)
                 : KEYWORDS;
@@ -59,7 +59,7 @@ class RandomSchemasTest {
                 Stream.generate(() -> value(2)).limit(300).distinct().toList();
         int compatible = 0;
         for (int i = 0; i < SCHEMAS; i++) {
-            String first = "{\"$schema\":\"" + draft.getDialectId() + "\"," + keywords(2, 3) + "}";
+            String first = "{\"" + draftKeyword + "\":\"" + draft.getDialectId() + "\"," + keywords(2, 3) + "}";
             List<String> texts = List.of(first, changed(first), changed(first), changed(changed(first)));
             List<ParsedSchema> schemas =
                     texts.stream().map(JsonValidationTest::parse).toList();
