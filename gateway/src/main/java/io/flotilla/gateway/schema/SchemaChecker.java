@@ -25,9 +25,13 @@ import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.api.SchemaLimits;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Parses the schema of a request, and compares it with registered ones. Thread-safe; never blocks. */
 final class SchemaChecker {
@@ -181,7 +185,7 @@ final class SchemaChecker {
     }
 
     /**
-     * Why a new schema conflicts with the first of the versions that it conflicts with; empty if there is none. Fails
+     * Why a new schema conflicts with the newest of the versions that it conflicts with; empty if there is none. Fails
      * if it has a defect, unless the first version has one too: an imported subject must be able to evolve.
      */
     CompletableFuture<List<String>> compare(
@@ -195,22 +199,37 @@ final class SchemaChecker {
                 : CompletableFuture.failedFuture(invalid(schema.defect().orElseThrow())));
     }
 
+    /**
+     * Takes the cached versions first. In any fixed order, a subject that outgrows the cache would evict each version
+     * before its turn, and be parsed whole for every registration.
+     */
     private CompletableFuture<List<String>> conflicts(
             ParsedSchema schema, List<SchemaVersion> versions, Compatibility level, CallContext caller) {
-        List<String> found = new ArrayList<>();
+        if (level == Compatibility.COMPATIBILITY_NONE) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        var byCached =
+                versions.stream().collect(Collectors.partitioningBy(version -> resolver.isCached(version.getId())));
+        List<SchemaVersion> ordered =
+                Stream.of(true, false).map(byCached::get).flatMap(List::stream).toList();
+        NavigableMap<Integer, List<String>> found = new TreeMap<>();
         return RegistryCalls.inOrder(
-                        level == Compatibility.COMPATIBILITY_NONE ? List.of() : versions,
-                        (SchemaVersion version) -> !found.isEmpty()
+                        ordered,
+                        (SchemaVersion version) -> found.higherKey(version.getVersion()) != null
                                 ? CompletableFuture.completedFuture(found)
                                 : resolver.load(version.getId(), caller)
                                         .thenAcceptAsync(
                                                 old -> {
                                                     calls.checkDeadline(caller);
-                                                    found.addAll(differences(
-                                                            schema, old.parsed(), version.getVersion(), level));
+                                                    List<String> differences = differences(
+                                                            schema, old.parsed(), version.getVersion(), level);
+                                                    if (!differences.isEmpty()) {
+                                                        found.put(version.getVersion(), differences);
+                                                    }
                                                 },
                                                 calls.workers))
-                .thenApply(done -> found);
+                .thenApply(
+                        done -> found.isEmpty() ? List.of() : found.lastEntry().getValue());
     }
 
     /** Ends a refusal. A producer such as Debezium derives its schema, and cannot follow the other remedies. */

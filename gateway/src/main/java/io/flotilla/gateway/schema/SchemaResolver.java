@@ -174,6 +174,11 @@ public final class SchemaResolver implements SchemaSource {
         return cached(key, caller) != null;
     }
 
+    /** For an id that the caller may read. */
+    synchronized boolean isCached(int id) {
+        return cache.containsKey(SchemaKey.of(id));
+    }
+
     /** One attempt, for an id that the attempt has found, and that the caller may therefore read. */
     CompletableFuture<ResolvedSchema> load(int id, CallContext caller) {
         return RegistryCalls.retryIfDeleted(load(SchemaKey.of(id), asBroker(caller)));
