@@ -70,6 +70,9 @@ public interface ParsedSchema {
     /** The types that a key or value of this schema can have, as {@link #readFields} reads them. */
     List<DeclaredType> rootTypes();
 
+    /** What Confluent's serializers can call its records: an Avro record's full name, a title, or any message's. */
+    List<String> recordNames();
+
     /** The full name of the Protobuf message that {@link #decode} reads; empty for the other formats. */
     default String messageName(ByteBuffer payload) {
         return "";

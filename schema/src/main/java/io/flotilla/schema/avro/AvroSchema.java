@@ -103,6 +103,11 @@ public final class AvroSchema extends AbstractSchema {
     }
 
     @Override
+    public List<String> recordNames() {
+        return root.getType() == Schema.Type.RECORD ? List.of(root.getFullName()) : List.of();
+    }
+
+    @Override
     public int readFields(ByteBuffer payload, Fields fields) {
         return AvroFields.read(root, payload, fields);
     }

@@ -90,6 +90,12 @@ public final class JsonSchema extends AbstractSchema {
     }
 
     @Override
+    public List<String> recordNames() {
+        JsonNode title = JsonReader.readSchema(text()).path("title");
+        return title.isTextual() ? List.of(title.asText()) : List.of();
+    }
+
+    @Override
     public int readFields(ByteBuffer payload, Fields fields) {
         fields.setJson(fields.root(), payload);
         return payload.remaining();

@@ -191,6 +191,11 @@ public final class ProtobufSchema extends AbstractSchema {
     }
 
     @Override
+    public List<String> recordNames() {
+        return Linker.messages(file()).stream().map(Descriptor::getFullName).toList();
+    }
+
+    @Override
     public int readFields(ByteBuffer payload, Fields fields) {
         try {
             ByteBuffer message = payload.slice();
