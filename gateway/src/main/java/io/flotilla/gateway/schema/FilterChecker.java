@@ -1,5 +1,9 @@
 package io.flotilla.gateway.schema;
 
+import io.flotilla.model.image.SubjectNameStrategy;
+import io.flotilla.model.image.TopicConfigKey;
+import io.flotilla.proto.v1.ListSubjectsRequest;
+import io.flotilla.proto.v1.ListSubjectsResponse;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.broker.request.api.admin.FilterSchemaCheck;
 import io.flotilla.model.call.CallContext;
@@ -32,8 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Keeps the filters of share groups and the schemas of their topics in agreement, whichever of them changes. A topic's
- * subjects are those of TopicNameStrategy. Thread-safe; never blocks.
+ * Keeps the filters of share groups and the schemas of their topics in agreement, whichever of them changes.
+ * Thread-safe; never blocks.
  */
 final class FilterChecker implements FilterSchemaCheck {
     private static final String VALUE_SUFFIX = "-value";
@@ -104,7 +108,7 @@ final class FilterChecker implements FilterSchemaCheck {
                         : CompletableFuture.failedFuture(failure));
     }
 
-    /** The records of a topic without a schema can have any field. */
+    /** The records of a topic without a schema can have any field, and so can those of one that has several types. */
     private CompletableFuture<Optional<FlotillaError>> compare(
             SchemaFit fit, String suffix, Set<String> topics, CallContext caller) {
         List<String> withoutSchema = new ArrayList<>();
@@ -116,12 +120,43 @@ final class FilterChecker implements FilterSchemaCheck {
                         if (Subjects.live(subject).isEmpty()) {
                             return CompletableFuture.completedFuture(withoutSchema.add(topic));
                         }
-                        return addVersions(fit, topic, subject, caller).thenApply(done -> true);
+                        return addVersions(fit, topic, subject, caller)
+                                .thenCompose(done -> fit.isSettled(topic)
+                                        ? CompletableFuture.completedFuture(false)
+                                        : hasRecordSubjects(topic, suffix, ""))
+                                .thenApply(several -> several && withoutSchema.add(topic));
                     });
                 })
                 .thenApply(done -> withoutSchema.isEmpty() && !fit.mistakes().isEmpty()
                         ? Optional.of(refusal(fit.mistakes(), suffix, caller))
                         : Optional.empty());
+    }
+
+    private CompletableFuture<Boolean> hasRecordSubjects(String topic, String suffix, String startAfter) {
+        if (choosesRecordNames(topic, suffix)) {
+            return CompletableFuture.completedFuture(true);
+        }
+        var list = ListSubjectsRequest.newBuilder().setPrefix(topic + "-").setStartAfter(startAfter);
+        return calls.send(SchemaStoreRequest.newBuilder().setList(list)).thenCompose(response -> {
+            ListSubjectsResponse page = response.getList();
+            boolean found = page.getSubjectsList().stream()
+                    .filter(subject -> subject.getVersionsCount() > 0)
+                    .flatMap(subject -> SubjectNameStrategy.topicOfRecord(subject.getName(), image()).stream())
+                    .anyMatch(topic::equals);
+            return found || page.getNextStartAfter().isEmpty()
+                    ? CompletableFuture.completedFuture(found)
+                    : hasRecordSubjects(topic, suffix, page.getNextStartAfter());
+        });
+    }
+
+    private boolean choosesRecordNames(String topic, String suffix) {
+        TopicConfigKey key = suffix.equals(VALUE_SUFFIX)
+                ? TopicConfigKey.VALUE_SUBJECT_NAME_STRATEGY
+                : TopicConfigKey.KEY_SUBJECT_NAME_STRATEGY;
+        return image().topics()
+                .named(topic)
+                .filter(found -> key.choosesRecordNames(key.valueIn(found.configs())))
+                .isPresent();
     }
 
     private CompletableFuture<Subject> read(String subject) {
@@ -156,10 +191,13 @@ final class FilterChecker implements FilterSchemaCheck {
     /**
      * One attempt to find the groups whose filter fits the subject's latest version, and not this one. For a first
      * version, it finds those whose filter cannot be meant for it, and fits none of their other topics.
+     * A subject TOPIC-RECORD counts as one of values, and its first version is only one type of several.
      */
     CompletableFuture<List<String>> conflicts(Subject subject, ParsedSchema next, CallContext caller) {
         boolean isKey = subject.getName().endsWith(Subjects.KEY_SUFFIX);
-        if (!isKey && !subject.getName().endsWith(VALUE_SUFFIX)) {
+        boolean isRecord = !Subjects.live(subject).isEmpty()
+                && SubjectNameStrategy.topicOfRecord(subject.getName(), image()).isPresent();
+        if (!isKey && !isRecord && !subject.getName().endsWith(VALUE_SUFFIX)) {
             return CompletableFuture.completedFuture(List.of());
         }
         String suffix = isKey ? Subjects.KEY_SUFFIX : VALUE_SUFFIX;

@@ -373,7 +373,7 @@ public final class SchemaApi {
 
     private void require(CallContext caller, AclOperation operation, String subject) {
         Subjects.checkName(subject);
-        calls.authorizer.require(caller, operation, Resource.subject(subject));
+        calls.authorizer.require(caller, operation, calls.authorizer.subject(subject));
     }
 
     private static SchemaImport checked(SchemaImport imported) {

@@ -9,7 +9,6 @@ import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.security.AclOperation;
-import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.internal.v1.StoredSchema;
@@ -254,7 +253,7 @@ public final class SchemaResolver implements SchemaSource {
                 && (calls.authorizer.isUnrestricted(caller.principal())
                         || entry.permits.stream()
                                 .anyMatch(subject -> calls.authorizer.allows(
-                                        caller, AclOperation.DESCRIBE, Resource.subject(subject))));
+                                        caller, AclOperation.DESCRIBE, calls.authorizer.subject(subject))));
         return permitted ? entry : null;
     }
 

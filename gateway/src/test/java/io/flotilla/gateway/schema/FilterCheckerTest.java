@@ -49,6 +49,7 @@ class FilterCheckerTest {
     private MetadataImage image = MetadataImage.EMPTY.withFeatureLevel(FeatureRange.BOUND_QUEUES);
     private CompletableFuture<Set<String>> topicsRead = CompletableFuture.completedFuture(Set.of("orders"));
     private boolean registryIsDown;
+    private String otherSubject = "orders-key";
 
     private final ManualLoop loop = new ManualLoop();
     private final GatewayContext context = new GatewayContext(
@@ -78,6 +79,26 @@ class FilterCheckerTest {
     @Test
     void fieldOfASoftDeletedVersionIsValid() {
         assertThat(check("$value.cents = 5 OR $value.total = 5", ADMIN)).isEmpty();
+    }
+
+    @Test
+    void topicWithRecordSubjectsMayHaveAnyField() {
+        otherSubject = "orders-eu-shop.Paid";
+        assertThat(check("$value.reason = 5", ADMIN)).isPresent();
+
+        otherSubject = "orders-shop.Refunded";
+        assertThat(check("$value.reason = 5", ADMIN)).isEmpty();
+    }
+
+    @Test
+    void newVersionOfARecordSubjectMustKeepTheFiltersOfItsTopic() {
+        var configs = Map.of("share.source.topic", "orders", "share.filter", "$value.total > 5");
+        apply(new MetadataRecord.GroupConfigsSet("eu", configs));
+
+        assertThat(conflictsOfARename(ORDERS.toBuilder().setName("orders-shop.Order").build()))
+                .hasSize(1);
+        assertThat(conflictsOfARename(ORDERS.toBuilder().setName("orders-eu-shop.Order").build()))
+                .isEmpty();
     }
 
     @Test
@@ -179,7 +200,11 @@ class FilterCheckerTest {
     }
 
     private List<String> conflictsOfARename() {
-        var result = checker.conflicts(ORDERS, Schemas.parse(SchemaFormat.AVRO, schema("amount"), List.of()), ALICE);
+        return conflictsOfARename(ORDERS);
+    }
+
+    private List<String> conflictsOfARename(Subject subject) {
+        var result = checker.conflicts(subject, Schemas.parse(SchemaFormat.AVRO, schema("amount"), List.of()), ALICE);
         loop.pass(1);
         return result.resultNow();
     }
@@ -204,6 +229,8 @@ class FilterCheckerTest {
                     .setId(id)
                     .getSchemaBuilder()
                     .setText(schema(id == 1 ? "cents" : "total"));
+        } else if (request.hasList()) {
+            response.getListBuilder().addSubjects(ORDERS).addSubjects(ORDERS.toBuilder().setName(otherSubject));
         } else if (request.getRead().getSubject().equals(ORDERS.getName())) {
             response.getReadBuilder().getDescriptionBuilder().setSubject(ORDERS);
         }

@@ -12,7 +12,7 @@ import io.flotilla.mirror.source.SourceRegistry;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.Mirror;
 import io.flotilla.model.image.MirrorRules;
-import io.flotilla.model.security.Resource;
+import io.flotilla.model.image.SubjectNameStrategy;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.v1.Compatibility;
 import io.flotilla.proto.v1.SchemaVersion;
@@ -81,7 +81,7 @@ final class SchemaCopier {
                 : run(
                         pass.mirror(),
                         pass.mode(),
-                        name -> !others.contains(Resource.subject(name).name()),
+                        name -> !others.contains(SubjectNameStrategy.topicOf(name, local.image())),
                         pass.findings());
     }
 

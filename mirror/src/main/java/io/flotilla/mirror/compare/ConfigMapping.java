@@ -72,11 +72,11 @@ public final class ConfigMapping {
             if (entry.value() == null || entry.isSensitive()) {
                 continue;
             }
-            if (key != null && MirrorRules.isCopied(key)) {
+            if (key != null && MirrorRules.isCopied(key, image.featureLevel())) {
                 if (required.contains(key) || !entry.isDefault()) {
                     String value = key.validValues().type().normalize(entry.value());
                     TopicConfigKey.validate(image.featureLevel(), key.key(), value, configs)
-                            .or(() -> otherStrategy(key, value, source))
+                            .or(() -> otherStrategy(key, value, source, image.featureLevel()))
                             .ifPresentOrElse(
                                     problem -> findings.difference(
                                             required.contains(key)
@@ -103,13 +103,14 @@ public final class ConfigMapping {
         return configs;
     }
 
-    /** With another subject name strategy, validation would reject the producers that the source accepts. */
-    private static Optional<String> otherStrategy(TopicConfigKey key, String value, Config source) {
-        Optional<TopicConfigKey> strategy = key.subjectNameStrategy().filter(any -> Boolean.parseBoolean(value));
-        return strategy.map(known -> source.get(known.key()))
-                .filter(entry -> entry.value() != null
-                        && !strategy.get().validValues().contains(entry.value().strip()))
-                .map(entry -> key.key() + " supports only TopicNameStrategy here, not " + entry.value());
+    /** Without the source's subject name strategy, validation would reject the producers that the source accepts. */
+    private static Optional<String> otherStrategy(TopicConfigKey key, String value, Config source, int featureLevel) {
+        return key.subjectNameStrategy()
+                .filter(any -> Boolean.parseBoolean(value))
+                .map(strategy -> source.get(strategy.key()))
+                .filter(entry -> entry.value() != null)
+                .flatMap(entry -> TopicConfigKey.validate(featureLevel, entry.name(), entry.value().strip(), Map.of()))
+                .map(problem -> key.key() + " needs the source's strategy: " + problem);
     }
 
     private static @Nullable String localValue(String topic, @Nullable TopicConfigKey key, MetadataImage image) {

@@ -181,10 +181,10 @@ public record TopicComparison(Mirror mirror, MetadataImage image) {
                         || !configs.equals(copiedConfigs(topic)));
     }
 
-    private static Map<String, String> copiedConfigs(TopicImage topic) {
+    private Map<String, String> copiedConfigs(TopicImage topic) {
         return Maps.filterKeys(
                 topic.configs(),
-                key -> TopicConfigKey.named(key).filter(MirrorRules::isCopied).isPresent());
+                key -> TopicConfigKey.named(key).filter(known -> MirrorRules.isCopied(known, image.featureLevel())).isPresent());
     }
 
     /** The configs of such a topic may have changed in the source after they were last copied. */

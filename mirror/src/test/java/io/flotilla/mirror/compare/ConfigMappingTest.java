@@ -67,17 +67,23 @@ class ConfigMappingTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"TopicNameStrategy, true, 0", "RecordNameStrategy, , 1"})
-    void schemaValidationIsCopiedOnlyWithItsStrategy(String strategy, String expected, int reported) {
+    @CsvSource({
+        "TopicNameStrategy, 17, true, 0",
+        "RecordNameStrategy, 17, , 1",
+        "RecordNameStrategy, 18, true, 0",
+        "OwnStrategy, 18, , 2"
+    })
+    void schemaValidationIsCopiedOnlyWithItsStrategy(String strategy, int level, String expected, int reported) {
         String key = "confluent.value.schema.validation";
         String name = "io.confluent.kafka.serializers.subject." + strategy;
         var source = new Config(List.of(
                 config(key, "true", ConfigSource.DYNAMIC_TOPIC_CONFIG).get(key),
                 new ConfigEntry("confluent.value.subject.name.strategy", name)));
-        var image = MetadataImage.EMPTY.withFeatureLevel(FeatureRange.SCHEMAS);
+        var image = MetadataImage.EMPTY.withFeatureLevel(level);
 
-        assertThat(ConfigMapping.topic("orders", source, image, findings).get(key))
-                .isEqualTo(expected);
+        Map<String, String> copied = ConfigMapping.topic("orders", source, image, findings);
+        assertThat(copied.get(key)).isEqualTo(expected);
+        assertThat(copied.get("confluent.value.subject.name.strategy")).isEqualTo(expected == null || level == 17 ? null : name);
         assertThat(findings.list())
                 .hasSize(reported)
                 .allMatch(finding -> finding.getProblem().contains(name));

@@ -4,7 +4,6 @@ import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaError;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.id.TopicName;
-import io.flotilla.model.security.Resource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -159,7 +158,7 @@ public final class MirrorRules {
     }
 
     /** Whether a mirrored topic takes this config from its source. Those that concern replicas and disks stay local. */
-    public static boolean isCopied(TopicConfigKey key) {
+    public static boolean isCopied(TopicConfigKey key, int featureLevel) {
         return switch (key) {
             case DURABILITY,
                     MIN_INSYNC_REPLICAS,
@@ -168,6 +167,8 @@ public final class MirrorRules {
                     BACKUP_ENABLE,
                     INTERNAL_SEGMENT_BYTES,
                     TRASH_RETENTION_MS -> false;
+            case KEY_SUBJECT_NAME_STRATEGY, VALUE_SUBJECT_NAME_STRATEGY ->
+                featureLevel >= FeatureRange.RECORD_NAME_STRATEGIES;
             default -> key.hasEffect() && !key.isTiering();
         };
     }
@@ -177,7 +178,7 @@ public final class MirrorRules {
      * subject is promoted with the topic of its name, or else with the whole mirror.
      */
     public static boolean copiesSubject(MetadataImage image, String mark, String subject) {
-        String topic = Resource.subject(subject).name();
+        String topic = SubjectNameStrategy.topicOf(subject, image);
         TopicImage here = image.topics().byName().get(topic);
         return (here == null || here.isMirrored())
                 && image.mirrors().values().stream()

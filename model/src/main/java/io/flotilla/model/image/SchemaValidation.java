@@ -4,25 +4,44 @@ import io.flotilla.model.record.payload.SchemaIdScan;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Whether a topic's keys and values must have the id of a version of its subjects, TOPIC-key and TOPIC-value. */
-public record SchemaValidation(boolean keys, boolean values) {
-    public static final SchemaValidation NONE = new SchemaValidation(false, false);
-
-    static final String TOPIC_NAME_STRATEGY = "io.confluent.kafka.serializers.subject.TopicNameStrategy";
+/**
+ * Among which subjects a topic's keys and values must have their schema ids.
+ *
+ * @param keyStrategy null unless keys are validated; likewise for values
+ */
+public record SchemaValidation(@Nullable SubjectNameStrategy keyStrategy, @Nullable SubjectNameStrategy valueStrategy) {
+    public static final SchemaValidation NONE = new SchemaValidation(null, null);
 
     public static SchemaValidation of(Map<String, String> configs) {
-        boolean keys = Boolean.parseBoolean(TopicConfigKey.KEY_SCHEMA_VALIDATION.valueIn(configs));
-        boolean values = Boolean.parseBoolean(TopicConfigKey.VALUE_SCHEMA_VALIDATION.valueIn(configs));
-        return keys || values ? new SchemaValidation(keys, values) : NONE;
+        return new SchemaValidation(
+                strategy(TopicConfigKey.KEY_SCHEMA_VALIDATION, configs),
+                strategy(TopicConfigKey.VALUE_SCHEMA_VALIDATION, configs));
+    }
+
+    private static @Nullable SubjectNameStrategy strategy(TopicConfigKey validation, Map<String, String> configs) {
+        return Boolean.parseBoolean(validation.valueIn(configs))
+                ? validation
+                        .subjectNameStrategy()
+                        .flatMap(key -> SubjectNameStrategy.named(key.valueIn(configs)))
+                        .orElse(SubjectNameStrategy.TOPIC_NAME)
+                : null;
+    }
+
+    public boolean keys() {
+        return keyStrategy != null;
+    }
+
+    public boolean values() {
+        return valueStrategy != null;
     }
 
     /** A collector for one produce request; null if nothing is validated. */
     public @Nullable SchemaIdScan newIds() {
-        return keys || values ? new SchemaIdScan(keys, values) : null;
+        return keys() || values() ? new SchemaIdScan(keys(), values()) : null;
     }
 
     /** Whether the collector has exactly the ids that are validated. */
     public boolean matches(SchemaIdScan ids) {
-        return keys == (ids.keys() != null) && values == (ids.values() != null);
+        return keys() == (ids.keys() != null) && values() == (ids.values() != null);
     }
 }

@@ -62,6 +62,16 @@ public enum TopicConfigKey {
     INTERNAL_SEGMENT_BYTES("internal.segment.bytes", "", intsFrom(Integer.MIN_VALUE), FeatureRange.KAFKA_CONFIGS),
     KEY_SCHEMA_VALIDATION("confluent.key.schema.validation", "false", BOOLEAN, FeatureRange.SCHEMAS),
     VALUE_SCHEMA_VALIDATION("confluent.value.schema.validation", "false", BOOLEAN, FeatureRange.SCHEMAS),
+    KEY_SUBJECT_NAME_STRATEGY(
+            "confluent.key.subject.name.strategy",
+            SubjectNameStrategy.TOPIC_NAME.className(),
+            Values.STRATEGIES,
+            FeatureRange.SCHEMAS),
+    VALUE_SUBJECT_NAME_STRATEGY(
+            "confluent.value.subject.name.strategy",
+            SubjectNameStrategy.TOPIC_NAME.className(),
+            Values.STRATEGIES,
+            FeatureRange.SCHEMAS),
     // The following keys have no effect.
     FLUSH_MESSAGES("flush.messages", Values.UNLIMITED, longsFrom(1), FeatureRange.KAFKA_PARITY),
     FLUSH_MS("flush.ms", Values.UNLIMITED, longsFrom(0), FeatureRange.KAFKA_PARITY),
@@ -78,16 +88,6 @@ public enum TopicConfigKey {
     /** Kafka 4.0 removed this key and the next, but older definitions of topics have them. */
     MESSAGE_FORMAT_VERSION("message.format.version", "", ValidValues.ANY_TEXT, FeatureRange.KAFKA_CONFIGS),
     MESSAGE_DOWNCONVERSION_ENABLE("message.downconversion.enable", "", BOOLEAN, FeatureRange.KAFKA_CONFIGS),
-    KEY_SUBJECT_NAME_STRATEGY(
-            "confluent.key.subject.name.strategy",
-            SchemaValidation.TOPIC_NAME_STRATEGY,
-            Values.STRATEGIES,
-            FeatureRange.SCHEMAS),
-    VALUE_SUBJECT_NAME_STRATEGY(
-            "confluent.value.subject.name.strategy",
-            SchemaValidation.TOPIC_NAME_STRATEGY,
-            Values.STRATEGIES,
-            FeatureRange.SCHEMAS),
     // The keys of tiering.
     REMOTE_STORAGE_ENABLE("remote.storage.enable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
     REMOTE_LOG_COPY_DISABLE("remote.log.copy.disable", "false", BOOLEAN, FeatureRange.KAFKA_PARITY),
@@ -150,8 +150,16 @@ public enum TopicConfigKey {
         };
     }
 
-    private boolean isSubjectNameStrategy() {
+    boolean isSubjectNameStrategy() {
         return this == KEY_SUBJECT_NAME_STRATEGY || this == VALUE_SUBJECT_NAME_STRATEGY;
+    }
+
+    /** Whether the value is a strategy that names subjects after records. */
+    public boolean choosesRecordNames(String value) {
+        return isSubjectNameStrategy()
+                && SubjectNameStrategy.named(value)
+                        .filter(strategy -> strategy != SubjectNameStrategy.TOPIC_NAME)
+                        .isPresent();
     }
 
     /** Whether this is {@code remote.storage.enable}, or has an effect only with it. */
@@ -204,6 +212,9 @@ public enum TopicConfigKey {
                             + " validation; leave out this config and "
                             + key.replace("subject.name.strategy", "schema.validation"))
                     : invalid;
+        }
+        if (choosesRecordNames(value)) {
+            return needsLevel(key + "=" + value, FeatureRange.RECORD_NAME_STRATEGIES, level);
         }
         if (requestsFsync(value) && !DURABILITY.valueIn(configs).equals(Durability.SYNCED.configValue())) {
             return Optional.of(key + "=" + value + " is not supported with durability=replicated; create the topic"
@@ -264,7 +275,9 @@ public enum TopicConfigKey {
                 "a list of up to " + Queues.RETAINING_GROUPS_MAX + " group ids",
                 Queues::isValidGroupList);
         static final ValidValues CODECS = oneOf("producer", "uncompressed", "gzip", "snappy", "lz4", "zstd");
-        static final ValidValues STRATEGIES = oneOf(SchemaValidation.TOPIC_NAME_STRATEGY, "TopicNameStrategy");
+        static final ValidValues STRATEGIES = oneOf(Arrays.stream(SubjectNameStrategy.values())
+                .flatMap(SubjectNameStrategy::names)
+                .toArray(String[]::new));
         static final ValidValues GZIP_LEVELS = new ValidValues(
                 ConfigType.INT,
                 "between 1 and 9, or -1",

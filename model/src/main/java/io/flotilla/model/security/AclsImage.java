@@ -82,6 +82,12 @@ public record AclsImage(PSortedMap<String, PMap<String, PSet<Acl>>> index, int s
         return found;
     }
 
+    /** Whether some pattern covers the resource and not the other one. */
+    public boolean coversOnly(Resource resource, Resource other) {
+        List<PMap<String, PSet<Acl>>> others = covering(other);
+        return !others.containsAll(covering(resource));
+    }
+
     private static int sharedChars(String one, String other) {
         int shared = 0;
         while (shared < Math.min(one.length(), other.length()) && one.charAt(shared) == other.charAt(shared)) {

@@ -24,7 +24,7 @@ public record Resource(Type type, String name) {
         return new Resource(Type.TOPIC, name);
     }
 
-    /** A subject of the schema registry is authorized as the topic of its name, less "-key" or "-value". */
+    /** The topic of a subject's name, less "-key" or "-value". The authorizer also knows subjects TOPIC-RECORD. */
     public static Resource subject(String name) {
         boolean suffixed = name.endsWith("-key") || name.endsWith("-value");
         return topic(suffixed ? name.substring(0, name.lastIndexOf('-')) : name);

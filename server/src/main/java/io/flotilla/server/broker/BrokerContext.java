@@ -1,5 +1,7 @@
 package io.flotilla.server.broker;
 
+import java.util.concurrent.CompletableFuture;
+import io.flotilla.gateway.schema.RecordSubjects;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.coordinator.schema.SchemaCoordinatorService;
 import io.flotilla.broker.membership.clock.BrokerClock;
@@ -79,6 +81,9 @@ public final class BrokerContext {
 
     /** Replaced before the broker starts, if it has an object store. Otherwise tiered leaders delete nothing. */
     volatile Consumer<TieredLeader> tiering;
+
+    /** Completed before the broker starts, by the gateway, which parses schemas and is built after the replicas. */
+    final CompletableFuture<RecordSubjects> recordSubjects = new CompletableFuture<>();
 
     public BrokerContext(NodeConfig config, BrokerPorts ports, NodeSecurity security) {
         this.security = security;

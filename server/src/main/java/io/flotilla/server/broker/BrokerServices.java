@@ -1,5 +1,6 @@
 package io.flotilla.server.broker;
 
+import io.flotilla.gateway.schema.RecordSubjects;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.replication.isr.LastContactTimes;
 import io.flotilla.broker.request.api.admin.AdminApi;
@@ -135,6 +136,7 @@ final class BrokerServices {
         GatewayContext gateway = gateway(base, self, gatewayPath, engine, coordinator);
         SchemaResolver resolver = SchemaResolver.create(
                 gateway, base.schemaStore, base.security.authorizer(), base.ports.schemaWorkers());
+        base.recordSubjects.complete(new RecordSubjects(resolver));
         JsonContext json = JsonContext.of(resolver, base.ports.schemaWorkers(), base.budget);
         this.publish = new PublishApi(gateway, json);
         this.transact = new TransactApi(gateway, json, transactions);

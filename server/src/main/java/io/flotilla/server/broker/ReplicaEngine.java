@@ -107,7 +107,12 @@ final class ReplicaEngine {
                 base.ports.readers(),
                 base.ports.logFiles(),
                 base.ports.validators(),
-                new SchemaIdValidator(new SubjectIdCache(base.schemaStore::idsOf, base.ports.lookups(), base.clock)),
+                new SchemaIdValidator(
+                        new SubjectIdCache<>(base.schemaStore::idsOf, base.ports.lookups(), base.clock),
+                        new SubjectIdCache<>(
+                                subject -> base.recordSubjects.thenCompose(subjects -> subjects.find(subject)),
+                                base.ports.lookups(),
+                                base.clock)),
                 transactions,
                 leader -> base.tiering.accept(leader));
     }

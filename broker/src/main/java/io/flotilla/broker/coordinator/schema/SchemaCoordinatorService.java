@@ -1,5 +1,7 @@
 package io.flotilla.broker.coordinator.schema;
 
+import java.util.Set;
+import java.util.TreeSet;
 import io.flotilla.broker.coordinator.runtime.Coordinator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
@@ -83,9 +85,10 @@ public final class SchemaCoordinatorService implements Coordinator {
         }
 
         private CoordinatorResult<SchemaStoreResponse> run(SchemaCore core, boolean hasSpace) {
+            Set<String> named = new TreeSet<>(request.getSubjectsList());
             try {
                 Predicate<String> visible = request.getPrincipal().isEmpty()
-                        ? subject -> true
+                        ? subject -> named.isEmpty() || named.contains(subject)
                         : visibleSubjects.apply(
                                 new CallContext(request.getPrincipal(), "", request.getHost(), "", Long.MAX_VALUE, ""));
                 SchemaStoreResponse result = core.handle(request, visible, hasSpace);

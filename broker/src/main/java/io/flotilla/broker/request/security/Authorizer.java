@@ -1,5 +1,6 @@
 package io.flotilla.broker.request.security;
 
+import io.flotilla.model.image.SubjectNameStrategy;
 import com.google.common.base.Ascii;
 import io.flotilla.broker.coordinator.kv.KvAuthorizer;
 import io.flotilla.model.call.CallContext;
@@ -160,7 +161,20 @@ public final class Authorizer implements KvAuthorizer {
     /** Which subjects of the schema registry the caller may describe. Throws if this broker has no ACLs yet. */
     public Predicate<String> subjectsOf(CallContext caller) {
         requireReady(caller.principal());
-        return subject -> allows(caller, AclOperation.DESCRIBE, Resource.subject(subject));
+        return subject -> allows(caller, AclOperation.DESCRIBE, subject(subject));
+    }
+
+    /**
+     * The topic whose ACLs apply to a subject. TOPIC-RECORD has those of TOPIC, unless an ACL covers the subject's name
+     * and not TOPIC: that ACL may belong to another team, whose topics begin with the same word.
+     */
+    public Resource subject(String name) {
+        Resource own = Resource.subject(name);
+        return metadata.get()
+                .flatMap(image -> SubjectNameStrategy.topicOfRecord(name, image)
+                        .map(Resource::topic)
+                        .filter(topic -> !image.security().acls().coversOnly(own, topic)))
+                .orElse(own);
     }
 
     private boolean decide(AclsImage acls, CallContext caller, AclOperation operation, Resource resource) {

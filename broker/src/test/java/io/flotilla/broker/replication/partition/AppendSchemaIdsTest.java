@@ -1,5 +1,6 @@
 package io.flotilla.broker.replication.partition;
 
+import io.flotilla.model.image.SubjectNameStrategy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
@@ -34,8 +35,8 @@ class AppendSchemaIdsTest {
     @BeforeEach
     void validateValues() {
         fixture.partition.configure(new PartitionTopicConfig(
-                Durability.REPLICATED, 1_000, LogSettings.NONE, null, false, null, new SchemaValidation(false, true)));
-        fixture.schemas = (topic, ids) -> {
+                Durability.REPLICATED, 1_000, LogSettings.NONE, null, false, null, new SchemaValidation(null, SubjectNameStrategy.TOPIC_NAME)));
+        fixture.schemas = (topic, validation, ids) -> {
             var check = new CompletableFuture<Optional<BatchDefect>>();
             checks.add(check);
             scans.add(ids);

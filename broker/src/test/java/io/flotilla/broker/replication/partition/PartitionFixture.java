@@ -128,7 +128,7 @@ final class PartitionFixture implements LastContactTimes, PartitionListener {
                 readers,
                 logFiles::add,
                 new Validators(validations::add, largeValidations::add, compressors),
-                (topic, ids) -> schemas.check(topic, ids),
+                (topic, validation, ids) -> schemas.check(topic, validation, ids),
                 transactions,
                 leader -> tiering.accept(leader));
         PartitionConfig config = new PartitionConfig(

@@ -1,5 +1,6 @@
 package io.flotilla.server.backup.topic;
 
+import io.flotilla.model.image.SubjectNameStrategy;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.client.Admin;
 import io.flotilla.model.error.ErrorCode;
@@ -37,8 +38,8 @@ final class SchemaRestore {
     private final Consumer<String> notes;
     private final int featureLevel;
 
-    /** The names in the cluster of the topic's own two subjects. */
-    private final Map<String, String> ownSubjects;
+    /** The names in the cluster of the topic's own subjects. */
+    private final Map<String, String> ownSubjects = new HashMap<>();
 
     /** Where this run has found or imported each saved version. */
     private final Map<SchemaVersion, SchemaVersion> placed = new HashMap<>();
@@ -51,8 +52,14 @@ final class SchemaRestore {
         this.saved = saved;
         this.notes = notes;
         this.featureLevel = admin.describeFeatures().level();
-        this.ownSubjects = Map.of(
-                request.topic() + "-key", request.as() + "-key", request.topic() + "-value", request.as() + "-value");
+        String topic = request.topic();
+        Stream<String> ofRecords = saved.all().stream()
+                .flatMap(schema -> saved.versionsOf(schema).stream())
+                .map(SchemaVersion::getSubject)
+                .filter(subject -> SubjectNameStrategy.topicOfRecord(subject, name -> false)
+                        .equals(Optional.of(topic)));
+        Stream.concat(Stream.of(topic + "-key", topic + "-value"), ofRecords)
+                .forEach(subject -> ownSubjects.put(subject, request.as() + subject.substring(topic.length())));
     }
 
     void run(List<SavedPartition> partitions) throws IOException {

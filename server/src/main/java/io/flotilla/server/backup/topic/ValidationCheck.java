@@ -1,5 +1,6 @@
 package io.flotilla.server.backup.topic;
 
+import io.flotilla.model.image.SubjectNameStrategy;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.client.Admin;
 import io.flotilla.model.error.FlotillaException;
@@ -11,10 +12,10 @@ import java.util.function.Consumer;
 record ValidationCheck(Admin admin, Consumer<String> notes) {
     void run(String topic, Map<String, String> configs) {
         SchemaValidation validation = SchemaValidation.of(configs);
-        if (validation.keys()) {
+        if (validation.keyStrategy() == SubjectNameStrategy.TOPIC_NAME) {
             check(topic, "key");
         }
-        if (validation.values()) {
+        if (validation.valueStrategy() == SubjectNameStrategy.TOPIC_NAME) {
             check(topic, "value");
         }
     }

@@ -120,6 +120,7 @@ public final class NoEarlyFormat implements Predicate {
             require(topic.name().equals(InternalTopics.SCHEMAS) ? 17 : 0, topic.name(), where);
             for (String key : topic.configs().keySet()) {
                 TopicConfigKey.named(key).ifPresent(known -> require(known.featureLevel(), key, where));
+                require(topic.configs().getOrDefault(key, "").endsWith("RecordNameStrategy") ? 18 : 0, key, where);
             }
         }
         image.brokerConfigs().byBroker().forEach((layer, configs) -> {

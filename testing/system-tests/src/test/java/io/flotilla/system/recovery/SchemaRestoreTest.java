@@ -1,5 +1,7 @@
 package io.flotilla.system.recovery;
 
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
 import static io.flotilla.system.recovery.BackupTool.fails;
 import static io.flotilla.system.recovery.BackupTool.succeeds;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -229,6 +231,26 @@ class SchemaRestoreTest extends RestoreFixture {
         assertThat(succeeds(Command.run((trash + " --as back").split(" "))))
                 .contains("Warning: subject back-value has no version", "flotilla schemas --register");
         assertThat(succeeds(Command.run(trash.split(" ")))).doesNotContain("Warning");
+    }
+
+    @Test
+    void recordSubjectsFollowTheTopicsNewNameWithTheirProperties() {
+        Schema.Builder owned = record("shop.Paid", "");
+        register(source, "archive-shop.Paid", owned);
+        int paid = register(source, "orders-shop.Paid", owned).getId();
+        var strategy = ConfigChange.set("confluent.value.subject.name.strategy", "TopicRecordNameStrategy");
+        source.admin()
+                .alterConfigs(Map.of(ConfigResource.topic("orders"), List.of(strategy)))
+                .getFirst()
+                .orThrow();
+        write(source, "orders", paid);
+        String checkpoint = awaitCheckpoint("0-");
+        InProcessCluster target = open(InProcessCluster.ofNodes(1)).start();
+
+        assertThat(succeeds(restore(target, checkpoint, "--as", "copy"))).doesNotContain("Warning");
+
+        assertThat(versions(target, "copy-shop.Paid")).containsExactly("1=" + paid);
+        assertThat(write(target, "copy", paid)).isEqualTo(3);
     }
 
     private Command restore(InProcessCluster cluster, String checkpoint, String... options) {

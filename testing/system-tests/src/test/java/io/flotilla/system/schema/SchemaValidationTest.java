@@ -1,5 +1,10 @@
 package io.flotilla.system.schema;
 
+import static io.flotilla.system.support.Subjects.avro;
+import static io.flotilla.system.support.Subjects.schema;
+import io.flotilla.system.support.Subjects;
+import io.flotilla.proto.v1.SchemaType;
+import io.flotilla.proto.v1.GetSchemaRequest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -61,6 +66,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 class SchemaValidationTest {
     private static final String KEYS = "confluent.key.schema.validation";
     private static final String VALUES = "confluent.value.schema.validation";
+    private static final String STRATEGY = "confluent.value.subject.name.strategy";
+    private static final String PACKAGE = "io.confluent.kafka.serializers.subject.";
     private static final byte[] PLAIN = "{\"id\":7}".getBytes(UTF_8);
     private static final byte[] UNKNOWN = framed(404);
 
@@ -244,14 +251,55 @@ class SchemaValidationTest {
     }
 
     @Test
-    void onlyConfluentsDefaultStrategyIsAccepted() {
-        String key = "confluent.value.subject.name.strategy";
-        String prefix = "io.confluent.kafka.serializers.subject.";
-        String topic = create("strategy", Map.of(VALUES, "True", key, prefix + "TopicNameStrategy"));
+    void onlyConfluentsStrategiesAreAccepted() {
+        String topic = create("strategy", Map.of(VALUES, "True", STRATEGY, PACKAGE + "TopicNameStrategy"));
 
         assertThat(passes(topic, UNKNOWN)).isFalse();
-        assertThatThrownBy(() -> configure(topic, key, prefix + "RecordNameStrategy"))
+        assertThatThrownBy(() -> configure(topic, STRATEGY, "com.example.OwnStrategy"))
                 .hasMessageContainingAll("INVALID_CONFIG", "TopicNameStrategy", "leave out this config and " + VALUES);
+    }
+
+    @ParameterizedTest
+    @CsvSource({PACKAGE + "TopicRecordNameStrategy, events, events-", "RecordNameStrategy, facts, ''"})
+    void recordStrategiesAcceptAnIdOnlyUnderItsRecordsName(String strategy, String topic, String prefix)
+            throws Exception {
+        create(topic, Map.of(VALUES, "true", STRATEGY, strategy));
+        var subjects = new Subjects(admin.schemas());
+        String record = "{'type':'record','namespace':'" + topic + "','name':'%s','fields':[]}";
+        String proto = "syntax='proto3'; package " + topic + "; message A { B b = 1; message B {} }";
+        String json = "{'title':'" + topic + " sent','type':'object'}";
+        int paid = subjects.register(prefix + topic + ".paid", avro(record.formatted("paid")));
+        int nested = subjects.register(prefix + topic + ".A.B", schema(SchemaType.SCHEMA_TYPE_PROTOBUF, proto));
+        int titled = subjects.register(prefix + topic + " sent", schema(SchemaType.SCHEMA_TYPE_JSON, json));
+        int foreign = subjects.register(topic + "-eu-" + topic + ".Late", avro(record.formatted("Late")));
+        subjects.register(topic + "-value", avro(record.formatted("Late")));
+        int misnamed = subjects.register(prefix + topic + ".Other", avro(record.formatted("Misnamed")));
+        int nameless = subjects.register(prefix + "string", avro("'string'"));
+        String guid = admin.schemas()
+                .get(GetSchemaRequest.newBuilder().setId(paid).build())
+                .getGuid();
+
+        try (var producer = kafka(Map.of("linger.ms", "60000"))) {
+            assertThat(send(producer, topic, framed(paid), framed(nested), framed(titled), null)
+                            .get()
+                            .offset())
+                    .isEqualTo(3);
+            assertThatThrownBy(send(producer, topic, framed(paid), framed(foreign))::get)
+                    .hasCauseInstanceOf(InvalidRecordException.class)
+                    .hasMessageContainingAll("value of record 1 ", "id " + foreign, "'" + prefix + "RECORD'");
+        }
+        assertThat(passes(topic, framed(UUID.fromString(guid)))).isTrue();
+        // Aiven-Open/karapace#1260: an id that one topic had accepted passed in the others.
+        assertThat(passes(create(topic + "-eu", Map.of(VALUES, "true", STRATEGY, "TopicRecordNameStrategy")), framed(paid)))
+                .isFalse();
+        for (byte[] value : List.of(framed(misnamed), framed(nameless), UNKNOWN, PLAIN)) {
+            assertThat(passes(topic, value)).isFalse();
+        }
+        subjects.register(prefix + topic + ".Late", avro(record.formatted("Late")));
+        assertThat(passes(topic, framed(foreign))).isTrue();
+        subjects.register(prefix + topic + ".Misnamed", avro(record.formatted("Misnamed")));
+        subjects.delete(prefix + topic + ".Misnamed", 1);
+        assertThat(passes(topic, framed(misnamed))).isFalse();
     }
 
     private static String create(String topic, Map<String, String> configs) {

@@ -1,5 +1,6 @@
 package io.flotilla.system.security;
 
+import io.flotilla.model.security.ResourcePattern;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -222,6 +223,65 @@ class SchemaAclTest {
 
         grant(AclOperation.DESCRIBE, "salaries");
         assertThat(get(records + "?offset=1&decode=true").body()).contains("\"value_json\":{\"x\":7}");
+    }
+
+    @Test
+    void aTopicsAclsCoverItsRecordSubjects() {
+        CLUSTER.fill("sales", "plain");
+        grant(AclOperation.WRITE, "sales");
+        grant(AclOperation.READ, "sales");
+        String records = "/v1/topics/sales/records";
+
+        try (Admin alice = alice()) {
+            var paid = request("sales-shop.Paid", "shop.Paid", "int");
+            int id = alice.schemas().register(paid.build()).getVersion().getId();
+            assertThat(send("POST", records, "{'records':[{'value_json':{'x':7},'schema_id':" + id + "}]}")
+                            .status())
+                    .isEqualTo(200);
+        }
+        assertThat(get(records + "?offset=1&decode=true").body()).contains("\"value_json\":{\"x\":7}");
+        assertThat(get("/subjects").body()).isEqualToIgnoringWhitespace("[\"sales-shop.Paid\"]");
+        assertDenied(send("DELETE", "/subjects/sales-shop.Paid", ""));
+    }
+
+    @Test
+    void aTopicsAclsCoverNoSubjectOfALongerName() {
+        CLUSTER.fill("bills-EU", "plain");
+        grant(AclOperation.ALL, "bills");
+        granted.add(SecureCluster.acl("CN=bob", AclOperation.WRITE, Resource.topic("bills-US")));
+        granted.add(new Acl(
+                new ResourcePattern(Resource.Type.TOPIC, true, "bills-asia."),
+                "User:CN=bob",
+                "*",
+                AclOperation.WRITE,
+                true));
+        CLUSTER.grant(granted);
+
+        for (String subject : List.of(
+                "bills-eu",
+                "bills-eu-value",
+                "bills-eu-shop.Paid",
+                "bills-types.proto",
+                "bills-EU",
+                "bills-US",
+                "bills-asia.Paid")) {
+            int id = registerAsAdmin(request(subject, "Own" + subject.replaceAll("\\W", ""), "int"))
+                    .getId();
+            assertDenied(get("/subjects/" + subject + "/versions/1"));
+            assertDenied(get("/schemas/ids/" + id));
+            assertDenied(send("POST", "/subjects/" + subject + "/versions", "{'schema':'\\'int\\''}"));
+        }
+        assertThat(get("/subjects/bills-shop.Paid/versions").status()).isEqualTo(404);
+    }
+
+    @Test
+    void aSubjectThatIsARecordsNameHasAclsOfItsOwn() {
+        int id = registerAsAdmin(request("hr.Hired", "hr.Hired", "int")).getId();
+        grant(AclOperation.ALL, "hr");
+        assertDenied(get("/schemas/ids/" + id));
+
+        grant(AclOperation.DESCRIBE, "hr.Hired");
+        assertThat(get("/schemas/ids/" + id).body()).contains("Hired");
     }
 
     private void grantClusterAlter() {

@@ -128,6 +128,6 @@ record SchemaReads(SchemaState state, Predicate<String> mayDescribe) {
     private static FlotillaException denied(String what) {
         return reject(
                 ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-                "not authorized to describe " + what + "; that needs DESCRIBE on the topic of the subject's name");
+                "not authorized to describe " + what + "; that needs DESCRIBE on the subject's topic, or on a topic of the subject's name");
     }
 }

@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Caches the ids and GUIDs of the versions of subjects. It caches no absence: a miss waits for a read that starts after
  * it, which all misses of the subject share. Thread-safe; a hit takes no lock, and the rest runs on the loop.
+ *
+ * @param <S> names a subject
  */
-public final class SubjectIdCache {
+public final class SubjectIdCache<S> {
     /** A hit on an older entry refreshes it in the background. */
     static final long REFRESH_MS = 5_000;
 
@@ -52,22 +54,22 @@ public final class SubjectIdCache {
     private static final FlotillaError TIMED_OUT = FlotillaError.notApplied(
             ErrorCode.REQUEST_TIMED_OUT, "the schema registry has not responded within " + WAIT_MS + " ms");
 
-    private final Function<String, CompletableFuture<Set<SchemaKey>>> registry;
+    private final Function<S, CompletableFuture<Set<SchemaKey>>> registry;
     private final ControlLoop loop;
     private final Clock clock;
-    private final Map<String, Entry> entries = new ConcurrentHashMap<>();
+    private final Map<S, Entry> entries = new ConcurrentHashMap<>();
     private volatile long failFastUntilNanos;
 
     /** The subjects of the entries, least recently read first. */
-    private final Set<String> evictionOrder = new LinkedHashSet<>();
+    private final Set<S> evictionOrder = new LinkedHashSet<>();
 
     /** The reads that have not started. Each subject is either in {@link #busy} or in {@link #runnable}. */
-    private final Map<String, CompletableFuture<Set<SchemaKey>>> nextReads = new HashMap<>();
+    private final Map<S, CompletableFuture<Set<SchemaKey>>> nextReads = new HashMap<>();
 
-    private final Queue<String> runnable = new ArrayDeque<>();
+    private final Queue<S> runnable = new ArrayDeque<>();
 
     /** The subjects that are being read, or in the pause after a read. */
-    private final Set<String> busy = new HashSet<>();
+    private final Set<S> busy = new HashSet<>();
 
     private int readsInFlight;
     private int weight;
@@ -76,7 +78,7 @@ public final class SubjectIdCache {
     private record Entry(Set<SchemaKey> ids, long checkedNanos, AtomicBoolean refreshing) {}
 
     /** @param registry reads the ids of a subject; none if it does not exist */
-    public SubjectIdCache(Function<String, CompletableFuture<Set<SchemaKey>>> registry, ControlLoop loop, Clock clock) {
+    public SubjectIdCache(Function<S, CompletableFuture<Set<SchemaKey>>> registry, ControlLoop loop, Clock clock) {
         this.registry = registry;
         this.loop = loop;
         this.clock = clock;
@@ -87,7 +89,7 @@ public final class SubjectIdCache {
      * The subject's ids. If they lack a wanted one, they were read after this call. Fails if the registry is
      * unreachable, unless all wanted ids are cached.
      */
-    CompletableFuture<Set<SchemaKey>> idsOf(String subject, Set<SchemaKey> wanted) {
+    CompletableFuture<Set<SchemaKey>> idsOf(S subject, Set<SchemaKey> wanted) {
         Entry entry = entries.get(subject);
         if (entry == null || !entry.ids().containsAll(wanted)) {
             return read(subject);
@@ -104,13 +106,13 @@ public final class SubjectIdCache {
         return CompletableFuture.completedFuture(entry.ids());
     }
 
-    private CompletableFuture<Set<SchemaKey>> read(String subject) {
+    private CompletableFuture<Set<SchemaKey>> read(S subject) {
         return clock.nanos() - failFastUntilNanos < 0
                 ? CompletableFuture.failedFuture(TIMED_OUT.exception())
                 : CompletableFuture.completedFuture(subject).thenComposeAsync(this::nextRead, loop);
     }
 
-    private CompletableFuture<Set<SchemaKey>> nextRead(String subject) {
+    private CompletableFuture<Set<SchemaKey>> nextRead(S subject) {
         CompletableFuture<Set<SchemaKey>> queued = nextReads.get(subject);
         if (queued != null && !queued.isDone()) {
             return queued;
@@ -131,7 +133,7 @@ public final class SubjectIdCache {
 
     private void startReads() {
         while (readsInFlight < READS_IN_FLIGHT_MAX && !runnable.isEmpty()) {
-            String subject = runnable.remove();
+            S subject = runnable.remove();
             CompletableFuture<Set<SchemaKey>> read = Objects.requireNonNull(nextReads.remove(subject));
             long startNanos = clock.nanos();
             busy.add(subject);
@@ -143,7 +145,7 @@ public final class SubjectIdCache {
     }
 
     private void onRead(
-            String subject,
+            S subject,
             long startNanos,
             CompletableFuture<Set<SchemaKey>> read,
             Set<SchemaKey> ids,
@@ -167,12 +169,12 @@ public final class SubjectIdCache {
     }
 
     /** Renews the entry, so that known ids do not wait for an unreachable registry again. */
-    private void fail(String subject, CompletableFuture<Set<SchemaKey>> read, Throwable failure) {
+    private void fail(S subject, CompletableFuture<Set<SchemaKey>> read, Throwable failure) {
         entries.computeIfPresent(subject, (same, old) -> new Entry(old.ids(), clock.nanos(), new AtomicBoolean()));
         read.completeExceptionally(failure);
     }
 
-    private void put(String subject, Set<SchemaKey> ids, long readNanos) {
+    private void put(S subject, Set<SchemaKey> ids, long readNanos) {
         weight += SUBJECT_WEIGHT + ids.size();
         evictionOrder.remove(subject);
         onRemoved(entries.put(subject, new Entry(ids, readNanos, new AtomicBoolean())));

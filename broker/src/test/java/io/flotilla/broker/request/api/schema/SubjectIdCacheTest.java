@@ -19,7 +19,7 @@ class SubjectIdCacheTest {
     private final SimulatedLoop loop = new SimulatedLoop();
     private final List<String> reads = new ArrayList<>();
     private final List<CompletableFuture<Set<SchemaKey>>> responses = new ArrayList<>();
-    private final SubjectIdCache cache = new SubjectIdCache(this::read, loop, loop);
+    private final SubjectIdCache<String> cache = new SubjectIdCache<>(this::read, loop, loop);
 
     /** Null while the test sends the responses. */
     private Set<SchemaKey> registered = FIRST;
