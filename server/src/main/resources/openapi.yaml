@@ -1171,6 +1171,26 @@ paths:
           description: Only the default one, a dot.
           content: {application/json: {schema: {type: array, items: {type: string}}}}
         default: {$ref: "#/components/responses/RegistryFailure"}
+  /v1/metadata/id:
+    get:
+      operationId: getRegistryId
+      tags: [registry]
+      summary: Get the ids of the cluster and its registry
+      responses:
+        "200":
+          description: In scope.clusters, kafka-cluster and schema-registry-cluster are both the cluster's id.
+          content: {application/json: {schema: {type: object, properties: {id: {type: string}, scope: {type: object}}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
+  /v1/metadata/version:
+    get:
+      operationId: getRegistryVersion
+      tags: [registry]
+      summary: Get the broker's version
+      responses:
+        "200":
+          description: Flotilla's version and commit.
+          content: {application/json: {schema: {type: object, properties: {version: {type: string}, commitId: {type: string}}}}}
+        default: {$ref: "#/components/responses/RegistryFailure"}
 components:
   securitySchemes:
     password: {type: http, scheme: basic}
@@ -1249,6 +1269,7 @@ components:
         references:
           type: array
           items: {type: object, properties: {name: {type: string}, subject: {type: string}, version: {type: integer}}}
+        metadata: {type: object, properties: {properties: {type: object, additionalProperties: {type: string}}}}
         deleted: {type: boolean}
     RegistryCheck:
       type: object

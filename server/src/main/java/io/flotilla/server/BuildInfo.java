@@ -13,6 +13,18 @@ public final class BuildInfo {
 
     /** For example "0.3.0 (commit 1a2b3c4d5e)". The commit is unknown if the sources were not a git checkout. */
     public static String describe() {
+        return version() + " (commit " + commit() + ")";
+    }
+
+    static String version() {
+        return property("version").replace("-SNAPSHOT", "");
+    }
+
+    static String commit() {
+        return property("commit");
+    }
+
+    private static String property(String name) {
         Properties build = new Properties();
         try (InputStream file = BuildInfo.class.getResourceAsStream("build.properties")) {
             if (file != null) {
@@ -21,8 +33,7 @@ public final class BuildInfo {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
-        String version = build.getProperty("version", UNKNOWN).replace("-SNAPSHOT", "");
-        String commit = build.getProperty("commit", "");
-        return version + " (commit " + (commit.isEmpty() ? UNKNOWN : commit) + ")";
+        String value = build.getProperty(name, "");
+        return value.isEmpty() ? UNKNOWN : value;
     }
 }

@@ -174,7 +174,7 @@ final class Node implements AutoCloseable {
             listen(client.getKey(), client.getValue(), brokerRole::disconnectClients);
         }
         brokerRole.start();
-        opened(httpApi.serve(brokerRole.httpBackend(health)));
+        opened(httpApi.serve(brokerRole.httpBackend(health, BuildInfo.version(), BuildInfo.commit())));
     }
 
     private GrpcRecipientCheck recipientCheck(NodeSecurity security) {

@@ -80,9 +80,13 @@ record SchemaPrinter(CommandLine command, OutputOptions output) {
             schema.getReferencesList()
                     .forEach(each ->
                             note("references " + each.getName() + "=" + each.getSubject() + ":" + each.getVersion()));
+            schema.getMetadata().getPropertiesMap().forEach((key, value) -> note("property " + key + "=" + value));
         }
         Map<String, Object> json = new TreeMap<>(Map.of("id", found.getId(), "guid", found.getGuid(), "type", type));
         json.putAll(Map.of("schema", schema.getText(), "references", references.json(), "versions", versions.json()));
+        if (schema.hasMetadata()) {
+            json.put("properties", schema.getMetadata().getPropertiesMap());
+        }
         output.printLines(command.getOut(), () -> List.of(schema.getText().stripTrailing()), () -> json);
     }
 

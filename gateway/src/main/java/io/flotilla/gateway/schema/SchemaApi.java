@@ -1,8 +1,12 @@
 package io.flotilla.gateway.schema;
 
+import java.util.Optional;
+import io.flotilla.proto.v1.SchemaMetadata;
+import io.flotilla.proto.v1.Schema;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
 import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
 
-import com.google.protobuf.ByteString;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.broker.loop.memory.MemoryPool;
 import io.flotilla.broker.request.api.admin.FilterSchemaCheck;
@@ -60,6 +64,8 @@ public final class SchemaApi {
     /** A heap estimate for a response with one schema, or with a page of subjects. */
     private static final int RESPONSE_BYTES = 3 * SchemaLimits.TEXT_BYTES_MAX;
 
+    private static final int METADATA_BYTES_MAX = 64 << 10;
+
     private final RegistryCalls calls;
     private final SchemaResolver resolver;
     private final SchemaChecker checker;
@@ -102,6 +108,7 @@ public final class SchemaApi {
         String name = request.getSubject();
         require(caller, request.getImported().getForce() ? AclOperation.ALTER_CONFIGS : AclOperation.WRITE, name);
         SchemaChecker.checkSize(request.getSchema());
+        Optional<SchemaMetadata> metadata = metadataToStore(request.getSchema());
         var template = AddVersion.newBuilder().setSubject(name);
         if (request.hasImported()) {
             // An imported id or GUID is taken for good, in every principal's subjects.
@@ -113,17 +120,38 @@ public final class SchemaApi {
                 caller,
                 call -> checker.with(request.getSchema(), request.hasImported(), call, candidate -> {
                     AddVersion.Builder add = template.clone().setSchema(candidate.stored());
+                    metadata.ifPresent(add.getSchemaBuilder().getSchemaBuilder()::setMetadata);
                     return (request.hasImported() ? add(add) : addIfCompatible(add, candidate, call))
                             .thenApply(response -> response.toBuilder()
                                     .setVersion(response.getVersion().toBuilder()
-                                            .setSchema(candidate.stored().getSchema()))
+                                            .mergeSchema(candidate.stored().getSchema()))
                                     .build());
                 }));
     }
 
+    /** Below the feature level a mirror copies the rest, because records need it, and reports the loss. */
+    private Optional<SchemaMetadata> metadataToStore(Schema schema) {
+        SchemaMetadata metadata = schema.getMetadata();
+        if (metadata.getSerializedSize() > METADATA_BYTES_MAX) {
+            throw reject(
+                    ErrorCode.INVALID_SCHEMA,
+                    "Invalid schema: its properties have " + metadata.getSerializedSize() + " bytes, and the limit is "
+                            + METADATA_BYTES_MAX + "; shorten or remove some");
+        }
+        int level = calls.context.image().get().featureLevel();
+        if (level >= FeatureRange.SCHEMA_METADATA) {
+            return Optional.of(metadata).filter(given -> schema.hasMetadata());
+        } else if (mirror.isEmpty() && metadata.getPropertiesCount() > 0) {
+            throw FeatureRange.check("a schema's properties need", FeatureRange.SCHEMA_METADATA, level)
+                    .orElse(FlotillaError.notApplied(ErrorCode.OVERLOADED, "this broker has no metadata yet; retry"))
+                    .exception();
+        }
+        return Optional.empty();
+    }
+
     private CompletableFuture<RegisterSchemaResponse> addIfCompatible(
             AddVersion.Builder add, Candidate candidate, CallContext caller) {
-        return read(add.getSubject(), candidate.stored().getHash()).thenCompose(found -> {
+        return find(add.getSubject(), candidate, add.getSchema().getSchema()).thenCompose(found -> {
             if (found.hasMatch() && !found.getMatch().getDeleted()) {
                 return CompletableFuture.completedFuture(RegisterSchemaResponse.newBuilder()
                         .setVersion(found.getMatch())
@@ -177,8 +205,7 @@ public final class SchemaApi {
                                 request.getSchema(),
                                 /* includeDeleted= */ true,
                                 call,
-                                candidate -> read(
-                                        request.getSubject(), candidate.stored().getHash()))
+                                candidate -> find(request.getSubject(), candidate, request.getSchema()))
                         .thenCompose(found -> {
                             Subjects.versions(found.getDescription().getSubject(), request.getIncludeDeleted());
                             if (!found.hasMatch() || (found.getMatch().getDeleted() && !request.getIncludeDeleted())) {
@@ -268,7 +295,7 @@ public final class SchemaApi {
         return calls.run(
                 request,
                 caller,
-                call -> read(request.getSubject(), ByteString.EMPTY).thenApply(FoundSubject::getDescription));
+                call -> read(ReadSubject.newBuilder().setSubject(request.getSubject())).thenApply(FoundSubject::getDescription));
     }
 
     public CompletableFuture<CheckCompatibilityResponse> check(CheckCompatibilityRequest request, CallContext caller) {
@@ -281,8 +308,7 @@ public final class SchemaApi {
                         request.getSchema(),
                         /* includeDeleted= */ false,
                         call,
-                        candidate -> read(
-                                        request.getSubject(), candidate.stored().getHash())
+                        candidate -> find(request.getSubject(), candidate, request.getSchema())
                                 .thenCompose(found -> conflicts(found, request.getVersion(), candidate.parsed(), call))
                                 .thenApply(conflicts -> CheckCompatibilityResponse.newBuilder()
                                         .addAllIncompatibilities(conflicts)
@@ -310,7 +336,7 @@ public final class SchemaApi {
     /** Chooses the versions once, so that a retry deletes no others. */
     public CompletableFuture<DeleteSchemasResponse> delete(DeleteSchemasRequest request, CallContext caller) {
         require(caller, AclOperation.ALTER_CONFIGS, request.getSubject());
-        return calls.run(request, caller, call -> read(request.getSubject(), ByteString.EMPTY))
+        return calls.run(request, caller, call -> read(ReadSubject.newBuilder().setSubject(request.getSubject())))
                 .thenCompose(found -> {
                     RemoveVersions remove = RemoveVersions.newBuilder()
                             .setSubject(request.getSubject())
@@ -361,10 +387,14 @@ public final class SchemaApi {
                 .thenApply(SchemaStoreResponse::getConfigure);
     }
 
-    private CompletableFuture<FoundSubject> read(String subject, ByteString hash) {
-        return calls.send(SchemaStoreRequest.newBuilder()
-                        .setRead(ReadSubject.newBuilder().setSubject(subject).setHash(hash)))
-                .thenApply(SchemaStoreResponse::getRead);
+    /** Reads the subject, and looks for the candidate with the metadata of the given schema. */
+    private CompletableFuture<FoundSubject> find(String subject, Candidate candidate, Schema given) {
+        var read = ReadSubject.newBuilder().setSubject(subject).setHash(candidate.stored().getHash());
+        return read(given.hasMetadata() ? read.setMetadata(given.getMetadata()) : read);
+    }
+
+    private CompletableFuture<FoundSubject> read(ReadSubject.Builder read) {
+        return calls.send(SchemaStoreRequest.newBuilder().setRead(read)).thenApply(SchemaStoreResponse::getRead);
     }
 
     private SchemaStoreRequest.Builder change() {

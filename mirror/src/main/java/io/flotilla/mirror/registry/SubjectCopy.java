@@ -1,5 +1,8 @@
 package io.flotilla.mirror.registry;
 
+import java.util.Optional;
+import io.flotilla.proto.v1.Schema;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.mirror.compare.Difference;
 import io.flotilla.mirror.compare.Findings;
@@ -128,10 +131,12 @@ public final class SubjectCopy {
 
     private boolean isSame(int number) {
         SourceRegistry.Version original = source.version(name, number);
-        if (original.hasMetadata()) {
-            findings.note("subject " + name, "the metadata of its versions is not copied", "keep it elsewhere");
+        Optional<Schema> copy = target.copyOf(original.version());
+        SchemaMetadata metadata = original.version().getSchema().getMetadata();
+        if (original.hasTags() || copy.filter(schema -> !schema.getMetadata().equals(metadata)).isPresent()) {
+            findings.note("subject " + name, "some of the metadata of its versions is not copied", "keep it elsewhere");
         }
-        return target.has(original.version());
+        return copy.isPresent();
     }
 
     private void softDelete(SchemaVersion version) {
@@ -149,7 +154,7 @@ public final class SubjectCopy {
         }
         // A version of the same name and number may have another schema here.
         for (SchemaReference used : original.version().getSchema().getReferencesList()) {
-            if (!target.has(source.version(used.getSubject(), used.getVersion()).version())) {
+            if (target.copyOf(source.version(used.getSubject(), used.getVersion()).version()).isEmpty()) {
                 report(
                         "version " + number + " references version " + used.getVersion() + " of subject "
                                 + used.getSubject() + ", which is not copied",

@@ -1,5 +1,8 @@
 package io.flotilla.mirror.registry;
 
+import java.util.Optional;
+import io.flotilla.proto.v1.Schema;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.gateway.schema.SchemaApi;
 import io.flotilla.mirror.source.Task;
 import io.flotilla.model.error.FlotillaException;
@@ -37,31 +40,35 @@ public record TargetRegistry(SchemaApi api, Task task) {
                 DescribeSubjectRequest.newBuilder().setSubject(subject).build(), task.caller()));
     }
 
-    /** Whether this cluster has the source's version, with its id and an equal schema. */
-    boolean has(SchemaVersion original) {
+    /**
+     * This cluster's copy of the source's version: one with its id and an equal schema. The metadata may differ, because
+     * it is not copied below feature level 18.
+     */
+    Optional<Schema> copyOf(SchemaVersion original) {
         var read = GetSchemaVersionRequest.newBuilder()
                 .setSubject(original.getSubject())
                 .setVersion(original.getVersion())
                 .setIncludeDeleted(true);
-        var lookUp = LookUpSchemaRequest.newBuilder()
-                .setSubject(original.getSubject())
-                .setSchema(original.getSchema())
-                .setIncludeDeleted(true);
         try {
             SchemaVersion here =
                     task.await(api.getVersion(read.build(), task.caller())).getVersion();
-            return here.getId() == original.getId()
-                    && (here.getSchema().equals(original.getSchema())
-                            || task.await(api.lookUp(lookUp.build(), task.caller()))
-                                            .getVersion()
-                                            .getId()
-                                    == here.getId());
+            SchemaMetadata metadata = here.getSchema().getMetadata();
+            Schema ours = here.getSchema().toBuilder().setMetadata(metadata).build();
+            Schema theirs = original.getSchema().toBuilder().setMetadata(metadata).build();
+            boolean same = here.getId() == original.getId()
+                    && (ours.equals(theirs) || idOf(here.getSubject(), theirs) == idOf(here.getSubject(), ours));
+            return same ? Optional.of(ours) : Optional.empty();
         } catch (FlotillaException e) {
             if (e.error().code().mayPass()) {
                 throw e;
             }
-            return false;
+            return Optional.empty();
         }
+    }
+
+    private int idOf(String subject, Schema schema) {
+        var request = LookUpSchemaRequest.newBuilder().setSubject(subject).setSchema(schema).setIncludeDeleted(true);
+        return task.await(api.lookUp(request.build(), task.caller())).getVersion().getId();
     }
 
     void put(SchemaVersion original, boolean deleted) {

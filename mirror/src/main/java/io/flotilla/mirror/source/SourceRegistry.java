@@ -22,8 +22,11 @@ import java.util.function.Predicate;
 public final class SourceRegistry {
     private static final PercentEscaper ESCAPER = new PercentEscaper("-_.", false);
 
-    /** @param hasRules whether it has a rule set, without which its records may be misread */
-    public record Version(SchemaVersion version, boolean hasRules, boolean hasMetadata) {}
+    /**
+     * @param hasRules whether it has a rule set, without which its records may be misread
+     * @param hasTags whether its metadata has more than properties
+     */
+    public record Version(SchemaVersion version, boolean hasRules, boolean hasTags) {}
 
     private final RegistryClient client;
 
@@ -73,7 +76,12 @@ public final class SourceRegistry {
                     .setSubject(reference.path("subject").asText())
                     .setVersion(reference.path("version").asInt());
         }
-        return new Version(version.build(), hasContent(body.path("ruleSet")), hasContent(body.path("metadata")));
+        JsonNode metadata = body.path("metadata");
+        metadata.path("properties").properties().forEach(property -> version.getSchemaBuilder()
+                .getMetadataBuilder()
+                .putProperties(property.getKey(), property.getValue().asText()));
+        boolean hasTags = !metadata.path("tags").isEmpty() || !metadata.path("sensitive").isEmpty();
+        return new Version(version.build(), hasContent(body.path("ruleSet")), hasTags);
     }
 
     /** The subject's own level, if it has one. The subject without a name has the registry's default. */

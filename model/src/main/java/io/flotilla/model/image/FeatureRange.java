@@ -203,6 +203,9 @@ public record FeatureRange(int min, int max) {
     /** From this level on: schema validation can use the subjects of record names, and mirrors copy that choice. */
     public static final int RECORD_NAME_STRATEGIES = 18;
 
+    /** From this level on: a schema can have properties. */
+    public static final int SCHEMA_METADATA = 18;
+
     public FeatureRange {
         if (min < 1 || max < min) {
             throw new IllegalArgumentException("feature levels " + min + ".." + max + " are not a range from 1");

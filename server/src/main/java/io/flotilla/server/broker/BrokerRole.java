@@ -343,7 +343,7 @@ public final class BrokerRole implements AutoCloseable {
         return new ClusterHealthApi(base.config, ports, reporter, threads.onDemand("health-survey", 1));
     }
 
-    public Backend httpBackend(ClusterHealthApi clusterHealth) {
+    public Backend httpBackend(ClusterHealthApi clusterHealth, String version, String commit) {
         BrokerServices services = broker.services;
         return new Backend(
                 services.publish,
@@ -362,7 +362,9 @@ public final class BrokerRole implements AutoCloseable {
                 broker.mirrors,
                 clusterHealth,
                 services.topics,
-                base.budget);
+                base.budget,
+                version,
+                commit);
     }
 
     public List<MetricGroup> metrics() {

@@ -24,7 +24,8 @@ public final class RegistryException extends RuntimeException {
     private static final long serialVersionUID = 1L;
     private static final String CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
     private static final Pattern PATHS = Pattern.compile(
-            "(?i:https?://[^/?]*)?/(subjects|schemas|compatibility|config|mode|contexts|associations)([/?]|$)");
+            "(?i:https?://[^/?]*)?/(subjects|schemas|compatibility|config|mode|contexts|associations|v1/metadata)"
+                    + "([/?]|$)");
     private static final Pattern VERSION_PATH = Pattern.compile("/subjects/[^/?]+/versions/");
 
     final int code;

@@ -124,7 +124,7 @@ public final class Router {
             throw new RegistryException(
                     404,
                     "no route for " + HttpException.quote(path) + "; /v1/openapi.yaml lists the routes. Contexts,"
-                            + " associations, metadata and tags are not supported");
+                            + " associations, tags and look-ups by metadata are not supported");
         }
         String message = "method " + HttpException.quote(exchange.method()) + " is not supported here; use " + allowed;
         exchange.respond(

@@ -36,4 +36,6 @@ public record Backend(
         MirrorApi mirrors,
         ClusterHealthApi health,
         TopicResolver topics,
-        MemoryBudget budget) {}
+        MemoryBudget budget,
+        String version,
+        String commit) {}

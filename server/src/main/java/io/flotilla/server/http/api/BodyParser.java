@@ -164,7 +164,7 @@ final class BodyParser {
         return checkSurrogates(text.toString());
     }
 
-    private String checkSurrogates(String text) {
+    String checkSurrogates(String text) {
         try {
             var unused = Utf8.encodedLength(text);
             return text;

@@ -41,7 +41,7 @@ final class DescribeRoutes {
     static final long PEER_TIMEOUT_MS = 2_000;
 
     /** A name that no topic can have; a request without names would describe all topics. */
-    private static final List<String> NO_TOPICS = List.of(".");
+    static final List<String> NO_TOPICS = List.of(".");
 
     private DescribeRoutes() {}
 

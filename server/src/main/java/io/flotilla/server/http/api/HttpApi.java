@@ -208,6 +208,8 @@ public final class HttpApi {
                 registry("GET", "/mode/{subject}", "defaultToGlobal", RegistrySetting.MODE::get),
                 registry("PUT", "/mode/{subject}", "force", RegistrySetting.MODE::put),
                 registry("DELETE", "/mode/{subject}", "", RegistrySetting.MODE::delete),
+                registry("GET", "/v1/metadata/id", "", RegistryRoutes::clusterId),
+                registry("GET", "/v1/metadata/version", "", RegistryRoutes::serverVersion),
                 registry("GET", "/contexts", "", call -> call.respond(List.of("."))));
     }
 

@@ -1,5 +1,6 @@
 package io.flotilla.server.http.api;
 
+import io.flotilla.proto.v1.SchemaMetadata;
 import static io.flotilla.server.http.HttpException.quote;
 
 import com.fasterxml.jackson.core.JsonToken;
@@ -18,12 +19,13 @@ import java.util.Set;
 final class RegistryBody {
     private static final String REFERENCE = "{\"name\":\"Item\",\"subject\":\"item\",\"version\":1}";
 
-    /** Only bounds the parser's memory. SchemaApi has a lower limit. */
+    /** These only bound the parser's memory. SchemaApi has lower limits. */
     private static final int REFERENCES_MAX = 10_000;
+
+    private static final int PROPERTIES_MAX = 10_000;
 
     /** Confluent's registry stores these. Ignoring a rule set could leave a field unencrypted. */
     private static final Set<String> UNSUPPORTED = Set.of(
-            "metadata",
             "ruleSet",
             "schemaTagsToAdd",
             "schemaTagsToRemove",
@@ -65,6 +67,7 @@ final class RegistryBody {
                 schema.clearReferences();
                 parser.array(field, REFERENCES_MAX, unused -> schema.addReferences(reference()));
             }
+            case "metadata" -> schema.setMetadata(metadata());
             case "id" -> imported.setId(number());
             case "version" -> imported.setVersion(number());
             case "guid" -> imported.setGuid(parser.text());
@@ -74,10 +77,39 @@ final class RegistryBody {
             case "normalize" -> normalize = parser.json.hasToken(JsonToken.VALUE_TRUE);
             default -> {
                 if (UNSUPPORTED.contains(field) && hasContent()) {
-                    throw new RegistryException(
-                            RegistryException.NOT_PERMITTED, "field " + field + " is not supported; remove it");
+                    throw unsupported(field);
                 }
             }
+        }
+    }
+
+    private static RegistryException unsupported(String field) {
+        return new RegistryException(
+                RegistryException.NOT_PERMITTED, "field " + field + " is not supported; remove it");
+    }
+
+    private SchemaMetadata metadata() throws IOException {
+        SchemaMetadata.Builder metadata = SchemaMetadata.newBuilder();
+        parser.openObject("{\"properties\":{\"owner\":\"shop\"}}", field -> {
+            if (field.equals("properties")) {
+                parser.openObject("{\"owner\":\"shop\"}", key -> addProperty(metadata, key));
+            } else if ((field.equals("tags") || field.equals("sensitive")) && hasContent()) {
+                throw unsupported("metadata." + field);
+            }
+        });
+        return metadata.build();
+    }
+
+    /** Confluent's registry takes a number or a boolean as its text. */
+    private void addProperty(SchemaMetadata.Builder metadata, String key) throws IOException {
+        JsonToken token = parser.json.currentToken();
+        metadata.putProperties(
+                parser.checkSurrogates(key),
+                token.isNumeric() || token.isBoolean() ? parser.json.getText() : parser.text());
+        if (metadata.getPropertiesCount() > PROPERTIES_MAX) {
+            throw new RegistryException(
+                    RegistryException.INVALID_SCHEMA,
+                    "Invalid schema: it has more than " + PROPERTIES_MAX + " properties; remove some");
         }
     }
 

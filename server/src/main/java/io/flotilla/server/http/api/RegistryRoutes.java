@@ -1,5 +1,6 @@
 package io.flotilla.server.http.api;
 
+import java.util.Map;
 import static io.flotilla.server.http.HttpException.quote;
 
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -268,6 +269,27 @@ final class RegistryRoutes {
         call.api().thenCharged(call.schemas().get(request.build(), call.caller()), next);
     }
 
+    /** The cluster is its own registry, so both have its id. */
+    static void clusterId(RegistryCall call) {
+        DescribeRoutes.describe(call.api(), DescribeRoutes.NO_TOPICS, described -> call.respond(json -> {
+            json.writeObjectFieldStart("scope");
+            ProtoJson.writeArray(json, "path", List.of());
+            json.writeObjectFieldStart("clusters");
+            json.writeStringField("kafka-cluster", described.cluster().getClusterId());
+            json.writeStringField("schema-registry-cluster", described.cluster().getClusterId());
+            json.writeEndObject();
+            json.writeEndObject();
+            json.writeStringField("id", "");
+        }));
+    }
+
+    static void serverVersion(RegistryCall call) {
+        call.respond(json -> {
+            json.writeStringField("version", call.api().backend().version());
+            json.writeStringField("commitId", call.api().backend().commit());
+        });
+    }
+
     private static void write(JsonGenerator json, SchemaVersion version) throws IOException {
         json.writeStringField("subject", version.getSubject());
         json.writeNumberField("version", version.getVersion());
@@ -283,6 +305,15 @@ final class RegistryRoutes {
         ProtoJson.writeField(json, "schemaType", schema.getType().getValueDescriptor());
         if (schema.getReferencesCount() > 0) {
             ProtoJson.writeArray(json, "references", schema.getReferencesList());
+        }
+        if (schema.hasMetadata()) {
+            json.writeObjectFieldStart("metadata");
+            json.writeObjectFieldStart("properties");
+            for (Map.Entry<String, String> property : schema.getMetadata().getPropertiesMap().entrySet()) {
+                json.writeStringField(property.getKey(), property.getValue());
+            }
+            json.writeEndObject();
+            json.writeEndObject();
         }
         json.writeStringField("schema", schema.getText());
     }

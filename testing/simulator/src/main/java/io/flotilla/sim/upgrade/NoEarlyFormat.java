@@ -83,6 +83,7 @@ public final class NoEarlyFormat implements Predicate {
                     "ShareProgress.skipped",
                     "ShareProgress.inherited_end" -> 17;
             case "GroupMemberValue.lease",
+                    "Schema.metadata",
                     "ShareRun.stream_broker_epoch",
                     "ShareProgress.unreadable",
                     "ShareProgress.keeps_failed" -> 18;

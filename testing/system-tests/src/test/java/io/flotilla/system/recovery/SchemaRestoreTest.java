@@ -236,6 +236,7 @@ class SchemaRestoreTest extends RestoreFixture {
     @Test
     void recordSubjectsFollowTheTopicsNewNameWithTheirProperties() {
         Schema.Builder owned = record("shop.Paid", "");
+        owned.getMetadataBuilder().putProperties("owner", "shop");
         register(source, "archive-shop.Paid", owned);
         int paid = register(source, "orders-shop.Paid", owned).getId();
         var strategy = ConfigChange.set("confluent.value.subject.name.strategy", "TopicRecordNameStrategy");
@@ -250,6 +251,7 @@ class SchemaRestoreTest extends RestoreFixture {
         assertThat(succeeds(restore(target, checkpoint, "--as", "copy"))).doesNotContain("Warning");
 
         assertThat(versions(target, "copy-shop.Paid")).containsExactly("1=" + paid);
+        assertThat(schema(target, paid).getMetadata()).isEqualTo(owned.getMetadata());
         assertThat(write(target, "copy", paid)).isEqualTo(3);
     }
 

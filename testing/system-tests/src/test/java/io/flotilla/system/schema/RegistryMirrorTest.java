@@ -169,7 +169,7 @@ class RegistryMirrorTest {
         registry.add("ruled", "'string'", "'ruleSet':{'domainRules':[{'name':'encrypt'}]}");
         registry.add(":.prod:orders-value", "'string'", "");
         registry.add("broken", "{", "");
-        registry.add("orders-value", "'bytes'", "'ruleSet':null,'metadata':{'properties':{'owner':'shop'}}");
+        registry.add("orders-value", "'bytes'", "'ruleSet':null,'metadata':{'sensitive':['ssn']}");
         registry.levels.put("", "FULL");
         create(registry.url());
 
@@ -192,6 +192,25 @@ class RegistryMirrorTest {
         assertReadOnly("orders-value");
         assertThat(run(0, "--promote", "--accept", "schemas"))
                 .contains("Accepted: schemas:ruled", "the metadata of its versions");
+    }
+
+    @Test
+    void recordSubjectsKeepTheirPropertiesAndArePromotedWithTheirTopic() {
+        registry.add("orders-shop.Paid", "'int'", "'metadata':{'properties':{'owner':'shop'}}");
+        registry.add("orders-shop.Paid", "{'type':'int'}", "'metadata':{'properties':{'owner':'sales'}}");
+        registry.add("orders-eu-shop.Paid", "'long'", "");
+        registry.add("stock-value", "'bytes'", "'metadata':{'properties':{'owner':'depot'}}");
+        here.importAs("stock-value", 4, avro("'bytes'")); // as 1.1.0 copied it
+        create(registry.url());
+
+        await(() -> versions("orders-shop.Paid") + " " + versions("orders-eu-shop.Paid"), "1:1 2:2 1:3");
+        assertThat(here.facts().get("schema orders-shop.Paid 1")).contains("owner", "\"shop\"");
+        assertThat(here.facts().get("schema orders-shop.Paid 2")).contains("owner", "sales");
+        run(0, "--promote", "--topics", "orders");
+        here.register("orders-shop.Paid", avro("'long'"));
+        assertReadOnly("orders-eu-shop.Paid");
+        assertThat(run(0, "--promote")).contains("subject stock-value", "the metadata of its versions");
+        assertThat(versions("stock-value")).isEqualTo("1:4");
     }
 
     @Test

@@ -390,6 +390,78 @@ class RegistryRestTest {
     }
 
     @Test
+    void propertiesMakeAVersionAndPassToTheNext() {
+        String subject = "/subjects/owned";
+        String versions = subject + "/versions";
+        String first = record("Owned", A);
+        String second = record("Owned", A, OPTIONAL_B);
+        JsonNode plain = registry.ok("POST", versions, avro(first));
+        JsonNode owned = registry.ok("POST", versions, described(first, "{'properties':{'owner':'shop','tier':1}}"));
+        JsonNode metadata = json("{'properties':{'owner':'shop','tier':'1'}}");
+
+        assertThat(owned.get("version").asInt()).isEqualTo(2);
+        assertThat(owned.get("id")).isNotEqualTo(plain.get("id"));
+        assertThat(owned.get("guid")).isNotEqualTo(plain.get("guid"));
+        assertThat(registry.get(versions + "/1").has("metadata")).isFalse();
+        assertThat(registry.get(versions + "/2").get("metadata")).isEqualTo(metadata);
+        assertThat(registry.get("/schemas/ids/" + owned.get("id")).get("metadata"))
+                .isEqualTo(metadata);
+        ObjectNode reordered = described(first, "{'properties':{'tier':'1','owner':'shop'}}");
+        assertThat(registry.ok("POST", versions, reordered)).isEqualTo(owned);
+        assertThat(registry.ok("POST", "/subjects/also-owned/versions", reordered)
+                        .get("id"))
+                .isEqualTo(owned.get("id"));
+        assertThat(registry.ok("POST", subject, avro(first)).get("id")).isEqualTo(plain.get("id"));
+        registry.fails(40403, "POST", subject, described(first, "{'properties':{'owner':'other'}}"));
+
+        // redpanda-data/redpanda#23038: .NET sends null for no metadata.
+        JsonNode inherited = registry.ok("POST", versions, described(second, "null"));
+        assertThat(registry.get(versions + "/3").get("metadata")).isEqualTo(metadata);
+        assertThat(registry.ok("POST", versions, avro(second))).isEqualTo(inherited);
+        assertThat(registry.ok("POST", subject, avro(second)).get("id")).isEqualTo(inherited.get("id"));
+
+        registry.ok("POST", versions, described(second, "{}"));
+        assertThat(registry.get(versions + "/4").has("metadata")).isFalse();
+    }
+
+    @Test
+    void confluentsVersionPropertyFollowsTheVersionAndHidesNone() {
+        String versions = "/subjects/stamped/versions";
+        String first = record("Stamped", A);
+        JsonNode stamped = registry.ok("POST", versions, described(first, "{'properties':{'confluent:version':'0'}}"));
+        registry.register("stamped", record("Stamped", A, OPTIONAL_B));
+
+        assertThat(registry.get(versions + "/2").get("metadata"))
+                .isEqualTo(json("{'properties':{'confluent:version':'2'}}"));
+        assertThat(registry.ok("POST", versions, avro(first))).isEqualTo(stamped);
+    }
+
+    @Test
+    void propertiesAreBounded() {
+        String large = "{'properties':{'a':'" + "x".repeat(64 << 10) + "'}}";
+
+        assertThat(registry.fails(42201, "POST", "/subjects/bad/versions", described(STRING, large)))
+                .contains("65536");
+        registry.fails(400, "POST", "/subjects/bad/versions", described(STRING, "{'properties':{'a':[]}}"));
+    }
+
+    @Test
+    void theServerDescribesItself() {
+        String clusterId = registry.get("/v1/cluster").get("cluster_id").asText();
+
+        assertThat(registry.get("/v1/metadata/id")
+                        .at("/scope/clusters/kafka-cluster")
+                        .asText())
+                .isNotEmpty()
+                .isEqualTo(clusterId);
+        assertThat(registry.get("/v1/metadata/version").get("version").asText()).matches("\\d+\\.\\d+\\.\\d+");
+    }
+
+    private static ObjectNode described(String text, String metadata) {
+        return avro(text).set("metadata", json(metadata));
+    }
+
+    @Test
     void largeAndDeepBodiesAreRefused() {
         String versions = "/subjects/large/versions";
         assertThat(registry.fails(42201, "POST", versions, avro(STRING + " ".repeat(2 << 20))))

@@ -242,6 +242,7 @@ class AuthorizationRulesTest {
             group.DESCRIBE: GET /v1/groups/{group}
             id.WRITE topic.WRITE: POST /v1/transactions
             authenticated: GET /schemas/types, GET /contexts, GET /config, GET /mode
+            authenticated: GET /v1/metadata/id, GET /v1/metadata/version
             cluster.ALTER_CONFIGS: PUT /config, DELETE /config, PUT /mode
             topic.DESCRIBE shows=subject-value: GET /subjects, GET /schemas
             topic.DESCRIBE: POST /subjects/{subject}, GET /subjects/{subject}/versions

@@ -1,5 +1,6 @@
 package io.flotilla.broker.coordinator.schema.core;
 
+import io.flotilla.proto.v1.SchemaMetadata;
 import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -162,7 +163,7 @@ public final class SchemaCore {
                 .setDescription(DescribeSubjectResponse.newBuilder()
                         .setSubject(shown(subject))
                         .setEffective(effective(subject)));
-        unrestricted.match(subject.getName(), request.getHash()).ifPresent(found::setMatch);
+        unrestricted.match(subject.getName(), request.getHash(), request.hasMetadata() ? request.getMetadata() : null).ifPresent(found::setMatch);
         if (request.getWithGuids()) {
             Subjects.live(subject)
                     .forEach(version ->
@@ -197,14 +198,14 @@ public final class SchemaCore {
     private RegisterSchemaResponse add(AddVersion request, String mirror) {
         Subject subject = state.subject(request.getSubject());
         SchemaImport imported = request.getImported();
-        Optional<SchemaVersion> match =
-                unrestricted.match(subject.getName(), request.getSchema().getHash());
-        int id = request.hasImported()
-                ? imported.getId()
-                : match.map(SchemaVersion::getId)
-                        .orElseGet(() ->
-                                SchemaIds.derive(state, request.getSchema().getHash()));
-        StoredSchema schema = SchemaIds.assign(state, request.getSchema(), id, imported.getGuid());
+        StoredSchema schema = request.hasImported()
+                ? SchemaIds.assign(
+                        state,
+                        SchemaProperties.with(request.getSchema(), request.getSchema().getSchema().getMetadata()),
+                        imported.getId(),
+                        imported.getGuid())
+                : identify(subject, request.getSchema());
+        int id = schema.getId();
         Optional<SchemaVersion> existing = subject.getVersionsList().stream()
                 .filter(version -> version.getId() == id)
                 .filter(version -> imported.getVersion() == 0 || imported.getVersion() == version.getVersion())
@@ -212,14 +213,14 @@ public final class SchemaCore {
                 .reduce((earlier, later) -> later);
         if (existing.isPresent()) {
             return RegisterSchemaResponse.newBuilder()
-                    .setVersion(unrestricted.named(subject.getName(), existing.get()))
+                    .setVersion(unrestricted.withMetadata(subject.getName(), existing.get()))
                     .build();
         }
         checkMayAdd(subject, request, mirror);
         NavigableMap<Integer, SchemaVersion> versions = new TreeMap<>();
         subject.getVersionsList().forEach(version -> versions.put(version.getVersion(), version));
         int number =
-                imported.getVersion() > 0 ? imported.getVersion() : versions.isEmpty() ? 1 : versions.lastKey() + 1;
+                imported.getVersion() > 0 ? imported.getVersion() : nextNumber(subject);
         var added = SchemaVersion.newBuilder()
                 .setVersion(number)
                 .setId(id)
@@ -245,9 +246,32 @@ public final class SchemaCore {
         checkRoom(changes);
         changes.forEach(this::write);
         return RegisterSchemaResponse.newBuilder()
-                .setVersion(unrestricted.named(subject.getName(), added))
+                .setVersion(unrestricted.withMetadata(subject.getName(), added))
                 .setCreated(true)
                 .build();
+    }
+
+    /** The schema of the version that the subject has already, or else the given one with its metadata and id. */
+    private StoredSchema identify(Subject subject, StoredSchema given) {
+        String name = subject.getName();
+        SchemaMetadata own = given.getSchema().hasMetadata() ? given.getSchema().getMetadata() : null;
+        Optional<SchemaVersion> live = unrestricted.match(name, given.getHash(), own).filter(version -> !version.getDeleted());
+        if (live.isPresent()) {
+            return state.schema(live.get().getId());
+        }
+        SchemaMetadata metadata =
+                SchemaProperties.forVersion(own != null ? own : state.latestMetadata(name), nextNumber(subject));
+        StoredSchema schema = SchemaProperties.with(given, metadata);
+        int id = unrestricted
+                .match(name, given.getHash(), metadata)
+                .map(SchemaVersion::getId)
+                .filter(former -> !SchemaIds.hasOtherMetadata(state, former, schema))
+                .orElseGet(() -> SchemaIds.derive(state, schema));
+        return SchemaIds.assign(state, schema, id, "");
+    }
+
+    private static int nextNumber(Subject subject) {
+        return subject.getVersionsCount() == 0 ? 1 : subject.getVersionsList().getLast().getVersion() + 1;
     }
 
     private void checkMayAdd(Subject subject, AddVersion request, String mirror) {

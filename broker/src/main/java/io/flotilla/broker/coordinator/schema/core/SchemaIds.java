@@ -18,10 +18,11 @@ final class SchemaIds {
 
     private SchemaIds() {}
 
-    /** The id that the hash maps to or, if other schemas have taken it, the next one. */
-    static int derive(SchemaState state, ByteString hash) {
-        int id = MIN + (int) Long.remainderUnsigned(hash.asReadOnlyByteBuffer().getLong(), END - MIN);
-        while (hasOtherSchema(state, id, hash)) {
+    /** The id that the schema maps to or, if other schemas have taken it, the next one. */
+    static int derive(SchemaState state, StoredSchema schema) {
+        ByteBuffer hash = SchemaProperties.identity(schema).asReadOnlyByteBuffer();
+        int id = MIN + (int) Long.remainderUnsigned(hash.getLong(), END - MIN);
+        while (hasOtherSchema(state, id, schema.getHash()) || hasOtherMetadata(state, id, schema)) {
             id = id + 1 == END ? MIN : id + 1;
         }
         return id;
@@ -33,7 +34,7 @@ final class SchemaIds {
      * @param givenGuid empty unless it is imported
      */
     static StoredSchema assign(SchemaState state, StoredSchema schema, int id, String givenGuid) {
-        ByteBuffer hash = schema.getHash().asReadOnlyByteBuffer();
+        ByteBuffer hash = SchemaProperties.identity(schema).asReadOnlyByteBuffer();
         StoredSchema old = state.schemas.get(id);
         String guid = old != null
                 ? old.getGuid()
@@ -51,6 +52,10 @@ final class SchemaIds {
     private static boolean hasOtherSchema(SchemaState state, int id, ByteString hash) {
         StoredSchema stored = state.schemas.get(id);
         return stored != null && !stored.getHash().equals(hash);
+    }
+
+    static boolean hasOtherMetadata(SchemaState state, int id, StoredSchema schema) {
+        return state.isUsed(id) && !state.metadata(id).equals(schema.getSchema().getMetadata());
     }
 
     private static FlotillaException taken(String reason) {

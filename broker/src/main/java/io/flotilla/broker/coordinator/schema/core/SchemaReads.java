@@ -1,5 +1,8 @@
 package io.flotilla.broker.coordinator.schema.core;
 
+import java.util.Comparator;
+import io.flotilla.proto.v1.SchemaMetadata;
+import org.jspecify.annotations.Nullable;
 import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
 
 import com.google.protobuf.ByteString;
@@ -70,12 +73,31 @@ record SchemaReads(SchemaState state, Predicate<String> mayDescribe) {
                 .build();
     }
 
-    /** The latest version of the subject whose schema has the hash. One that is not deleted comes first. */
-    Optional<SchemaVersion> match(String name, ByteString hash) {
+    /**
+     * The latest version of the subject whose schema has the hash and the metadata. One that is not deleted comes first.
+     *
+     * @param given null stands for no properties, or else for those that a registration would inherit
+     */
+    Optional<SchemaVersion> match(String name, ByteString hash, @Nullable SchemaMetadata given) {
+        SchemaMetadata own = given == null ? SchemaMetadata.getDefaultInstance() : given;
+        SchemaMetadata inherited = given == null ? state.latestMetadata(name) : given;
+        Predicate<SchemaVersion> hasOwn = version -> SchemaProperties.match(own, state.metadata(version.getId()));
         return state.subject(name).getVersionsList().stream()
                 .filter(version -> state.schema(version.getId()).getHash().equals(hash))
-                .reduce((earlier, later) -> later.getDeleted() && !earlier.getDeleted() ? earlier : later)
-                .map(version -> named(name, version));
+                .filter(hasOwn.or(version -> SchemaProperties.match(inherited, state.metadata(version.getId()))))
+                .max(Comparator.comparing((SchemaVersion version) -> !version.getDeleted())
+                        .thenComparing(hasOwn::test)
+                        .thenComparingInt(SchemaVersion::getVersion))
+                .map(version -> withMetadata(name, version));
+    }
+
+    SchemaVersion withMetadata(String subject, SchemaVersion version) {
+        SchemaVersion.Builder named = named(subject, version).toBuilder();
+        SchemaMetadata metadata = state.metadata(version.getId());
+        if (metadata.getPropertiesCount() > 0) {
+            named.getSchemaBuilder().setMetadata(metadata);
+        }
+        return named.build();
     }
 
     ListSubjectsResponse list(ListSubjectsRequest request) {
@@ -101,7 +123,7 @@ record SchemaReads(SchemaState state, Predicate<String> mayDescribe) {
         return page.build();
     }
 
-    SchemaVersion named(String subject, SchemaVersion version) {
+    private SchemaVersion named(String subject, SchemaVersion version) {
         return version.toBuilder()
                 .setSubject(subject)
                 .setGuid(state.schema(version.getId()).getGuid())

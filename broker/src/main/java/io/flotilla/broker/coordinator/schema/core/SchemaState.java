@@ -1,5 +1,7 @@
 package io.flotilla.broker.coordinator.schema.core;
 
+import java.util.List;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.proto.internal.v1.SchemaRecord;
 import io.flotilla.proto.internal.v1.StoredSchema;
@@ -47,6 +49,16 @@ final class SchemaState {
     /** For an id that a version or an index has. */
     StoredSchema schema(int id) {
         return Objects.requireNonNull(schemas.get(id));
+    }
+
+    SchemaMetadata metadata(int id) {
+        return schema(id).getSchema().getMetadata();
+    }
+
+    /** That of the subject's latest version, which a new one inherits unless it has its own. */
+    SchemaMetadata latestMetadata(String subject) {
+        List<SchemaVersion> live = Subjects.live(subject(subject));
+        return live.isEmpty() ? SchemaMetadata.getDefaultInstance() : metadata(live.getLast().getId());
     }
 
     SortedSet<Integer> idsOf(String guid) {
@@ -113,7 +125,7 @@ final class SchemaState {
     }
 
     private static long size(@Nullable StoredSchema schema) {
-        return schema == null ? 0 : size(schema.getSerializedSize(), schema.getReferenceIdsCount());
+        return schema == null ? 0 : size(schema.getSerializedSize(), (long) schema.getReferenceIdsCount() + schema.getSchema().getMetadata().getPropertiesCount());
     }
 
     private static long size(@Nullable Subject subject) {
