@@ -33,8 +33,8 @@ RUN if [ "$CDS" = true ]; then /opt/flotilla/scripts/archive-classes.sh || true;
 USER 9092:9092
 WORKDIR /var/lib/flotilla
 VOLUME /var/lib/flotilla
-# Clients, the other nodes, Raft, and HTTP for metrics and health checks.
-EXPOSE 9092 9093 9094 9095
+# Clients, the other nodes, Raft, HTTP for metrics and health checks, and the schema registry.
+EXPOSE 9092 9093 9094 9095 8081
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=10s --timeout=3s --start-period=30s CMD ["/opt/flotilla/scripts/entrypoint.sh", "healthy"]
 ENTRYPOINT ["/opt/flotilla/scripts/entrypoint.sh"]

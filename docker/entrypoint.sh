@@ -16,6 +16,7 @@
 #   FLOTILLA_LISTENERS                            CLIENT://0.0.0.0:9092,INTERNAL://0.0.0.0:9093
 #   FLOTILLA_ADVERTISED_LISTENERS                 the ports of the listeners at the container's host name
 #   FLOTILLA_HTTP_LISTENER                        0.0.0.0:9095, for metrics and health checks
+#   FLOTILLA_SCHEMA_REGISTRY_LISTENER             0.0.0.0:8081, unless a listener is secured or FLOTILLA_HTTP_LISTENER is set
 #   FLOTILLA_LOG_DIRS                             /var/lib/flotilla/data, or a volume at one of Kafka's paths
 #   FLOTILLA_CONTROLLER_QUORUM_VOTERS             this node alone; else set these three on every node alike:
 #   FLOTILLA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS  this node alone
@@ -54,6 +55,20 @@ export_launcher_variables() {
   fi
 }
 
+# Whether the schema registry gets Confluent's port by default. It must not be a way around a login, or a node's chosen addresses.
+opens_registry() {
+  local listeners=${FLOTILLA_LISTENERS:-${KAFKA_LISTENERS:-${KAFKA_ADVERTISED_LISTENERS:-CLIENT://:9092}}} listener name
+  local protocols=,${FLOTILLA_LISTENER_SECURITY_PROTOCOL_MAP:-},${KAFKA_LISTENER_SECURITY_PROTOCOL_MAP:-}
+  protocols=${protocols//[[:space:]]/}
+  [ -z "${FLOTILLA_HTTP_LISTENER:-}${KAFKA_HTTP_LISTENER:-}${KAFKA_SCHEMA_REGISTRY_LISTENER:-}" ] || return 1
+  ! [ -e /mnt/shared/config/server.properties ] || return 1
+  ! [[ ${FLOTILLA_LISTENERS:-${KAFKA_LISTENERS:-}} =~ ^([^,]*://(127\.|localhost|\[::1\])[^,]*,?)+$ ]] || return 1
+  for listener in ${listeners//,/ } HTTP://; do
+    name=${listener%%://*}
+    [[ ${name^^} != @(SSL|SASL_*) && ${protocols^^} != *",${name^^}:S"* && $listener != *:@(8081|7081) ]] || return 1
+  done
+}
+
 if [ "${0##*/}" = run ]; then
   for assignment in "$@"; do export "${assignment?}"; done
   set -- server
@@ -83,6 +98,7 @@ if [ "${1:-}" != server ] || [ $# -gt 1 ]; then
   exec "$flotilla" "$@"
 fi
 export KAFKA_OPTS="${KAFKA_HEAP_OPTS:-} ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_GC_LOG_OPTS:-} ${KAFKA_OPTS:-}"
+if opens_registry; then export FLOTILLA_SCHEMA_REGISTRY_LISTENER=${FLOTILLA_SCHEMA_REGISTRY_LISTENER:-0.0.0.0:8081}; fi
 if configured_for_kafka; then
   rm -f "$ready_file"
   export_launcher_variables

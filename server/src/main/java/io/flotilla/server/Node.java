@@ -259,6 +259,15 @@ final class Node implements AutoCloseable {
                         HttpLimits.of(servesApi ? config.httpApi().connectionsMax() : 0),
                         clock,
                         threads.single("http-listener"))));
+        config.listeners()
+                .registry()
+                .ifPresent(endpoint -> opened(HttpListener.open(
+                        endpoint,
+                        () -> new Router(api.registryRoutesAt(endpoint.port())),
+                        new HttpSecurity(security::secureHttp, security.http()),
+                        HttpLimits.of(config.httpApi().connectionsMax()),
+                        clock,
+                        threads.single("registry-listener"))));
         return api;
     }
 

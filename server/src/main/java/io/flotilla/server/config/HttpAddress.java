@@ -1,5 +1,6 @@
 package io.flotilla.server.config;
 
+import java.util.stream.Stream;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import java.util.List;
@@ -54,5 +55,18 @@ final class HttpAddress {
             }
         }
         return Optional.of(text.isBlank() ? new Endpoint(internal.host(), port) : Endpoint.parse(text));
+    }
+
+    /** The endpoint of schema.registry.listener, if it has one. */
+    static Optional<Endpoint> ofRegistry(String text, Stream<Endpoint> others, List<String> problems) {
+        if (text.isBlank() || text.equals(NONE)) {
+            return Optional.empty();
+        }
+        Endpoint endpoint = Endpoint.parse(text);
+        if (others.anyMatch(other -> other.port() == endpoint.port())) {
+            problems.add("schema.registry.listener has port " + endpoint.port()
+                    + " of another listener; set it to another host:port, or to " + NONE);
+        }
+        return Optional.of(endpoint);
     }
 }

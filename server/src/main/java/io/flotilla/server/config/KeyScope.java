@@ -32,6 +32,7 @@ public enum KeyScope {
             ServerKey.HTTP_API_ENABLE,
             ServerKey.HTTP_API_ALLOWED_HOSTS,
             ServerKey.HTTP_API_MAX_CONNECTIONS,
+            ServerKey.SCHEMA_REGISTRY_LISTENER,
             ServerKey.LISTENER_SECURITY_PROTOCOL_MAP,
             ServerKey.SSL_KEYSTORE_LOCATION,
             ServerKey.SSL_KEYSTORE_TYPE,

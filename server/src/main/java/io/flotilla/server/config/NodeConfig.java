@@ -68,8 +68,9 @@ public record NodeConfig(
      * @param bound by listener name
      * @param advertised by listener name; includes every bound listener
      * @param http empty if the HTTP listener is disabled
+     * @param registry empty unless the node is a broker, and the schema registry has a listener of its own
      */
-    public record Listeners(Map<String, Endpoint> bound, Map<String, Endpoint> advertised, Optional<Endpoint> http) {
+    public record Listeners(Map<String, Endpoint> bound, Map<String, Endpoint> advertised, Optional<Endpoint> http, Optional<Endpoint> registry) {
         public Endpoint bound(String name) {
             return Optional.ofNullable(bound.get(name)).orElseThrow();
         }
@@ -385,7 +386,7 @@ public record NodeConfig(
         Map<String, Endpoint> bound = ListenerList.parse(properties.text(ServerKey.LISTENERS));
         Map<String, Endpoint> advertised = new TreeMap<>(bound);
         if (!properties.isValid(ServerKey.LISTENERS)) {
-            return new Listeners(bound, advertised, Optional.empty());
+            return new Listeners(bound, advertised, Optional.empty(), Optional.empty());
         }
         ListenerList.parse(properties.text(ServerKey.ADVERTISED_LISTENERS)).forEach((name, endpoint) -> {
             if (advertised.put(name, endpoint) == null) {
@@ -417,7 +418,13 @@ public record NodeConfig(
         Optional<Endpoint> http = properties.isValid(ServerKey.HTTP_LISTENER)
                 ? HttpAddress.of(properties.text(ServerKey.HTTP_LISTENER), own, problems)
                 : Optional.empty();
-        return new Listeners(bound, advertised, http);
+        Optional<Endpoint> registry = roles.broker() && properties.isValid(ServerKey.SCHEMA_REGISTRY_LISTENER)
+                ? HttpAddress.ofRegistry(
+                        properties.text(ServerKey.SCHEMA_REGISTRY_LISTENER),
+                        Stream.concat(own.values().stream(), http.stream()),
+                        problems)
+                : Optional.empty();
+        return new Listeners(bound, advertised, http, registry);
     }
 
     private static void raftListener(Listeners listeners, Roles roles, boolean joins, List<String> problems) {

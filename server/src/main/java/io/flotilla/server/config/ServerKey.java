@@ -54,6 +54,12 @@ public enum ServerKey {
             "256",
             ValueCheck.between(2, 100_000),
             "maximum HTTP API connections; three quarters may be event streams or waiting receive requests"),
+    SCHEMA_REGISTRY_LISTENER(
+            "schema.registry.listener",
+            "none",
+            HttpAddress::defect,
+            "host:port at which a broker serves only the schema registry's REST API, also without http.api.enable; it "
+                    + "has the security and the limits of http.listener"),
     LISTENER_SECURITY_PROTOCOL_MAP(
             "listener.security.protocol.map",
             "",

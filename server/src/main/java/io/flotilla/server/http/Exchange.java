@@ -93,6 +93,10 @@ public final class Exchange {
         return connection.channel.localAddress().getAddress();
     }
 
+    public int localPort() {
+        return connection.channel.localAddress().getPort();
+    }
+
     public InetAddress remoteAddress() {
         return connection.channel.remoteAddress().getAddress();
     }

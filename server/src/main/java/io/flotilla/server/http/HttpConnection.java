@@ -20,7 +20,6 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
@@ -38,12 +37,12 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     final Clock clock;
     final ClientSecurity security;
     private final Router router;
-    private final Semaphore apiConnections;
+    private final ApiConnections apiConnections;
 
     /** Response parts wait here until the socket has room, because Netty copies each write to direct memory. */
     private final Queue<Iterator<Write>> writes = new ArrayDeque<>();
 
-    /** Set by the first API request, together with a permit of apiConnections. */
+    /** Set by the first API request, which apiConnections has admitted. */
     private MemoryBudget.@Nullable Connection memory;
 
     /** Whether an API request has counted against connection_creation_rate. Status pages are exempt. */
@@ -59,7 +58,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             RequestDecoder decoder,
             Router router,
             HttpLimits limits,
-            Semaphore apiConnections,
+            ApiConnections apiConnections,
             Clock clock,
             ClientSecurity security) {
         this.security = security;
@@ -106,6 +105,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event == RequestDecoder.REQUEST_STARTED) {
+            apiConnections.onRequest(this);
             setTimeout(limits.headersMs(), this::close);
         } else if (event instanceof ChannelInputShutdownEvent && (exchange == null || memory != null)) {
             // End of input cancels an API request. A status page is still sent, for probes that half-close.
@@ -116,10 +116,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** Counts this connection against http.api.max.connections until it closes; throws at the limit. */
     MemoryBudget.Connection admit(MemoryBudget budget) {
         if (memory == null) {
-            if (!apiConnections.tryAcquire()) {
-                throw HttpException.overloaded("this node has " + limits.apiConnectionsMax()
-                        + " HTTP API connections; retry, use another broker or raise http.api.max.connections");
-            }
+            apiConnections.admit(this);
             memory = budget.connect(reason -> execute(() -> {
                 LOG.warn("closing the HTTP connection from {} to free memory: {}", channel.remoteAddress(), reason);
                 close();
@@ -129,7 +126,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
     }
 
     boolean usesApi() {
-        return memory != null;
+        return apiConnections.contains(this);
     }
 
     boolean hasRequest() {
@@ -172,6 +169,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
             close();
         } else if (keepAlive) {
             setTimeout(limits.idleMs(), this::close);
+            apiConnections.onIdle(this);
             decoder.nextRequest(channel);
         } else if (requestRead && !decoder.hasInput()) {
             close();
@@ -227,7 +225,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<HttpObject> {
         writes.clear();
         if (memory != null) {
             memory.close();
-            apiConnections.release();
+            apiConnections.remove(this);
         }
         finishExchange();
     }

@@ -19,7 +19,6 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -45,7 +44,7 @@ public final class HttpListener implements AutoCloseable {
     private final HttpLimits limits;
     private final Clock clock;
     private final ScheduledExecutorService opening;
-    private final Semaphore apiConnections;
+    private final ApiConnections apiConnections;
 
     /** Oldest first. Event loop only. */
     private final Set<HttpConnection> connections = new LinkedHashSet<>();
@@ -80,7 +79,7 @@ public final class HttpListener implements AutoCloseable {
         this.limits = limits;
         this.clock = clock;
         this.opening = opening;
-        this.apiConnections = new Semaphore(limits.apiConnectionsMax());
+        this.apiConnections = new ApiConnections(limits.apiConnectionsMax());
     }
 
     private synchronized void bind() {
@@ -115,8 +114,8 @@ public final class HttpListener implements AutoCloseable {
             LOG.info(
                     "HTTP listener on {}: {}{}",
                     endpoint,
-                    router.paths(false),
-                    limits.apiConnectionsMax() > 0 ? ", /v1" : "");
+                    router.summary(),
+                    limits.apiConnectionsMax() > 0 && router.hasPages() ? ", /v1" : "");
         } else {
             retry(bound.cause().getMessage());
         }
@@ -151,14 +150,16 @@ public final class HttpListener implements AutoCloseable {
     private void retry(@Nullable String reason) {
         if (!warned) {
             warned = true;
+            boolean hasPages = routes.get().hasPages();
             LOG.warn(
-                    "the HTTP listener cannot bind {}: {}; this node is running without metrics and health"
-                            + " checks, and retries every {} s. Stop the process that uses the port (ss -ltnp 'sport"
-                            + " = :{}'), or change http.listener",
+                    "the HTTP listener cannot bind {}: {}; this node is running without {}, and retries every {} s."
+                            + " Stop the process that uses the port (ss -ltnp 'sport = :{}'), or change {}",
                     endpoint,
                     reason,
+                    hasPages ? "metrics and health checks" : "the schema registry's own port",
                     RETRY_SECONDS,
-                    endpoint.port());
+                    endpoint.port(),
+                    hasPages ? "http.listener" : "schema.registry.listener");
         }
         var unused = opening.schedule(this::bind, RETRY_SECONDS, TimeUnit.SECONDS);
     }

@@ -25,6 +25,7 @@ public final class Router {
     private static final String HEALTH_PATHS = "/health/";
 
     private final List<Route> routes;
+    private final boolean hasPages;
 
     /**
      * @param pageThreads each is held until its page is sent, which bounds the memory that pages take
@@ -33,6 +34,21 @@ public final class Router {
     public Router(List<Page> pages, Executor pageThreads, Executor healthThreads, List<Route> api) {
         this.routes = Stream.concat(pages.stream().map(page -> route(page, pageThreads, healthThreads)), api.stream())
                 .toList();
+        this.hasPages = true;
+    }
+
+    /** For the schema registry's own listener, which has no status pages. */
+    public Router(List<Route> registry) {
+        this.routes = registry;
+        this.hasPages = false;
+    }
+
+    boolean hasPages() {
+        return hasPages;
+    }
+
+    String summary() {
+        return hasPages ? paths(false) : "the schema registry";
     }
 
     public List<Route> routes() {
@@ -100,6 +116,8 @@ public final class Router {
         }
         if (registry) {
             rejectRegistryRequest(exchange, target.path, String.join(", ", allowed));
+        } else if (!hasPages) {
+            respondWithText(exchange, 404, "not found; this port serves only the schema registry, such as /subjects");
         } else if (isApi(target.path)) {
             rejectApiRequest(exchange, target.path, String.join(", ", allowed));
         } else if (method.equals("GET")) {
@@ -135,7 +153,7 @@ public final class Router {
     }
 
     /** The paths of the API, or of the status pages. */
-    String paths(boolean api) {
+    private String paths(boolean api) {
         return routes.stream()
                 .map(Route::path)
                 .filter(path -> api ? isApi(path) : !isApi(path) && !path.contains("{"))

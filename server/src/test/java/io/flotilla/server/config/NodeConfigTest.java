@@ -61,6 +61,13 @@ class NodeConfigTest {
     }
 
     @Test
+    void registryListenerIsOffByDefaultAndNeedsADistinctPort() throws ConfigException {
+        assertThat(config(Map.of()).listeners().registry()).isEmpty();
+        assertThat(problems(Map.of("http.listener", "a:8081", "schema.registry.listener", "b:8081")).toString())
+                .contains("schema.registry.listener has port 8081 of another listener");
+    }
+
+    @Test
     void httpListenerNeedsAHostAndADistinctPort() {
         assertThat(problems(Map.of("http.listener", "9095")))
                 .singleElement()

@@ -52,6 +52,9 @@ public final class HttpApi {
     private final OpenExchanges open = new OpenExchanges();
     private volatile @Nullable Backend backend;
 
+    /** The port of the schema registry's own listener; 0 without one. */
+    private volatile int registryPort;
+
     /** @param workers parse and render JSON, so that the event loop stays free for health checks */
     public HttpApi(HttpApiConfig config, boolean broker, Executor workers, Clock clock) {
         this.config = config;
@@ -213,6 +216,13 @@ public final class HttpApi {
                 registry("GET", "/contexts", "", call -> call.respond(List.of("."))));
     }
 
+    /** The routes of the registry's own listener, which serves them whether or not the rest of the API is enabled. */
+    public List<Route> registryRoutesAt(int port) {
+        registryPort = port;
+        Route root = registry("GET", "/", "", call -> call.respond(json -> {})); // health checks ask for it
+        return Stream.concat(Stream.of(root), registryRoutes().stream()).toList();
+    }
+
     /**
      * The web console's files. They hold no data, so unlike the API they may be opened by a link from another site, and
      * before a login, for which they have a form. A controller-only node serves them too, and the console shows the
@@ -304,8 +314,13 @@ public final class HttpApi {
         if (!broker) {
             throw HttpException.invalid(421, "this node is only a controller; use the HTTP port of a broker");
         }
-        requireEnabled();
-        OriginPolicy.check(exchange.headers(), exchange.localAddress(), config.hosts());
+        boolean registryOnly = exchange.localPort() == registryPort;
+        if (!registryOnly) {
+            requireEnabled();
+        }
+        if (!registryOnly || !OriginPolicy.isProgramUsingAlias(exchange.headers())) {
+            OriginPolicy.check(exchange.headers(), exchange.localAddress(), config.hosts());
+        }
         Backend running = backend;
         if (running == null) {
             throw new HttpException(

@@ -1,5 +1,6 @@
 package io.flotilla.server.http.api;
 
+import java.util.stream.Stream;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.server.http.HttpException;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -17,7 +18,20 @@ import java.util.regex.Pattern;
 final class OriginPolicy {
     private static final Pattern PORT = Pattern.compile(":[0-9]*$");
 
+    private static final Pattern ALIAS = Pattern.compile("[A-Za-z][\\w-]*(:[0-9]*)?");
+
     private OriginPolicy() {}
+
+    /**
+     * Whether Host is a name without a dot, such as a container's alias, and no web page has sent the request. DNS
+     * rebinding needs a name that the attacker has registered, which has a dot.
+     */
+    static boolean isProgramUsingAlias(HttpHeaders headers) {
+        List<String> hosts = headers.getAll("Host");
+        return hosts.size() == 1
+                && ALIAS.matcher(hosts.getFirst()).matches()
+                && Stream.of("Origin", "Referer", "Sec-Fetch-Site").noneMatch(headers::contains);
+    }
 
     /** @param allowedHosts lower case, without ports; loopback and the local address need no entry */
     static void check(HttpHeaders headers, InetAddress local, Set<String> allowedHosts) {
