@@ -195,7 +195,7 @@ class RegistryMirrorTest {
     }
 
     @Test
-    void recordSubjectsKeepTheirPropertiesAndArePromotedWithTheirTopic() {
+    void recordSubjectsKeepTheirPropertiesAndArePromotedWithTheirTopic() throws IOException {
         registry.add("orders-shop.Paid", "'int'", "'metadata':{'properties':{'owner':'shop'}}");
         registry.add("orders-shop.Paid", "{'type':'int'}", "'metadata':{'properties':{'owner':'sales'}}");
         registry.add("orders-eu-shop.Paid", "'long'", "");
