@@ -181,14 +181,16 @@ class RegisterSchemaResponse(_message.Message):
     def __init__(self, version: _Optional[_Union[SchemaVersion, _Mapping]] = ..., created: bool = ...) -> None: ...
 
 class Schema(_message.Message):
-    __slots__ = ["references", "text", "type"]
+    __slots__ = ["metadata", "references", "text", "type"]
+    METADATA_FIELD_NUMBER: _ClassVar[int]
     REFERENCES_FIELD_NUMBER: _ClassVar[int]
     TEXT_FIELD_NUMBER: _ClassVar[int]
     TYPE_FIELD_NUMBER: _ClassVar[int]
+    metadata: SchemaMetadata
     references: _containers.RepeatedCompositeFieldContainer[SchemaReference]
     text: str
     type: SchemaType
-    def __init__(self, type: _Optional[_Union[SchemaType, str]] = ..., text: _Optional[str] = ..., references: _Optional[_Iterable[_Union[SchemaReference, _Mapping]]] = ...) -> None: ...
+    def __init__(self, type: _Optional[_Union[SchemaType, str]] = ..., text: _Optional[str] = ..., references: _Optional[_Iterable[_Union[SchemaReference, _Mapping]]] = ..., metadata: _Optional[_Union[SchemaMetadata, _Mapping]] = ...) -> None: ...
 
 class SchemaImport(_message.Message):
     __slots__ = ["deleted", "force", "guid", "id", "version"]
@@ -203,6 +205,19 @@ class SchemaImport(_message.Message):
     id: int
     version: int
     def __init__(self, id: _Optional[int] = ..., version: _Optional[int] = ..., guid: _Optional[str] = ..., deleted: bool = ..., force: bool = ...) -> None: ...
+
+class SchemaMetadata(_message.Message):
+    __slots__ = ["properties"]
+    class PropertiesEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    PROPERTIES_FIELD_NUMBER: _ClassVar[int]
+    properties: _containers.ScalarMap[str, str]
+    def __init__(self, properties: _Optional[_Mapping[str, str]] = ...) -> None: ...
 
 class SchemaReference(_message.Message):
     __slots__ = ["name", "subject", "version"]

@@ -68,6 +68,13 @@ class SchemasUpgradeTest {
             assertThat(Scrape.get(http, "/v1/topics/numbers/records?offset=0&decode=true")
                             .body())
                     .contains("\"value_json\":7");
+
+            var owned = register.toBuilder();
+            owned.getSchemaBuilder().getMetadataBuilder().putProperties("owner", "shop");
+            assertThatThrownBy(() -> data.admin().schemas().register(owned.build()))
+                    .hasMessageContaining("properties need feature level 18");
+            var strategy = Map.of("confluent.value.subject.name.strategy", "RecordNameStrategy");
+            assertThatThrownBy(() -> data.createTopic("events", strategy)).hasMessageContaining("feature level 18");
         }
     }
 }

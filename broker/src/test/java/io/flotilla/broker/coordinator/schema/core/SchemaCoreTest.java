@@ -58,6 +58,20 @@ class SchemaCoreTest {
     }
 
     @Test
+    void propertiesGiveAnIdThatSurvivesADeletionAndAReload() {
+        AddVersion.Builder owned = version("a", "0123456789abcdef");
+        owned.getSchemaBuilder().getSchemaBuilder().getMetadataBuilder().putProperties("owner", "shop");
+        SchemaVersion first = add(owned);
+        remove("a", false);
+        remove("a", true);
+        reloadCompacted();
+
+        assertThat(add(owned)).isEqualTo(first);
+        assertThat(first.getId()).isEqualTo(884_134_196);
+        assertThat(first.getGuid()).isEqualTo("a644d866-75b2-d134-c1a2-81b0672286a1");
+    }
+
+    @Test
     void aCollisionTakesTheNextFreeId() {
         int id = add(version("a", "12345678 first")).getId();
 
