@@ -1,9 +1,5 @@
 package io.flotilla.gateway.schema;
 
-import io.flotilla.model.image.SubjectNameStrategy;
-import io.flotilla.model.image.TopicConfigKey;
-import io.flotilla.proto.v1.ListSubjectsRequest;
-import io.flotilla.proto.v1.ListSubjectsResponse;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.broker.request.api.admin.FilterSchemaCheck;
 import io.flotilla.model.call.CallContext;
@@ -16,12 +12,16 @@ import io.flotilla.model.filter.SchemaFit;
 import io.flotilla.model.image.GroupConfigKey;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
+import io.flotilla.model.image.SubjectNameStrategy;
+import io.flotilla.model.image.TopicConfigKey;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.ReadSubject;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
+import io.flotilla.proto.v1.ListSubjectsRequest;
+import io.flotilla.proto.v1.ListSubjectsResponse;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
 import io.flotilla.schema.api.ParsedSchema;
@@ -190,8 +190,8 @@ final class FilterChecker implements FilterSchemaCheck {
 
     /**
      * One attempt to find the groups whose filter fits the subject's latest version, and not this one. For a first
-     * version, it finds those whose filter cannot be meant for it, and fits none of their other topics.
-     * A subject TOPIC-RECORD counts as one of values, and its first version is only one type of several.
+     * version, it finds those whose filter cannot be meant for it, and fits none of their other topics. A subject
+     * TOPIC-RECORD counts as one of values, and its first version is only one type of several.
      */
     CompletableFuture<List<String>> conflicts(Subject subject, ParsedSchema next, CallContext caller) {
         boolean isKey = subject.getName().endsWith(Subjects.KEY_SUFFIX);

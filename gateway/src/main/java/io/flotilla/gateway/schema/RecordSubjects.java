@@ -3,9 +3,9 @@ package io.flotilla.gateway.schema;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.broker.request.api.schema.SchemaIdValidator.RecordSubject;
 import io.flotilla.model.call.CallContext;
-import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.id.SchemaKey;
+import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.v1.GetSchemaRequest;
 import java.util.List;
@@ -18,7 +18,8 @@ public record RecordSubjects(SchemaResolver resolver) {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** The coordinator denies a read of a schema that none of the named subjects uses. */
-    private static final Set<ErrorCode> ABSENT = Set.of(ErrorCode.SCHEMA_NOT_FOUND, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
+    private static final Set<ErrorCode> ABSENT =
+            Set.of(ErrorCode.SCHEMA_NOT_FOUND, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
 
     /** The subject's schema id, if a version that is not deleted has it. Fails if the registry cannot tell. */
     public CompletableFuture<Set<SchemaKey>> find(RecordSubject subject) {
@@ -33,9 +34,10 @@ public record RecordSubjects(SchemaResolver resolver) {
                                 .toList(),
                         calls.workers)
                 .thenCompose(names -> isInAny(subject.schema(), names))
-                .exceptionallyCompose(failure -> ABSENT.contains(StatusErrors.ofFailure(failure).code())
-                        ? CompletableFuture.completedFuture(false)
-                        : CompletableFuture.failedFuture(failure))
+                .exceptionallyCompose(failure ->
+                        ABSENT.contains(StatusErrors.ofFailure(failure).code())
+                                ? CompletableFuture.completedFuture(false)
+                                : CompletableFuture.failedFuture(failure))
                 .thenApply(found -> found ? Set.of(subject.schema()) : Set.of());
     }
 

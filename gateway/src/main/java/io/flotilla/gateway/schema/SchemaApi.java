@@ -1,10 +1,5 @@
 package io.flotilla.gateway.schema;
 
-import java.util.Optional;
-import io.flotilla.proto.v1.SchemaMetadata;
-import io.flotilla.proto.v1.Schema;
-import io.flotilla.model.error.FlotillaError;
-import io.flotilla.model.image.FeatureRange;
 import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
 
 import io.flotilla.broker.coordinator.schema.core.Subjects;
@@ -14,6 +9,8 @@ import io.flotilla.gateway.schema.SchemaChecker.Candidate;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.ErrorText;
+import io.flotilla.model.error.FlotillaError;
+import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
 import io.flotilla.proto.internal.v1.AddVersion;
@@ -42,7 +39,9 @@ import io.flotilla.proto.v1.LookUpSchemaRequest;
 import io.flotilla.proto.v1.LookUpSchemaResponse;
 import io.flotilla.proto.v1.RegisterSchemaRequest;
 import io.flotilla.proto.v1.RegisterSchemaResponse;
+import io.flotilla.proto.v1.Schema;
 import io.flotilla.proto.v1.SchemaImport;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.proto.v1.SchemaType;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
@@ -52,6 +51,7 @@ import io.flotilla.schema.api.ParsedSchema;
 import io.flotilla.schema.api.SchemaLimits;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
@@ -295,7 +295,8 @@ public final class SchemaApi {
         return calls.run(
                 request,
                 caller,
-                call -> read(ReadSubject.newBuilder().setSubject(request.getSubject())).thenApply(FoundSubject::getDescription));
+                call -> read(ReadSubject.newBuilder().setSubject(request.getSubject()))
+                        .thenApply(FoundSubject::getDescription));
     }
 
     public CompletableFuture<CheckCompatibilityResponse> check(CheckCompatibilityRequest request, CallContext caller) {
@@ -389,7 +390,9 @@ public final class SchemaApi {
 
     /** Reads the subject, and looks for the candidate with the metadata of the given schema. */
     private CompletableFuture<FoundSubject> find(String subject, Candidate candidate, Schema given) {
-        var read = ReadSubject.newBuilder().setSubject(subject).setHash(candidate.stored().getHash());
+        var read = ReadSubject.newBuilder()
+                .setSubject(subject)
+                .setHash(candidate.stored().getHash());
         return read(given.hasMetadata() ? read.setMetadata(given.getMetadata()) : read);
     }
 

@@ -95,9 +95,11 @@ class FilterCheckerTest {
         var configs = Map.of("share.source.topic", "orders", "share.filter", "$value.total > 5");
         apply(new MetadataRecord.GroupConfigsSet("eu", configs));
 
-        assertThat(conflictsOfARename(ORDERS.toBuilder().setName("orders-shop.Order").build()))
+        assertThat(conflictsOfARename(
+                        ORDERS.toBuilder().setName("orders-shop.Order").build()))
                 .hasSize(1);
-        assertThat(conflictsOfARename(ORDERS.toBuilder().setName("orders-eu-shop.Order").build()))
+        assertThat(conflictsOfARename(
+                        ORDERS.toBuilder().setName("orders-eu-shop.Order").build()))
                 .isEmpty();
     }
 
@@ -230,7 +232,9 @@ class FilterCheckerTest {
                     .getSchemaBuilder()
                     .setText(schema(id == 1 ? "cents" : "total"));
         } else if (request.hasList()) {
-            response.getListBuilder().addSubjects(ORDERS).addSubjects(ORDERS.toBuilder().setName(otherSubject));
+            response.getListBuilder()
+                    .addSubjects(ORDERS)
+                    .addSubjects(ORDERS.toBuilder().setName(otherSubject));
         } else if (request.getRead().getSubject().equals(ORDERS.getName())) {
             response.getReadBuilder().getDescriptionBuilder().setSubject(ORDERS);
         }

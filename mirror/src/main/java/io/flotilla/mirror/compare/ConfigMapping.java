@@ -109,7 +109,8 @@ public final class ConfigMapping {
                 .filter(any -> Boolean.parseBoolean(value))
                 .map(strategy -> source.get(strategy.key()))
                 .filter(entry -> entry.value() != null)
-                .flatMap(entry -> TopicConfigKey.validate(featureLevel, entry.name(), entry.value().strip(), Map.of()))
+                .flatMap(entry -> TopicConfigKey.validate(
+                        featureLevel, entry.name(), entry.value().strip(), Map.of()))
                 .map(problem -> key.key() + " needs the source's strategy: " + problem);
     }
 

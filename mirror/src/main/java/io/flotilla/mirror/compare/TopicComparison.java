@@ -184,7 +184,9 @@ public record TopicComparison(Mirror mirror, MetadataImage image) {
     private Map<String, String> copiedConfigs(TopicImage topic) {
         return Maps.filterKeys(
                 topic.configs(),
-                key -> TopicConfigKey.named(key).filter(known -> MirrorRules.isCopied(known, image.featureLevel())).isPresent());
+                key -> TopicConfigKey.named(key)
+                        .filter(known -> MirrorRules.isCopied(known, image.featureLevel()))
+                        .isPresent());
     }
 
     /** The configs of such a topic may have changed in the source after they were last copied. */

@@ -1,8 +1,5 @@
 package io.flotilla.mirror.registry;
 
-import java.util.Optional;
-import io.flotilla.proto.v1.Schema;
-import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.mirror.compare.Difference;
 import io.flotilla.mirror.compare.Findings;
@@ -10,10 +7,13 @@ import io.flotilla.mirror.source.SourceRegistry;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.proto.v1.Compatibility;
+import io.flotilla.proto.v1.Schema;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.proto.v1.SchemaReference;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -133,7 +133,8 @@ public final class SubjectCopy {
         SourceRegistry.Version original = source.version(name, number);
         Optional<Schema> copy = target.copyOf(original.version());
         SchemaMetadata metadata = original.version().getSchema().getMetadata();
-        if (original.hasTags() || copy.filter(schema -> !schema.getMetadata().equals(metadata)).isPresent()) {
+        if (original.hasTags()
+                || copy.filter(schema -> !schema.getMetadata().equals(metadata)).isPresent()) {
             findings.note("subject " + name, "some of the metadata of its versions is not copied", "keep it elsewhere");
         }
         return copy.isPresent();
@@ -154,7 +155,9 @@ public final class SubjectCopy {
         }
         // A version of the same name and number may have another schema here.
         for (SchemaReference used : original.version().getSchema().getReferencesList()) {
-            if (target.copyOf(source.version(used.getSubject(), used.getVersion()).version()).isEmpty()) {
+            if (target.copyOf(
+                            source.version(used.getSubject(), used.getVersion()).version())
+                    .isEmpty()) {
                 report(
                         "version " + number + " references version " + used.getVersion() + " of subject "
                                 + used.getSubject() + ", which is not copied",

@@ -1,8 +1,5 @@
 package io.flotilla.mirror.registry;
 
-import java.util.Optional;
-import io.flotilla.proto.v1.Schema;
-import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.gateway.schema.SchemaApi;
 import io.flotilla.mirror.source.Task;
 import io.flotilla.model.error.FlotillaException;
@@ -16,9 +13,12 @@ import io.flotilla.proto.v1.ListSubjectsRequest;
 import io.flotilla.proto.v1.ListSubjectsResponse;
 import io.flotilla.proto.v1.LookUpSchemaRequest;
 import io.flotilla.proto.v1.RegisterSchemaRequest;
+import io.flotilla.proto.v1.Schema;
 import io.flotilla.proto.v1.SchemaImport;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -41,8 +41,8 @@ public record TargetRegistry(SchemaApi api, Task task) {
     }
 
     /**
-     * This cluster's copy of the source's version: one with its id and an equal schema. The metadata may differ, because
-     * it is not copied below feature level 18.
+     * This cluster's copy of the source's version: one with its id and an equal schema. The metadata may differ,
+     * because it is not copied below feature level 18.
      */
     Optional<Schema> copyOf(SchemaVersion original) {
         var read = GetSchemaVersionRequest.newBuilder()
@@ -54,7 +54,8 @@ public record TargetRegistry(SchemaApi api, Task task) {
                     task.await(api.getVersion(read.build(), task.caller())).getVersion();
             SchemaMetadata metadata = here.getSchema().getMetadata();
             Schema ours = here.getSchema().toBuilder().setMetadata(metadata).build();
-            Schema theirs = original.getSchema().toBuilder().setMetadata(metadata).build();
+            Schema theirs =
+                    original.getSchema().toBuilder().setMetadata(metadata).build();
             boolean same = here.getId() == original.getId()
                     && (ours.equals(theirs) || idOf(here.getSubject(), theirs) == idOf(here.getSubject(), ours));
             return same ? Optional.of(ours) : Optional.empty();
@@ -67,8 +68,13 @@ public record TargetRegistry(SchemaApi api, Task task) {
     }
 
     private int idOf(String subject, Schema schema) {
-        var request = LookUpSchemaRequest.newBuilder().setSubject(subject).setSchema(schema).setIncludeDeleted(true);
-        return task.await(api.lookUp(request.build(), task.caller())).getVersion().getId();
+        var request = LookUpSchemaRequest.newBuilder()
+                .setSubject(subject)
+                .setSchema(schema)
+                .setIncludeDeleted(true);
+        return task.await(api.lookUp(request.build(), task.caller()))
+                .getVersion()
+                .getId();
     }
 
     void put(SchemaVersion original, boolean deleted) {

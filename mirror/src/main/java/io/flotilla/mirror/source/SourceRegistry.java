@@ -77,10 +77,13 @@ public final class SourceRegistry {
                     .setVersion(reference.path("version").asInt());
         }
         JsonNode metadata = body.path("metadata");
-        metadata.path("properties").properties().forEach(property -> version.getSchemaBuilder()
-                .getMetadataBuilder()
-                .putProperties(property.getKey(), property.getValue().asText()));
-        boolean hasTags = !metadata.path("tags").isEmpty() || !metadata.path("sensitive").isEmpty();
+        metadata.path("properties")
+                .properties()
+                .forEach(property -> version.getSchemaBuilder()
+                        .getMetadataBuilder()
+                        .putProperties(property.getKey(), property.getValue().asText()));
+        boolean hasTags =
+                !metadata.path("tags").isEmpty() || !metadata.path("sensitive").isEmpty();
         return new Version(version.build(), hasContent(body.path("ruleSet")), hasTags);
     }
 

@@ -83,7 +83,8 @@ class ConfigMappingTest {
 
         Map<String, String> copied = ConfigMapping.topic("orders", source, image, findings);
         assertThat(copied.get(key)).isEqualTo(expected);
-        assertThat(copied.get("confluent.value.subject.name.strategy")).isEqualTo(expected == null || level == 17 ? null : name);
+        assertThat(copied.get("confluent.value.subject.name.strategy"))
+                .isEqualTo(expected == null || level == 17 ? null : name);
         assertThat(findings.list())
                 .hasSize(reported)
                 .allMatch(finding -> finding.getProblem().contains(name));

@@ -33,8 +33,7 @@ public final class ConfigDescriptions {
             case BACKUP_ENABLE -> "whether checkpoints save the topic's records";
             case KEY_SCHEMA_VALIDATION -> "whether keys need a schema id of the topic's subjects";
             case VALUE_SCHEMA_VALIDATION -> "whether values need a schema id of the topic's subjects";
-            case KEY_SUBJECT_NAME_STRATEGY, VALUE_SUBJECT_NAME_STRATEGY ->
-                "how validation names the topic's subjects";
+            case KEY_SUBJECT_NAME_STRATEGY, VALUE_SUBJECT_NAME_STRATEGY -> "how validation names the topic's subjects";
             case RETENTION_SHARE_GROUPS -> "share groups whose unfinished records are kept";
             case PARTITION_MAX_BYTES -> "size at which writes are rejected; -1 for no limit";
             case ERRORS_DEADLETTERQUEUE_GROUP_ENABLE -> "whether share groups may write dead letters to the topic";

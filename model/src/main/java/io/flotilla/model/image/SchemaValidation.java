@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param keyStrategy null unless keys are validated; likewise for values
  */
-public record SchemaValidation(@Nullable SubjectNameStrategy keyStrategy, @Nullable SubjectNameStrategy valueStrategy) {
+public record SchemaValidation(
+        @Nullable SubjectNameStrategy keyStrategy, @Nullable SubjectNameStrategy valueStrategy) {
     public static final SchemaValidation NONE = new SchemaValidation(null, null);
 
     public static SchemaValidation of(Map<String, String> configs) {

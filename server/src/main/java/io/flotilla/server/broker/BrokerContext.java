@@ -1,7 +1,5 @@
 package io.flotilla.server.broker;
 
-import java.util.concurrent.CompletableFuture;
-import io.flotilla.gateway.schema.RecordSubjects;
 import io.flotilla.broker.coordinator.routing.InFlightCalls;
 import io.flotilla.broker.coordinator.schema.SchemaCoordinatorService;
 import io.flotilla.broker.membership.clock.BrokerClock;
@@ -25,6 +23,7 @@ import io.flotilla.broker.request.api.data.ControllerRevision;
 import io.flotilla.broker.request.api.schema.SchemaStoreClient;
 import io.flotilla.broker.request.network.MemoryBudget;
 import io.flotilla.broker.request.rpc.replication.ReplicaAdmission;
+import io.flotilla.gateway.schema.RecordSubjects;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
@@ -39,6 +38,7 @@ import io.flotilla.server.metrics.BrokerTraffic;
 import io.flotilla.server.security.NodeSecurity;
 import io.grpc.ServerServiceDefinition;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 

@@ -1,6 +1,5 @@
 package io.flotilla.server.broker;
 
-import io.flotilla.gateway.schema.RecordSubjects;
 import io.flotilla.broker.peer.GrpcChannels;
 import io.flotilla.broker.replication.isr.LastContactTimes;
 import io.flotilla.broker.request.api.admin.AdminApi;
@@ -53,6 +52,7 @@ import io.flotilla.gateway.rpc.KvServices;
 import io.flotilla.gateway.rpc.QueuesService;
 import io.flotilla.gateway.rpc.SchemaService;
 import io.flotilla.gateway.rpc.StreamService;
+import io.flotilla.gateway.schema.RecordSubjects;
 import io.flotilla.gateway.schema.SchemaApi;
 import io.flotilla.gateway.schema.SchemaResolver;
 import io.flotilla.model.id.Endpoint;

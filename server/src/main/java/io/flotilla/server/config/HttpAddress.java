@@ -1,11 +1,11 @@
 package io.flotilla.server.config;
 
-import java.util.stream.Stream;
 import io.flotilla.model.id.Endpoint;
 import io.flotilla.model.image.BrokerRegistration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** Parses http.listener: host:port, or none. If it is unset, the address is derived from the INTERNAL listener. */
 final class HttpAddress {

@@ -16,7 +16,9 @@ public record HttpApiConfig(boolean enabled, Set<String> hosts, int connectionsM
     private static final String HOST = "[\\w.-]+|\\[?(\\p{XDigit}*:){2,7}[\\p{XDigit}.]*]?";
 
     static HttpApiConfig of(ServerProperties properties, NodeConfig.Listeners listeners) {
-        Stream<String> own = Stream.concat(listeners.advertised().values().stream(), Stream.concat(listeners.http().stream(), listeners.registry().stream()))
+        Stream<String> own = Stream.concat(
+                        listeners.advertised().values().stream(),
+                        Stream.concat(listeners.http().stream(), listeners.registry().stream()))
                 .filter(endpoint -> !endpoint.isWildcard())
                 .map(Endpoint::host);
         return new HttpApiConfig(

@@ -70,7 +70,11 @@ public record NodeConfig(
      * @param http empty if the HTTP listener is disabled
      * @param registry empty unless the node is a broker, and the schema registry has a listener of its own
      */
-    public record Listeners(Map<String, Endpoint> bound, Map<String, Endpoint> advertised, Optional<Endpoint> http, Optional<Endpoint> registry) {
+    public record Listeners(
+            Map<String, Endpoint> bound,
+            Map<String, Endpoint> advertised,
+            Optional<Endpoint> http,
+            Optional<Endpoint> registry) {
         public Endpoint bound(String name) {
             return Optional.ofNullable(bound.get(name)).orElseThrow();
         }

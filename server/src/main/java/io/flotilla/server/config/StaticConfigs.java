@@ -88,7 +88,11 @@ public final class StaticConfigs implements MetadataListener {
                                     default -> key.validValues().type().normalize(value);
                                 })));
         if (config.broker()) {
-            values.putAll(config.security().report(config.listeners().http().or(config.listeners()::registry).isPresent()));
+            values.putAll(config.security()
+                    .report(config.listeners()
+                            .http()
+                            .or(config.listeners()::registry)
+                            .isPresent()));
             config.settings().stream()
                     .filter(setting -> ListenerSettings.RULES.stream()
                             .anyMatch(key -> setting.key().endsWith("." + key.key())))

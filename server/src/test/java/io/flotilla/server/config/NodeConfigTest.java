@@ -63,7 +63,8 @@ class NodeConfigTest {
     @Test
     void registryListenerIsOffByDefaultAndNeedsADistinctPort() throws ConfigException {
         assertThat(config(Map.of()).listeners().registry()).isEmpty();
-        assertThat(problems(Map.of("http.listener", "a:8081", "schema.registry.listener", "b:8081")).toString())
+        assertThat(problems(Map.of("http.listener", "a:8081", "schema.registry.listener", "b:8081"))
+                        .toString())
                 .contains("schema.registry.listener has port 8081 of another listener");
     }
 

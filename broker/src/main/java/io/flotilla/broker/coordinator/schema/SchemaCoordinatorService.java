@@ -1,7 +1,5 @@
 package io.flotilla.broker.coordinator.schema;
 
-import java.util.Set;
-import java.util.TreeSet;
 import io.flotilla.broker.coordinator.runtime.Coordinator;
 import io.flotilla.broker.coordinator.runtime.CoordinatorResult;
 import io.flotilla.broker.coordinator.runtime.CoordinatorRuntime;
@@ -21,6 +19,8 @@ import io.flotilla.proto.internal.v1.SchemaStoreRequest;
 import io.flotilla.proto.internal.v1.SchemaStoreResponse;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.LongSupplier;

@@ -291,7 +291,9 @@ final class ValidationQueue {
             if (!(result instanceof BatchValidator.Valid valid) || valid.unlessDuplicate() != null) {
                 return;
             }
-            var check = context.services().schemas().check(context.topic(), context.topicConfig().schemas(), schemaIds);
+            var check = context.services()
+                    .schemas()
+                    .check(context.topic(), context.topicConfig().schemas(), schemaIds);
             Runnable apply = () -> {
                 result = guarded(() -> valid.with(valid.batches(), check.join().orElse(null)));
                 ready = true;

@@ -1,6 +1,5 @@
 package io.flotilla.broker.request.security;
 
-import io.flotilla.model.image.SubjectNameStrategy;
 import com.google.common.base.Ascii;
 import io.flotilla.broker.coordinator.kv.KvAuthorizer;
 import io.flotilla.model.call.CallContext;
@@ -10,6 +9,7 @@ import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.BrokerConfigKey;
 import io.flotilla.model.image.InternalTopic;
 import io.flotilla.model.image.MetadataImage;
+import io.flotilla.model.image.SubjectNameStrategy;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;

@@ -1,6 +1,5 @@
 package io.flotilla.broker.replication.partition;
 
-import io.flotilla.model.image.SubjectNameStrategy;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.flotilla.broker.replication.partition.context.PartitionTopicConfig;
@@ -13,6 +12,7 @@ import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.image.Durability;
 import io.flotilla.model.image.LogSettings;
 import io.flotilla.model.image.SchemaValidation;
+import io.flotilla.model.image.SubjectNameStrategy;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.payload.KafkaBatchValidator;
@@ -35,7 +35,13 @@ class AppendSchemaIdsTest {
     @BeforeEach
     void validateValues() {
         fixture.partition.configure(new PartitionTopicConfig(
-                Durability.REPLICATED, 1_000, LogSettings.NONE, null, false, null, new SchemaValidation(null, SubjectNameStrategy.TOPIC_NAME)));
+                Durability.REPLICATED,
+                1_000,
+                LogSettings.NONE,
+                null,
+                false,
+                null,
+                new SchemaValidation(null, SubjectNameStrategy.TOPIC_NAME)));
         fixture.schemas = (topic, validation, ids) -> {
             var check = new CompletableFuture<Optional<BatchDefect>>();
             checks.add(check);

@@ -59,7 +59,8 @@ public final class AlterTopicConfigs {
         for (ConfigChange change : changes) {
             if (topic.followsSourceConfigs()
                     && TopicConfigKey.named(change.getKey())
-                            .filter(key -> MirrorRules.isCopied(key, draft.image().featureLevel()))
+                            .filter(key ->
+                                    MirrorRules.isCopied(key, draft.image().featureLevel()))
                             .filter(key -> key.featureLevel() < FeatureRange.KAFKA_CONFIGS // as older voters decide
                                     || draft.image().featureLevel() >= FeatureRange.KAFKA_CONFIGS)
                             .isPresent()

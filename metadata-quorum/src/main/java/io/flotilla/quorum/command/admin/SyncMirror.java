@@ -139,7 +139,8 @@ final class SyncMirror {
     private List<ConfigChange> copiedConfigs(Map<String, String> configs) {
         List<ConfigChange> changes = new ArrayList<>();
         for (TopicConfigKey key : TopicConfigKey.values()) {
-            if (MirrorRules.isCopied(key, draft.image().featureLevel()) && key.featureLevel() <= draft.image().featureLevel()) {
+            if (MirrorRules.isCopied(key, draft.image().featureLevel())
+                    && key.featureLevel() <= draft.image().featureLevel()) {
                 ConfigChange.Builder change = ConfigChange.newBuilder().setKey(key.key());
                 Optional.ofNullable(configs.get(key.key())).ifPresent(change::setValue);
                 changes.add(change.build());

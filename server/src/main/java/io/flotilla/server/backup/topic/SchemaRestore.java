@@ -1,12 +1,12 @@
 package io.flotilla.server.backup.topic;
 
-import io.flotilla.model.image.SubjectNameStrategy;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.client.Admin;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.SchemaKey;
 import io.flotilla.model.image.FeatureRange;
+import io.flotilla.model.image.SubjectNameStrategy;
 import io.flotilla.model.record.payload.SchemaIdScan;
 import io.flotilla.proto.internal.v1.StoredSchema;
 import io.flotilla.proto.v1.GetSchemaRequest;

@@ -1,10 +1,10 @@
 package io.flotilla.server.backup.topic;
 
-import io.flotilla.model.image.SubjectNameStrategy;
 import io.flotilla.broker.coordinator.schema.core.Subjects;
 import io.flotilla.client.Admin;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.image.SchemaValidation;
+import io.flotilla.model.image.SubjectNameStrategy;
 import java.util.Map;
 import java.util.function.Consumer;
 

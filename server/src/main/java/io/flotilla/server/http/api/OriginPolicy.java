@@ -1,6 +1,5 @@
 package io.flotilla.server.http.api;
 
-import java.util.stream.Stream;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.server.http.HttpException;
 import io.netty.handler.codec.http.HttpHeaders;
@@ -10,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Keeps web pages from using a visitor's browser to reach the API. The Host check stops DNS rebinding. Browsers send

@@ -1,12 +1,12 @@
 package io.flotilla.server.http.api;
 
-import io.flotilla.proto.v1.SchemaMetadata;
 import static io.flotilla.server.http.HttpException.quote;
 
 import com.fasterxml.jackson.core.JsonToken;
 import com.google.protobuf.ByteString;
 import io.flotilla.proto.v1.Schema;
 import io.flotilla.proto.v1.SchemaImport;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.proto.v1.SchemaReference;
 import io.flotilla.proto.v1.SchemaType;
 import io.flotilla.server.http.RegistryException;

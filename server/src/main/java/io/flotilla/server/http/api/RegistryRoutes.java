@@ -1,6 +1,5 @@
 package io.flotilla.server.http.api;
 
-import java.util.Map;
 import static io.flotilla.server.http.HttpException.quote;
 
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -26,6 +25,7 @@ import io.flotilla.server.http.Json;
 import io.flotilla.server.http.RegistryException;
 import java.io.IOException;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -271,16 +271,20 @@ final class RegistryRoutes {
 
     /** The cluster is its own registry, so both have its id. */
     static void clusterId(RegistryCall call) {
-        DescribeRoutes.describe(call.api(), DescribeRoutes.NO_TOPICS, described -> call.respond(json -> {
-            json.writeObjectFieldStart("scope");
-            ProtoJson.writeArray(json, "path", List.of());
-            json.writeObjectFieldStart("clusters");
-            json.writeStringField("kafka-cluster", described.cluster().getClusterId());
-            json.writeStringField("schema-registry-cluster", described.cluster().getClusterId());
-            json.writeEndObject();
-            json.writeEndObject();
-            json.writeStringField("id", "");
-        }));
+        DescribeRoutes.describe(
+                call.api(),
+                DescribeRoutes.NO_TOPICS,
+                described -> call.respond(json -> {
+                    json.writeObjectFieldStart("scope");
+                    ProtoJson.writeArray(json, "path", List.of());
+                    json.writeObjectFieldStart("clusters");
+                    json.writeStringField("kafka-cluster", described.cluster().getClusterId());
+                    json.writeStringField(
+                            "schema-registry-cluster", described.cluster().getClusterId());
+                    json.writeEndObject();
+                    json.writeEndObject();
+                    json.writeStringField("id", "");
+                }));
     }
 
     static void serverVersion(RegistryCall call) {
@@ -309,7 +313,8 @@ final class RegistryRoutes {
         if (schema.hasMetadata()) {
             json.writeObjectFieldStart("metadata");
             json.writeObjectFieldStart("properties");
-            for (Map.Entry<String, String> property : schema.getMetadata().getPropertiesMap().entrySet()) {
+            for (Map.Entry<String, String> property :
+                    schema.getMetadata().getPropertiesMap().entrySet()) {
                 json.writeStringField(property.getKey(), property.getValue());
             }
             json.writeEndObject();

@@ -1,13 +1,13 @@
 package io.flotilla.system.recovery;
 
-import io.flotilla.client.ConfigChange;
-import io.flotilla.client.ConfigResource;
 import static io.flotilla.system.recovery.BackupTool.fails;
 import static io.flotilla.system.recovery.BackupTool.succeeds;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.flotilla.client.Admin;
+import io.flotilla.client.ConfigChange;
+import io.flotilla.client.ConfigResource;
 import io.flotilla.client.NewTopic;
 import io.flotilla.client.Producer;
 import io.flotilla.client.ProducerRecord;

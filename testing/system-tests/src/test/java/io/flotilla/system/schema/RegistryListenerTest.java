@@ -3,8 +3,8 @@ package io.flotilla.system.schema;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.flotilla.testkit.internal.FreePorts;
 import io.flotilla.system.support.InProcessCluster;
+import io.flotilla.testkit.internal.FreePorts;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;

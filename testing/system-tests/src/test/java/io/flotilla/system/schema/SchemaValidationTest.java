@@ -2,9 +2,6 @@ package io.flotilla.system.schema;
 
 import static io.flotilla.system.support.Subjects.avro;
 import static io.flotilla.system.support.Subjects.schema;
-import io.flotilla.system.support.Subjects;
-import io.flotilla.proto.v1.SchemaType;
-import io.flotilla.proto.v1.GetSchemaRequest;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -22,6 +19,7 @@ import io.flotilla.model.record.payload.RecordBatchBuilder;
 import io.flotilla.proto.v1.AcknowledgeRequest;
 import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.DeleteSchemasRequest;
+import io.flotilla.proto.v1.GetSchemaRequest;
 import io.flotilla.proto.v1.ProduceResponse;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
@@ -30,11 +28,13 @@ import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.proto.v1.RecordBatches;
 import io.flotilla.proto.v1.RegisterSchemaRequest;
 import io.flotilla.proto.v1.Schema;
+import io.flotilla.proto.v1.SchemaType;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.TransactRequest;
 import io.flotilla.proto.v1.TransactTopic;
 import io.flotilla.system.support.InProcessCluster;
 import io.flotilla.system.support.StubClient;
+import io.flotilla.system.support.Subjects;
 import io.flotilla.testsupport.Await;
 import java.io.IOException;
 import java.net.URI;
@@ -290,7 +290,9 @@ class SchemaValidationTest {
         }
         assertThat(passes(topic, framed(UUID.fromString(guid)))).isTrue();
         // Aiven-Open/karapace#1260: an id that one topic had accepted passed in the others.
-        assertThat(passes(create(topic + "-eu", Map.of(VALUES, "true", STRATEGY, "TopicRecordNameStrategy")), framed(paid)))
+        assertThat(passes(
+                        create(topic + "-eu", Map.of(VALUES, "true", STRATEGY, "TopicRecordNameStrategy")),
+                        framed(paid)))
                 .isFalse();
         for (byte[] value : List.of(framed(misnamed), framed(nameless), UNKNOWN, PLAIN)) {
             assertThat(passes(topic, value)).isFalse();

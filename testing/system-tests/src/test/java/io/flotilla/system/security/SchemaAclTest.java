@@ -1,6 +1,5 @@
 package io.flotilla.system.security;
 
-import io.flotilla.model.security.ResourcePattern;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,6 +8,7 @@ import io.flotilla.model.id.InternalTopics;
 import io.flotilla.model.security.Acl;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.security.Resource;
+import io.flotilla.model.security.ResourcePattern;
 import io.flotilla.proto.v1.GetSchemaRequest;
 import io.flotilla.proto.v1.RegisterSchemaRequest;
 import io.flotilla.proto.v1.SchemaImport;

@@ -1,6 +1,5 @@
 package io.flotilla.broker.coordinator.schema.core;
 
-import io.flotilla.proto.v1.SchemaMetadata;
 import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
 
 import com.google.protobuf.InvalidProtocolBufferException;
@@ -26,6 +25,7 @@ import io.flotilla.proto.v1.GetSchemaVersionResponse;
 import io.flotilla.proto.v1.ListSubjectsResponse;
 import io.flotilla.proto.v1.RegisterSchemaResponse;
 import io.flotilla.proto.v1.SchemaImport;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.proto.v1.SchemaReference;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
@@ -163,7 +163,9 @@ public final class SchemaCore {
                 .setDescription(DescribeSubjectResponse.newBuilder()
                         .setSubject(shown(subject))
                         .setEffective(effective(subject)));
-        unrestricted.match(subject.getName(), request.getHash(), request.hasMetadata() ? request.getMetadata() : null).ifPresent(found::setMatch);
+        unrestricted
+                .match(subject.getName(), request.getHash(), request.hasMetadata() ? request.getMetadata() : null)
+                .ifPresent(found::setMatch);
         if (request.getWithGuids()) {
             Subjects.live(subject)
                     .forEach(version ->
@@ -201,7 +203,9 @@ public final class SchemaCore {
         StoredSchema schema = request.hasImported()
                 ? SchemaIds.assign(
                         state,
-                        SchemaProperties.with(request.getSchema(), request.getSchema().getSchema().getMetadata()),
+                        SchemaProperties.with(
+                                request.getSchema(),
+                                request.getSchema().getSchema().getMetadata()),
                         imported.getId(),
                         imported.getGuid())
                 : identify(subject, request.getSchema());
@@ -219,8 +223,7 @@ public final class SchemaCore {
         checkMayAdd(subject, request, mirror);
         NavigableMap<Integer, SchemaVersion> versions = new TreeMap<>();
         subject.getVersionsList().forEach(version -> versions.put(version.getVersion(), version));
-        int number =
-                imported.getVersion() > 0 ? imported.getVersion() : nextNumber(subject);
+        int number = imported.getVersion() > 0 ? imported.getVersion() : nextNumber(subject);
         var added = SchemaVersion.newBuilder()
                 .setVersion(number)
                 .setId(id)
@@ -255,7 +258,8 @@ public final class SchemaCore {
     private StoredSchema identify(Subject subject, StoredSchema given) {
         String name = subject.getName();
         SchemaMetadata own = given.getSchema().hasMetadata() ? given.getSchema().getMetadata() : null;
-        Optional<SchemaVersion> live = unrestricted.match(name, given.getHash(), own).filter(version -> !version.getDeleted());
+        Optional<SchemaVersion> live =
+                unrestricted.match(name, given.getHash(), own).filter(version -> !version.getDeleted());
         if (live.isPresent()) {
             return state.schema(live.get().getId());
         }
@@ -271,7 +275,9 @@ public final class SchemaCore {
     }
 
     private static int nextNumber(Subject subject) {
-        return subject.getVersionsCount() == 0 ? 1 : subject.getVersionsList().getLast().getVersion() + 1;
+        return subject.getVersionsCount() == 0
+                ? 1
+                : subject.getVersionsList().getLast().getVersion() + 1;
     }
 
     private void checkMayAdd(Subject subject, AddVersion request, String mirror) {

@@ -28,7 +28,9 @@ final class SchemaProperties {
 
     static SchemaMetadata forVersion(SchemaMetadata metadata, int number) {
         return metadata.containsProperties(VERSION)
-                ? metadata.toBuilder().putProperties(VERSION, Integer.toString(number)).build()
+                ? metadata.toBuilder()
+                        .putProperties(VERSION, Integer.toString(number))
+                        .build()
                 : metadata;
     }
 
@@ -49,10 +51,11 @@ final class SchemaProperties {
             return schema.getHash();
         }
         Hasher hasher = Hashing.sha256().newHasher().putBytes(schema.getHash().toByteArray());
-        new TreeMap<>(metadata.getPropertiesMap()).forEach((key, value) -> hasher.putInt(key.length())
-                .putUnencodedChars(key)
-                .putInt(value.length())
-                .putUnencodedChars(value));
+        new TreeMap<>(metadata.getPropertiesMap())
+                .forEach((key, value) -> hasher.putInt(key.length())
+                        .putUnencodedChars(key)
+                        .putInt(value.length())
+                        .putUnencodedChars(value));
         return ByteString.copyFrom(hasher.hash().asBytes());
     }
 }

@@ -1,8 +1,5 @@
 package io.flotilla.broker.coordinator.schema.core;
 
-import java.util.Comparator;
-import io.flotilla.proto.v1.SchemaMetadata;
-import org.jspecify.annotations.Nullable;
 import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
 
 import com.google.protobuf.ByteString;
@@ -14,16 +11,19 @@ import io.flotilla.proto.v1.GetSchemaVersionRequest;
 import io.flotilla.proto.v1.GetSchemaVersionResponse;
 import io.flotilla.proto.v1.ListSubjectsRequest;
 import io.flotilla.proto.v1.ListSubjectsResponse;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Answers one caller's reads. A caller may read whatever its subjects reference, because it cannot use their schemas
@@ -74,7 +74,8 @@ record SchemaReads(SchemaState state, Predicate<String> mayDescribe) {
     }
 
     /**
-     * The latest version of the subject whose schema has the hash and the metadata. One that is not deleted comes first.
+     * The latest version of the subject whose schema has the hash and the metadata. One that is not deleted comes
+     * first.
      *
      * @param given null stands for no properties, or else for those that a registration would inherit
      */
@@ -150,6 +151,7 @@ record SchemaReads(SchemaState state, Predicate<String> mayDescribe) {
     private static FlotillaException denied(String what) {
         return reject(
                 ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-                "not authorized to describe " + what + "; that needs DESCRIBE on the subject's topic, or on a topic of the subject's name");
+                "not authorized to describe " + what
+                        + "; that needs DESCRIBE on the subject's topic, or on a topic of the subject's name");
     }
 }

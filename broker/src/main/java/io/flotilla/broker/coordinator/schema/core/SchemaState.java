@@ -1,14 +1,14 @@
 package io.flotilla.broker.coordinator.schema.core;
 
-import java.util.List;
-import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.model.error.Invariant;
 import io.flotilla.proto.internal.v1.SchemaRecord;
 import io.flotilla.proto.internal.v1.StoredSchema;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
@@ -58,7 +58,9 @@ final class SchemaState {
     /** That of the subject's latest version, which a new one inherits unless it has its own. */
     SchemaMetadata latestMetadata(String subject) {
         List<SchemaVersion> live = Subjects.live(subject(subject));
-        return live.isEmpty() ? SchemaMetadata.getDefaultInstance() : metadata(live.getLast().getId());
+        return live.isEmpty()
+                ? SchemaMetadata.getDefaultInstance()
+                : metadata(live.getLast().getId());
     }
 
     SortedSet<Integer> idsOf(String guid) {
@@ -125,7 +127,12 @@ final class SchemaState {
     }
 
     private static long size(@Nullable StoredSchema schema) {
-        return schema == null ? 0 : size(schema.getSerializedSize(), (long) schema.getReferenceIdsCount() + schema.getSchema().getMetadata().getPropertiesCount());
+        return schema == null
+                ? 0
+                : size(
+                        schema.getSerializedSize(),
+                        (long) schema.getReferenceIdsCount()
+                                + schema.getSchema().getMetadata().getPropertiesCount());
     }
 
     private static long size(@Nullable Subject subject) {

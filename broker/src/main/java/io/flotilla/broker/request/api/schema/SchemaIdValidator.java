@@ -1,9 +1,9 @@
 package io.flotilla.broker.request.api.schema;
 
-import io.flotilla.model.image.SchemaValidation;
-import io.flotilla.model.image.SubjectNameStrategy;
 import io.flotilla.broker.replication.partition.context.SchemaIdChecker;
 import io.flotilla.model.id.SchemaKey;
+import io.flotilla.model.image.SchemaValidation;
+import io.flotilla.model.image.SubjectNameStrategy;
 import io.flotilla.model.record.BatchDefect;
 import io.flotilla.model.record.payload.SchemaIdScan;
 import io.flotilla.model.wire.StatusErrors;
@@ -53,7 +53,9 @@ public record SchemaIdValidator(SubjectIdCache<String> subjects, SubjectIdCache<
         } else if (used.isEmpty()) {
             return VALID;
         }
-        return (byRecord ? firstUnknownRecord(strategy.prefix(topic), used.keySet()) : firstUnknown(name, used.keySet()))
+        return (byRecord
+                        ? firstUnknownRecord(strategy.prefix(topic), used.keySet())
+                        : firstUnknown(name, used.keySet()))
                 .handle((unknown, failure) -> failure == null
                         ? unknown.flatMap(id -> invalid("the " + part + " of record " + used.get(id)
                                 + " of the batch has schema id " + id + ", which is not a version of " + subject
@@ -67,7 +69,8 @@ public record SchemaIdValidator(SubjectIdCache<String> subjects, SubjectIdCache<
 
     private CompletableFuture<Optional<SchemaKey>> firstUnknown(String subject, Set<SchemaKey> ids) {
         return subjects.idsOf(subject, ids)
-                .thenApply(known -> ids.stream().filter(id -> !known.contains(id)).findFirst());
+                .thenApply(
+                        known -> ids.stream().filter(id -> !known.contains(id)).findFirst());
     }
 
     /** Asks for one id after the other, so that a batch of wrong ids costs the registry one read. */
