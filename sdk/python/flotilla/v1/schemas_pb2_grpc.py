@@ -7,8 +7,8 @@ from flotilla.v1 import schemas_pb2 as flotilla_dot_v1_dot_schemas__pb2
 
 class SchemaServiceStub(object):
     """Stores Avro, Protobuf and JSON schemas as the versions of subjects. Any broker serves it, and retries through
-    failovers. The subjects TOPIC-key, TOPIC-value and TOPIC-RECORD are authorized as TOPIC, and any other as the topic of
-    its name. Needs feature level 17.
+    failovers. The subjects TOPIC-key, TOPIC-value and TOPIC-RECORD are authorized as TOPIC, and any other as the topic
+    of its name. Needs feature level 17.
     """
 
     def __init__(self, channel):
@@ -66,8 +66,8 @@ class SchemaServiceStub(object):
 
 class SchemaServiceServicer(object):
     """Stores Avro, Protobuf and JSON schemas as the versions of subjects. Any broker serves it, and retries through
-    failovers. The subjects TOPIC-key, TOPIC-value and TOPIC-RECORD are authorized as TOPIC, and any other as the topic of
-    its name. Needs feature level 17.
+    failovers. The subjects TOPIC-key, TOPIC-value and TOPIC-RECORD are authorized as TOPIC, and any other as the topic
+    of its name. Needs feature level 17.
     """
 
     def RegisterSchema(self, request, context):
@@ -191,8 +191,8 @@ def add_SchemaServiceServicer_to_server(servicer, server):
  # This class is part of an EXPERIMENTAL API.
 class SchemaService(object):
     """Stores Avro, Protobuf and JSON schemas as the versions of subjects. Any broker serves it, and retries through
-    failovers. The subjects TOPIC-key, TOPIC-value and TOPIC-RECORD are authorized as TOPIC, and any other as the topic of
-    its name. Needs feature level 17.
+    failovers. The subjects TOPIC-key, TOPIC-value and TOPIC-RECORD are authorized as TOPIC, and any other as the topic
+    of its name. Needs feature level 17.
     """
 
     @staticmethod
