@@ -211,8 +211,8 @@ public final class HttpApi {
                 registry("GET", "/mode/{subject}", "defaultToGlobal", RegistrySetting.MODE::get),
                 registry("PUT", "/mode/{subject}", "force", RegistrySetting.MODE::put),
                 registry("DELETE", "/mode/{subject}", "", RegistrySetting.MODE::delete),
-                registry("GET", "/v1/metadata/id", "", RegistryRoutes::clusterId),
-                registry("GET", "/v1/metadata/version", "", RegistryRoutes::serverVersion),
+                route("GET", "/v1/metadata/id", List.of(), RegistryRoutes::clusterId),
+                route("GET", "/v1/metadata/version", List.of(), RegistryRoutes::serverVersion),
                 registry("GET", "/contexts", "", call -> call.respond(List.of("."))));
     }
 

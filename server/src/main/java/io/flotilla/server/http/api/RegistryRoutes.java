@@ -270,9 +270,10 @@ final class RegistryRoutes {
     }
 
     /** The cluster is its own registry, so both have its id. */
-    static void clusterId(RegistryCall call) {
+    static void clusterId(ApiCall api) {
+        var call = new RegistryCall(api);
         DescribeRoutes.describe(
-                call.api(),
+                api,
                 DescribeRoutes.NO_TOPICS,
                 described -> call.respond(json -> {
                     json.writeObjectFieldStart("scope");
@@ -287,10 +288,10 @@ final class RegistryRoutes {
                 }));
     }
 
-    static void serverVersion(RegistryCall call) {
-        call.respond(json -> {
-            json.writeStringField("version", call.api().backend().version());
-            json.writeStringField("commitId", call.api().backend().commit());
+    static void serverVersion(ApiCall api) {
+        new RegistryCall(api).respond(json -> {
+            json.writeStringField("version", api.backend().version());
+            json.writeStringField("commitId", api.backend().commit());
         });
     }
 
