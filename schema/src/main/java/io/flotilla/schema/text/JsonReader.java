@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.DoubleNode;
+import com.fasterxml.jackson.databind.node.IntNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.flotilla.schema.api.SchemaException;
@@ -188,7 +189,10 @@ public final class JsonReader {
             throw invalid("a number has " + parser.getTextLength() + " characters, and the limit is " + DIGITS_MAX);
         } else if (token == JsonToken.VALUE_NUMBER_INT) {
             return switch (parser.getNumberType()) {
-                case INT -> NODES.numberNode(parser.getIntValue());
+                case INT ->
+                    !schema && parser.getIntValue() == 0 && parser.getTextLength() > 1
+                            ? new NegativeZero()
+                            : NODES.numberNode(parser.getIntValue());
                 case LONG -> NODES.numberNode(parser.getLongValue());
                 default -> NODES.numberNode(parser.getBigIntegerValue());
             };
@@ -199,6 +203,25 @@ public final class JsonReader {
         }
         boolean negativeZero = number.signum() == 0 && parser.getText().startsWith("-");
         return negativeZero && !schema ? DoubleNode.valueOf(-0.0) : DecimalNode.valueOf(number);
+    }
+
+    /** {@code -0} is 0 as an integer, but keeps its sign as a float or a double. */
+    private static final class NegativeZero extends IntNode {
+        private static final long serialVersionUID = 1;
+
+        NegativeZero() {
+            super(0);
+        }
+
+        @Override
+        public float floatValue() {
+            return -0f;
+        }
+
+        @Override
+        public double doubleValue() {
+            return -0d;
+        }
     }
 
     private SchemaException invalid(String problem) {
