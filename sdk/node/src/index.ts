@@ -1,6 +1,7 @@
 /** The Node client of Flotilla. Start with `connect`. */
 export { connect } from "./client.js";
 export { FlotillaError } from "./errors.js";
+export { LongDecimal } from "./json.js";
 export type { Client, QueueOptions, TopicOptions } from "./client.js";
 export type { ConnectOptions } from "./connection.js";
 export type { BatchOptions, ConsumeOptions, ReadOptions, ReadSource, TransformOptions } from "./consumer.js";

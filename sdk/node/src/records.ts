@@ -1,6 +1,7 @@
 import { inspect } from "node:util";
 import { encodeRecord } from "./codec.js";
 import { FlotillaError, checkOptions, checkRange } from "./errors.js";
+import { parse, stringify } from "./json.js";
 import type { Consumed, Pending, PublishRecord } from "./wire.js";
 
 /** A string is stored as UTF-8. */
@@ -76,19 +77,22 @@ export class ConsumedRecord implements Published {
     return this.value?.toString() ?? "";
   }
 
-  /** The value, parsed. Null for a tombstone. Throws INVALID_RECORD if it is not JSON. */
+  /**
+   * The value, parsed. Null for a tombstone. Throws INVALID_RECORD if it is not JSON.
+   * What a number cannot hold is a BigInt or a LongDecimal.
+   */
   get json(): unknown {
-    return parse(this, "value");
+    return parsePart(this, "value");
   }
 
   get keyJson(): unknown {
-    return parse(this, "key");
+    return parsePart(this, "key");
   }
 }
 
-function parse(record: ConsumedRecord, part: "key" | "value"): unknown {
+function parsePart(record: ConsumedRecord, part: "key" | "value"): unknown {
   try {
-    return JSON.parse(record[part]?.toString() ?? "null");
+    return parse(record[part]?.toString() ?? "null");
   } catch {
     const cause = record.decodeError ?? "if it has a schema, read with decode";
     const where = `${record.topic}-${record.partition}@${record.offset}`;
@@ -160,7 +164,7 @@ export function newPending(value: Data | null, options: RecordOptions = {}): Pen
 
 function jsonFields(value: Data | null, options: RecordOptions): PublishRecord {
   const { schemaId, messageName, keySchemaId, keyMessageName } = options;
-  const [valueJson, keyJson] = [options.json, options.keyJson ?? undefined].map((json) => JSON.stringify(json, intact));
+  const [valueJson, keyJson] = [stringify(options.json, false), stringify(options.keyJson ?? undefined, true)];
   // An undefined `json` must not become a tombstone.
   if (valueJson ? value !== null : schemaId || messageName || ("json" in options && value === null)) {
     throw new TypeError("pass either a value, or null and json with its optional schemaId and messageName");
@@ -170,14 +174,6 @@ function jsonFields(value: Data | null, options: RecordOptions): PublishRecord {
   checkRange("schemaId", schemaId, 1);
   checkRange("keySchemaId", keySchemaId, 1);
   return { valueJson, schemaId, messageName, keyJson, keySchemaId, keyMessageName };
-}
-
-/** JSON.stringify would write these as null or {}, which many schemas accept. */
-function intact(name: string, value: unknown): unknown {
-  if (typeof value === "number" ? !Number.isFinite(value) : value instanceof Map || value instanceof Set) {
-    throw new TypeError(`JSON cannot hold the ${inspect(value, { depth: -1 })} in '${name}'; convert it first`);
-  }
-  return value;
 }
 
 export function hasJson({ keyJson, valueJson }: PublishRecord): boolean {

@@ -109,10 +109,43 @@ test("contradicting options are refused", async () => {
 });
 
 test("what JSON.stringify would turn into null or {} is refused", async () => {
-  for (const value of [NaN, -Infinity, new Map([["a", 1]]), new Set([1])]) {
+  for (const value of [NaN, -Infinity, Object(NaN), new Date(NaN), new Map([["a", 1]]), new Set([1])]) {
     await rejects(publish({ id: value }), TypeError);
     await rejects(publish({ id: 1 }, { keyJson: [value] }), TypeError);
   }
+});
+
+test("a long arrives as it was written, and is a BigInt if a number cannot hold it", async () => {
+  await register("key", '"long"');
+  const schemaId = await registerFields({ name: "id", type: "long" });
+  const ids = [7, 2 ** 53 - 1, -4503599627370497, 2n ** 53n, 1790000000000000001n, 2n ** 63n - 1n, -(2n ** 63n)];
+  await Promise.all(ids.map((id) => publish({ id }, { keyJson: id, schemaId })));
+
+  await Promise.all((await decoded()).map(({ json, keyJson }) => publish(json, { keyJson, schemaId })));
+
+  const read = (await decoded()).map(({ text, json, keyJson }) => [text, json.id, keyJson]);
+  deepEqual(read, [...ids, ...ids].map((id) => [`{"id":${id}}`, id, id]));
+});
+
+test("a double stays a number, and keeps its sign", async () => {
+  const schemaId = await register("numbers", '{"type": "array", "items": "double"}');
+  const doubles = [0.1 + 0.2, -0, 1e20, 1e23, 2 ** 63, Number.MAX_VALUE, Number.MIN_VALUE, 2.2250738585072014e-308];
+
+  await publish(doubles, { schemaId });
+
+  deepEqual((await decoded())[0].json, doubles);
+});
+
+test("a decimal keeps the digits that a number cannot hold", async () => {
+  const schemaId = await register("any", "{}", "JSON");
+  const texts = ["0.1234567890123456789012", "99999999999999.99", "9007199254740993.0", "-1E+400", "1E-400"];
+  await client.publish(name, `{"a": [${texts.join(", ")}], "b": "1790000000000000001", "c": 1.500000000000000000}`);
+
+  const { json } = (await decoded())[0];
+  await publish(json, { schemaId });
+
+  deepEqual([json.a.map(String), json.a[0] * 2, json.c], [texts, 0.24691357802469136, 1.5]);
+  equal((await decoded())[1].text, `{"a":[${texts}],"b":"1790000000000000001","c":1.5}`);
 });
 
 test("a broker without a registry gets no JSON", async (context) => {

@@ -1,12 +1,12 @@
 """Records, as applications write and read them."""
 
-import json
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from functools import cached_property
 from types import EllipsisType
 from typing import Any, NamedTuple, TypedDict, TypeVar, Unpack, overload
 
 from ._errors import Error
+from ._json import dump, parse
 from .v1.stream_pb2 import ConsumedRecord, PublishRecord
 
 T = TypeVar("T")
@@ -87,7 +87,10 @@ class Record:
 
     @property
     def json(self) -> Any:
-        """The value, parsed. None for a tombstone. Raises INVALID_RECORD if it is not JSON."""
+        """The value, parsed. None for a tombstone. Raises INVALID_RECORD if it is not JSON.
+
+        A number that a float cannot hold is a Decimal.
+        """
         return self._parse("value", self.value)
 
     @property
@@ -118,8 +121,8 @@ class Record:
 
     def _parse(self, part: str, data: bytes | None) -> Any:
         try:
-            return None if data is None else json.loads(data.decode())
-        except ValueError:
+            return None if data is None else parse(data.decode())
+        except (ValueError, ArithmeticError):
             cause = self.decode_error or "if it has a schema, read with decode=True"
             where = f"{self.topic}-{self.partition}@{self.offset}"
             raise Error("INVALID_RECORD", f"the {part} of {where} is not JSON: {cause}") from None
@@ -233,10 +236,10 @@ def _json_record(value: Value, key: Data | None, fields: JsonFields) -> PublishR
     if unknown := fields.keys() - JsonFields.__optional_keys__:
         raise TypeError(f"unexpected keyword argument {min(unknown)!r}")
     record = PublishRecord(
-        value_json=_dump(fields["json"]) if "json" in fields else None,
+        value_json=dump(fields["json"]) if "json" in fields else None,
         schema_id=fields.get("schema_id"),
         message_name=fields.get("message_name"),
-        key_json=None if fields.get("key_json") is None else _dump(fields["key_json"]),
+        key_json=None if fields.get("key_json") is None else dump(fields["key_json"]),
         key_schema_id=fields.get("key_schema_id"),
         key_message_name=fields.get("key_message_name"),
     )
@@ -245,9 +248,6 @@ def _json_record(value: Value, key: Data | None, fields: JsonFields) -> PublishR
     if key is not None if record.key_json else record.key_schema_id or record.key_message_name:
         raise TypeError("pass either key, or key_json with its optional key_schema_id and key_message_name")
     return record
-
-
-_dump = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
 
 
 class Unpinned(bytes):

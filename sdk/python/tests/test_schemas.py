@@ -8,6 +8,7 @@ import struct
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from decimal import Decimal
 from typing import Any
 
 import grpc
@@ -137,6 +138,35 @@ class SchemasTest(unittest.TestCase):
         asyncio.run(main())
 
         self.assertEqual(seen, [{"id": 1}, {"id": 2}])
+
+    def test_decimals_keep_the_digits_that_a_float_cannot_hold(self) -> None:
+        schema_id = self.register("any", "{}", "JSON")
+        texts = ["0.1234567890123456789012", "99999999999999.99", "9007199254740993.0", "-1E+400", "1E-400"]
+        self.client.publish(self.name, f"[{', '.join(texts)}, 1790000000000000001, 1.500000000000000000]")
+
+        numbers = self.decoded()[0].json
+        self.client.publish(self.name, json=numbers, schema_id=schema_id)
+
+        self.assertEqual(repr(numbers), repr([*map(Decimal, texts), 1790000000000000001, 1.5]))
+        self.assertEqual(self.decoded()[1].text, f"[{','.join(texts)},1790000000000000001,1.5]")
+
+    def test_doubles_stay_floats(self) -> None:
+        schema_id = self.register("numbers", '{"type": "array", "items": "double"}')
+        doubles = [0.1 + 0.2, -0.0, 1e20, 1e23, 2.0**63, 1.7976931348623157e308, 5e-324, 2.2250738585072014e-308]
+
+        self.client.publish(self.name, json=doubles, schema_id=schema_id)
+
+        self.assertEqual(repr(self.decoded()[0].json), repr(doubles))
+
+    def test_decimal_is_published_as_a_number_if_it_is_finite(self) -> None:
+        price = {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}
+        schema_id = self.register("price", json.dumps(price))
+
+        self.client.publish(self.name, json=Decimal("12345678901234567890.10"), schema_id=schema_id)
+
+        self.assertEqual(self.decoded()[0].json, "12345678901234567890.10")
+        for number in (Decimal("NaN"), Decimal("-Infinity"), float("nan"), float("inf")):
+            self.assertRaises(ValueError, self.client.publish, self.name, json=[number])
 
     def test_contradicting_arguments_are_refused(self) -> None:
         cases: list[dict[str, Any]] = [
