@@ -122,6 +122,7 @@ export class Client {
 
   /**
    * Runs the jobs of the queues, which are in order of priority. A job whose handler throws is retried.
+   * So is one with a failed `send`.
    * With the option `topics`, the first argument is a share group.
    * After `stop`, SIGTERM or SIGINT, it finishes the running jobs and resolves.
    */

@@ -3,7 +3,9 @@ import { MESSAGE_BYTES_MAX, Retry, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, checkRange } from "./errors.js";
 import { ConsumedRecord, entriesOf, sizeOf } from "./records.js";
 import { pinAll } from "./schemas.js";
+import { Sends, throwFirst } from "./sends.js";
 import { Resuming, Stream, type Source } from "./streams.js";
+import { settles } from "./timing.js";
 import { Transaction } from "./transactions.js";
 import { streams, type Consumed, type RequestOf, type ResponseOf, type Subscribe } from "./wire.js";
 
@@ -62,6 +64,8 @@ const GROWN_BATCH_RECORDS = 5_000;
 const MEMBER_OPTIONS = ["group", "start", "ackTimeoutMs", "idleTimeoutMs", "maxBatch", "decode", "signal"];
 const ACK_MS_MAX = 3_600_000;
 const BATCH_BYTES_MAX = 32 << 20;
+/** How long a loop that is left early waits for the sends of its completed iterations. */
+const LAST_SENDS_MS = 10_000;
 /** The member of a lost call keeps its partitions until its ack timeout or its session ends, which is 45 s in Kafka. */
 const LOST_MEMBER_MS = 60_000;
 
@@ -212,6 +216,7 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
   protected delivery?: Delivery;
   readonly #limit: string;
   readonly #idleTimeoutMs?: number;
+  readonly #sends = new Sends(() => this.processed);
   #lastStream?: MemberStream;
   #lostPartitions: string[] = [];
   #lostUntil = 0;
@@ -236,8 +241,34 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
 
   /** What has exceeded the timeout, and the remedy. */
   protected abstract advice(limit: string): string;
-  /** Tells the broker what the loop has processed. */
-  protected acknowledge?(stream: MemberStream, delivery: Delivery): void;
+  /** Tells the broker that the loop has processed this many items of the delivery. */
+  protected acknowledge?(stream: MemberStream, delivery: Delivery, items: number): void;
+
+  /** Only `next` itself runs in the context of the loop; the generator resumes in its own. */
+  override [Symbol.asyncIterator](): AsyncGenerator<T, void> {
+    const generator = super[Symbol.asyncIterator]();
+    const next = generator.next.bind(generator);
+    generator.next = () => {
+      this.#sends.enter();
+      return next();
+    };
+    return generator;
+  }
+
+  protected override onItems(): void {
+    this.#sends.active = true;
+  }
+
+  protected override async onProcessed(): Promise<void> {
+    this.#sends.active = false;
+    await this.#sends.settled();
+    throwFirst([this.#sends]);
+  }
+
+  protected override async onLeft(): Promise<void> {
+    this.#sends.active = false;
+    await settles(this.#sends.settled(this.processed), LAST_SENDS_MS);
+  }
 
   protected open(metadata: Metadata): MemberStream {
     const removed = `the member was removed from group '${this.subscribe.group}', which gets its records again`;
@@ -268,7 +299,7 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
   protected override onProgress(): boolean {
     const { stream, delivery } = this;
     if (!stream || !delivery || stream.error) return false;
-    this.acknowledge?.(stream, delivery);
+    this.acknowledge?.(stream, delivery, this.#sends.storedItems());
     return stream.onProgress();
   }
 
@@ -299,9 +330,9 @@ export class Consumer extends Member<ConsumedRecord> {
     return delivery.records.map((record) => new ConsumedRecord(record));
   }
 
-  protected override acknowledge(stream: MemberStream, { records, deliveryId }: Delivery): void {
-    if (this.processed === records.length) stream.send({ ack: deliveryId });
-    else stream.acknowledge(records.slice(0, this.processed));
+  protected override acknowledge(stream: MemberStream, { records, deliveryId }: Delivery, items: number): void {
+    if (items === records.length) stream.send({ ack: deliveryId });
+    else stream.acknowledge(records.slice(0, items));
   }
 }
 
@@ -358,8 +389,8 @@ export class BatchConsumer extends Member<ConsumedRecord[]> {
     return [collected.records.map((record) => new ConsumedRecord(record))];
   }
 
-  protected override acknowledge(stream: MemberStream, { records, deliveryId }: Delivery): void {
-    if (this.processed === 0) return;
+  protected override acknowledge(stream: MemberStream, { records, deliveryId }: Delivery, items: number): void {
+    if (items === 0) return;
     if (this.#rest.length > 0) stream.acknowledge(records);
     else stream.send({ ack: deliveryId });
   }

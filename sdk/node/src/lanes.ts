@@ -10,6 +10,7 @@ import { FlotillaError, REFUSED, fromMessage, known } from "./errors.js";
 import { hasJson } from "./records.js";
 import { Token } from "./routing.js";
 import { pin } from "./schemas.js";
+import { withoutOwners, type Sends } from "./sends.js";
 import { fieldsOf, method, publish, streams, type Pending, type ResponseOf } from "./wire.js";
 
 /** Estimates a record's heap, and keeps a request below the broker's limit of 10,000 records. */
@@ -41,6 +42,8 @@ export interface Outgoing {
   deadline: number | undefined;
   /** Set if a caller waits for the result. */
   settle: ((result: Result) => void) | undefined;
+  /** The job and the loops that wait for it instead. */
+  owners: Sends[] | undefined;
 }
 
 /** What the lanes of a topic share. They can share a token, since each partition checks sequences by itself. */
@@ -165,7 +168,7 @@ class Lane {
 
   add(record: Outgoing): void {
     this.#queue.push(record);
-    if (!this.#running) void this.#run();
+    if (!this.#running) void withoutOwners(() => this.#run());
   }
 
   /** Another sequence, or a token with more partitions, would send the record elsewhere. */

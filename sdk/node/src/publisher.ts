@@ -3,6 +3,7 @@ import type { Connection } from "./connection.js";
 import { FlotillaError, closed } from "./errors.js";
 import { RECORD_OVERHEAD_BYTES, Topic, type Outgoing, type Result } from "./lanes.js";
 import { sizeOf, unstored, type OnError, type Published } from "./records.js";
+import { currentOwners, throwFirst, type Failure, type Sends } from "./sends.js";
 import { settles } from "./timing.js";
 import { fieldsOf, type Pending } from "./wire.js";
 
@@ -27,6 +28,8 @@ export class Publisher {
   #unawaited = 0;
   /** A flush does not clear them: another caller may have sent the record, and would see its own flush succeed. */
   #failures?: { count: number; first: FlotillaError; maybeApplied: boolean };
+  /** Those of the failures that a job or a loop has sent. */
+  #ownedFailures = 0;
   #unreported = false;
   #closed = false;
 
@@ -45,14 +48,14 @@ export class Publisher {
   }
 
   send(topic: string, record: Pending): Promise<void> | undefined {
-    this.#append(topic, record, undefined);
+    this.#append(topic, record, undefined, currentOwners());
     this.#unawaited++;
     if (this.#usedBytes > this.bufferBytes) return this.#room.promise;
     // A loop that awaits only this method would otherwise allow no I/O until the buffer is full.
     return this.#lastNumber % 1_024 === 0 ? nextTurn() : undefined;
   }
 
-  #append(name: string, record: Pending, settle: Outgoing["settle"]): void {
+  #append(name: string, record: Pending, settle: Outgoing["settle"], owners?: Sends[]): void {
     if (this.#closed) throw closed();
     if (this.#usedBytes > 2 * this.bufferBytes) {
       const limit = `unacknowledged records fill twice bufferBytes=${this.bufferBytes}`;
@@ -62,7 +65,9 @@ export class Publisher {
     const bytes = (Buffer.isBuffer(record) ? record.length : sizeOf(record)) + RECORD_OVERHEAD_BYTES;
     const { retryTimeoutMs } = this.connection;
     const deadline = retryTimeoutMs === Infinity ? undefined : performance.now() + retryTimeoutMs;
-    topic.lane.add({ number: ++this.#lastNumber, record, bytes, deadline, settle });
+    const outgoing = { number: ++this.#lastNumber, record, bytes, deadline, settle, owners };
+    owners?.forEach((owner) => owner.add(outgoing));
+    topic.lane.add(outgoing);
     this.#usedBytes += bytes;
     if (this.#buffered++ === 0) atRisk.add(this);
   }
@@ -86,11 +91,24 @@ export class Publisher {
       this.#room.resolve();
       this.#room = Promise.withResolvers<void>();
     }
-    records.forEach(({ record, settle }, index) => {
+    const owners = new Set<Sends>();
+    records.forEach((outgoing, index) => {
       const result = results[index];
-      if (settle) settle(result);
-      else if (result instanceof FlotillaError) this.#onUnawaitedFailure(topic, record, result);
+      if (outgoing.settle) return outgoing.settle(result);
+      const failure = result instanceof FlotillaError ? this.#onUnawaitedFailure(topic, outgoing, result) : undefined;
+      outgoing.owners?.forEach((owner) => {
+        owner.finish(outgoing, failure);
+        owners.add(owner);
+      });
     });
+    owners.forEach((owner) => owner.notify());
+    this.#updateRisk();
+  }
+
+  /** A job or a loop has thrown one of its failures. */
+  onReported(): void {
+    this.#ownedFailures--;
+    if (this.#failures && --this.#failures.count === 0) [this.#failures, this.#unreported] = [undefined, false];
     this.#updateRisk();
   }
 
@@ -98,9 +116,11 @@ export class Publisher {
     if (this.#buffered === 0 && !this.#unreported) atRisk.delete(this);
   }
 
-  #onUnawaitedFailure(topic: string, record: Pending, error: FlotillaError): void {
-    if (!this.connection.closed.signal.aborted) { // Closing has reported it.
+  #onUnawaitedFailure(topic: string, { record, owners }: Outgoing, error: FlotillaError): Failure {
+    const reported = this.connection.closed.signal.aborted; // Closing has reported it.
+    if (!reported) {
       this.#unreported = true;
+      if (owners) this.#ownedFailures++;
       this.#failures ??= { count: 0, first: error, maybeApplied: false };
       this.#failures.count++;
       this.#failures.maybeApplied ||= error.maybeApplied;
@@ -110,6 +130,7 @@ export class Publisher {
       void (async () => this.onError?.(error, unstored(topic, fieldsOf(record))))()
         .catch((failure) => this.connection.warn(`onError failed: ${failure?.stack ?? failure}`));
     }
+    return { topic, error, publisher: this, reported };
   }
 
   /** Resolves to the number of the records so far that have no outcome. */
@@ -123,8 +144,13 @@ export class Publisher {
 
   async flush(timeoutMs: number, close = false): Promise<void> {
     this.#closed ||= close;
-    const error = this.#error(await this.#wait(timeoutMs), this.#unreported || !close);
-    this.#unreported = false;
+    const owners = close ? undefined : currentOwners();
+    const unsent = await this.#wait(timeoutMs);
+    if (owners) throwFirst(owners, this);
+    // The failures of other jobs and loops must not fail this one.
+    const skipsFailures = owners !== undefined && this.#failures?.count === this.#ownedFailures;
+    const error = this.#error(unsent, !skipsFailures && (this.#unreported || !close));
+    this.#unreported &&= skipsFailures;
     if (close) atRisk.delete(this);
     this.#updateRisk();
     if (error) throw error;

@@ -170,6 +170,12 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
   protected onProgress?(): boolean;
   /** Called before the next response. */
   protected commit?(): Promise<void> | void;
+  /** Called before `commit`. An error ends the loop. */
+  protected onProcessed?(): Promise<void>;
+  /** Called at the end of the loop, before the last `onProgress`. */
+  protected onLeft?(): Promise<void>;
+  /** Called before the first item of a response. */
+  protected onItems?(): void;
   /** Called if the last stream did not end cleanly. */
   protected onUnconfirmed?(): void;
 
@@ -181,6 +187,7 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
     try {
       let due = 0;
       for (let items; (items = await this.#fetch()).length > 0; ) {
+        this.onItems?.();
         while (this.#running && this.processed < items.length && !this.stream?.stale) {
           yield items[this.processed];
           this.processed++;
@@ -190,10 +197,12 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
             due = performance.now() + PROGRESS_MS;
           }
         }
+        await this.onProcessed?.();
       }
       if (!this.endless) this.signal?.throwIfAborted();
     } finally {
       removeListener();
+      await this.onLeft?.();
       await this.#close();
     }
   }

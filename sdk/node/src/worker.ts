@@ -2,6 +2,7 @@ import { inspect, types } from "node:util";
 import { MESSAGE_BYTES_MAX, Retry, type Activity, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, checkRange, fromMessage, known } from "./errors.js";
 import { ConsumedRecord } from "./records.js";
+import { Sends } from "./sends.js";
 import { newStop, onAbort, settles, sleep } from "./timing.js";
 import { streams, type Acknowledgement, type Consumed, type ResponseOf } from "./wire.js";
 
@@ -188,7 +189,7 @@ export class Worker implements Activity {
     this.#renewed.set(receipt, { job, lost, lockedAt: performance.now() });
     try {
       if (this.#stopping.signal.aborted) job.postpone(0);
-      else await this.#limit(this.handler.call(undefined, job), lost);
+      else await this.#limit(new Sends().run(() => this.handler.call(undefined, job)), lost);
     } catch (failure) {
       job.outcome = { type: "ACKNOWLEDGE_TYPE_RELEASE", reason: toReason(failure) };
       this.connection.warn(`Attempt ${attempt} of job ${idOf(job)} failed: ${inspect(failure)}`);
@@ -199,9 +200,8 @@ export class Worker implements Activity {
     this.#freed.resolve();
   }
 
-  async #limit(running: unknown, lost: AbortController): Promise<unknown> {
+  async #limit(result: Promise<void>, lost: AbortController): Promise<void> {
     const { jobTimeoutMs } = this.options;
-    const result = Promise.resolve(running);
     if (jobTimeoutMs === undefined || (await settles(result, jobTimeoutMs))) return result;
     const error = new Error(`the job ran longer than jobTimeoutMs=${jobTimeoutMs}`);
     lost.abort(error);

@@ -196,7 +196,8 @@ class Client:
     ) -> None:
         """Runs the jobs of the queues, which are in order of priority. A job whose handler raises is retried.
 
-        So is one that runs longer than `job_timeout`. With that option, each handler runs on a new thread.
+        So is one with a failed `send`, or that runs longer than `job_timeout`. With that option, each handler runs on
+        a new thread.
         With `topics`, the first argument is a share group, and the jobs are its records of those topics.
         After `stop`, or SIGTERM or SIGINT on the main thread, it finishes the running jobs and returns.
         """

@@ -1,7 +1,8 @@
 """Reads topics, alone or as a member of a consumer group."""
 
+import math
 import time
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from typing import Any, Literal, TypeVar
 
@@ -9,6 +10,7 @@ from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
 from ._errors import Error, check_range
 from ._records import Record, Records, to_list, to_ms
 from ._schemas import pin_all
+from ._sends import Sends, raise_first
 from ._streams import Source, Stream
 from ._transactions import Batch
 from .v1 import stream_pb2
@@ -24,6 +26,8 @@ _GROWN_BATCH_RECORDS = 5_000
 _ACK_SECONDS_MAX = 3_600
 _IDLE_SECONDS_MAX = 24 * 3_600
 _POLL_SECONDS = 0.05
+# How long a loop that is left early waits for the sends of its completed iterations.
+_LAST_SENDS_SECONDS = 10
 # The member of a lost call keeps its partitions until its ack timeout or its session ends, which is 45 s in Kafka.
 _LOST_MEMBER_SECONDS = 60
 
@@ -229,6 +233,44 @@ class _Member(Source[T]):
         self._delivery: ConsumeResponse | None = None
         self._lost_partitions: set[tuple[str, int]] = set()
         self._lost_until = 0.0
+        self._sends = Sends(lambda: self._processed)
+        self._close_deadline = math.inf
+
+    # The context is entered here too, because asyncio.wait_for may ask for each item in a task of its own.
+    def __iter__(self) -> Iterator[T]:
+        self._sends.enter()
+        return super().__iter__()
+
+    def __aiter__(self) -> AsyncIterator[T]:
+        self._sends.enter()
+        return super().__aiter__()
+
+    def _track(self, items: Iterable[T]) -> Iterator[T]:
+        self._sends.enter()
+        self._sends.active = not self._finished.is_set()
+        return super()._track(items)
+
+    def _fetch(self) -> Iterable[T]:
+        sends = self._sends
+        sends.active = False
+        sends.changed.wait(lambda: self._finished.is_set() or sends.is_settled())
+        if not self._finished.is_set():
+            raise_first(sends.failed())
+        return super()._fetch()
+
+    def close(self) -> None:
+        sends, processed = self._sends, self._processed
+        sends.active = False
+        self.stop()
+        if not self._finished.is_set():
+            timeout = min(_LAST_SENDS_SECONDS, self._close_deadline - time.monotonic())
+            sends.changed.wait(lambda: sends.is_settled(processed), timeout)
+        super().close()
+        sends.changed.notify()
+
+    def _drain(self, closer: object, deadline: float) -> None:
+        self._close_deadline = deadline
+        super()._drain(closer, deadline)
 
     def _open(self) -> Stream:
         return _MemberStream(self._connection, self._subscribe, self._too_slow)
@@ -255,14 +297,14 @@ class _Member(Source[T]):
     def _can_resume(self, error: Error) -> bool:
         return error.reason in _FENCED
 
-    def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse) -> None:
-        """Tells the broker what the loop has processed."""
+    def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse, items: int) -> None:
+        """Tells the broker that the loop has processed this many items of the delivery."""
 
     def _on_progress(self) -> bool:
         stream, delivery = self._stream, self._delivery
         if not stream or not delivery or stream.error:
             return False
-        self._acknowledge(stream, delivery)
+        self._acknowledge(stream, delivery, self._sends.stored_items())
         return stream.on_progress()
 
     def _commit(self) -> None:
@@ -286,11 +328,11 @@ class Consumer(_Member[Record]):
         self._delivery = response
         return _wrap(response.records)
 
-    def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse) -> None:
-        if self._processed == len(delivery.records):
+    def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse, items: int) -> None:
+        if items == len(delivery.records):
             stream.send(ConsumeRequest(ack=delivery.delivery_id))
         else:
-            stream.acknowledge(delivery.records[: self._processed])
+            stream.acknowledge(delivery.records[:items])
 
 
 class BatchConsumer(_Member[Records]):
@@ -348,10 +390,10 @@ class BatchConsumer(_Member[Records]):
         self._delivery, self._batch, self._rest = self._last, response[: self._max_batch], response[self._max_batch :]
         return [Records(self._batch.copy())]
 
-    def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse) -> None:
-        if self._processed and self._rest:
+    def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse, items: int) -> None:
+        if items and self._rest:
             stream.acknowledge(self._batch)
-        elif self._processed:
+        elif items:
             stream.send(ConsumeRequest(ack=delivery.delivery_id))
 
 

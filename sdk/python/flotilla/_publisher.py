@@ -11,7 +11,7 @@ import time
 from collections import Counter
 from collections.abc import Generator, Sequence
 from contextvars import ContextVar
-from typing import Any
+from typing import Any, cast
 
 from . import _errors
 from ._connection import Connection, log
@@ -19,6 +19,7 @@ from ._errors import Error
 from ._lanes import RECORD_OVERHEAD_BYTES, Lane, Outgoing, Result, Topic
 from ._process import cached_pid
 from ._records import OnError, Published, unstored
+from ._sends import Sends, raise_first, senders
 from ._threads import Runner, Waiters, log_aside, spawn
 
 _LOG_INTERVAL_SECONDS = 1
@@ -42,13 +43,16 @@ class _Failures:
         self._last: Error | None = None
         self._maybe_applied = False
         self.count = 0
+        # Those of `count` that a job or a loop has sent.
+        self.owned = 0
         self.reported = False
 
-    def add(self, errors: list[Error]) -> None:
+    def add(self, errors: list[Error], owned: int) -> None:
         with self._lock:
             self._last = errors[0]
             self._maybe_applied = (self._maybe_applied and self.count > 0) or any(e.maybe_applied for e in errors)
             added = len(errors)
+            self.owned += owned
             self.count += added
             self.reported = False
 
@@ -95,15 +99,16 @@ class _Topic(Topic):
         self.finished = Waiters()
 
     def finish(self, records: list[Outgoing], results: Sequence[Result]) -> None:
-        self.publisher.finish(self, records, results)
+        self.publisher.finish(self, cast(list[Delivery], records), results)
 
 
 class Delivery(Outgoing):
     """The outcome of `send`: call `result`, or await it."""
 
-    __slots__ = ("_seen", "_topic")
+    __slots__ = ("_owners", "_seen", "_topic")
 
     # Publisher.offer sets the fields, which is faster than a constructor.
+    _owners: Sequence[Sends]
     _seen: bool
     _topic: _Topic
 
@@ -118,10 +123,21 @@ class Delivery(Outgoing):
         result = self._results[self._index]
         if not isinstance(result, Error):
             return Published(self._topic.name, result.partition, result.offset)
+        self._on_raised()
+        raise Error(result.reason, result.message, result.retriable, result.maybe_applied)
+
+    def _error(self) -> Error | None:
+        result = self._results[self._index] if isinstance(self._results, list) else None
+        return result if isinstance(result, Error) else None
+
+    def _on_raised(self) -> None:
+        for owner in self._owners:
+            owner.on_raised(self)
         if not self._seen:
             self._seen = True
-            self._topic.publisher.failures.count -= 1
-        raise Error(result.reason, result.message, result.retriable, result.maybe_applied)
+            failures, owned = self._topic.publisher.failures, bool(self._owners)
+            failures.count -= 1
+            failures.owned -= owned
 
     def __await__(self) -> Generator[Any, None, Published]:
         yield from self._topic.finished.wait_async(self.done).__await__()
@@ -176,20 +192,25 @@ class Publisher:
         delivery._awaited = awaited
         delivery._results = None
         delivery._seen = False
+        owners: Sequence[Sends] = () if awaited else senders.get()
+        delivery._owners = owners = owners and [owner for owner in owners if owner.active]
         lane = topic.lane
         lane.queue.append(delivery)
         self._free_bytes -= size
         if not lane.runner.busy:
             lane.runner.wake()
+        for owner in owners:  # Any earlier, a signal's exception could leave it waiting for a record that is not sent.
+            owner.add(delivery)
         if self._closed:  # The last flush may have missed it.
             delivery.result()
         return delivery
 
-    def finish(self, topic: _Topic, records: list[Outgoing], results: Sequence[Result]) -> None:
+    def finish(self, topic: _Topic, records: list[Delivery], results: Sequence[Result]) -> None:
         size = sum([record._size for record in records])
         errors = [result for result in results if isinstance(result, Error)] if isinstance(results, list) else []
         if errors and os.getpid() == self._connection.pid:  # Unlike a thread, a greenlet also runs in a forked child.
-            self.failures.add(errors)
+            failed = [record for record, result in zip(records, results, strict=True) if isinstance(result, Error)]
+            self.failures.add(errors, sum(bool(record._owners) for record in failed))
             if not self._connection.closed.is_set():  # Closing has reported them.
                 self.failures.log(topic.name, errors)
             for record, result in zip(records, results, strict=True):
@@ -197,11 +218,18 @@ class Publisher:
                     size -= record._size
                     self._reports_added += 1
                     self._reports.append((topic.name, record._data, record._size, result))
+        owners: set[Sends] = set()
         for index, record in enumerate(records):
             record._index = index
             record._results = results
             record._data = b""  # The application may keep its deliveries.
+            for owner in record._owners:
+                owners.add(owner)
+                if not (errors and record._error()):
+                    owner.on_stored(record)
         self._free_bytes += size
+        for owner in owners:
+            owner.changed.notify()
         topic.finished.notify()
         self.room.notify()
         if self._reports:
@@ -249,6 +277,10 @@ class Publisher:
             self.room.notify()
         unsent = self.wait(timeout)
         failure = None if close and self.failures.reported else self.failures.error()
+        if not close and (owners := [owner for owner in senders.get() if owner.active]):
+            raise_first(list({each: 0 for owner in owners for each in owner.failed() if each._topic.publisher is self}))
+            if self.failures.count <= self.failures.owned:  # Those of other jobs and loops must not fail this one.
+                failure = None
         if unsent:
             message = f"{unsent} records are not acknowledged, and may be lost"
             raise Error("REQUEST_TIMED_OUT", f"{message}; {failure.message}" if failure else message, True, True)

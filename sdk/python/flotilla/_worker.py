@@ -1,6 +1,7 @@
 """Runs the jobs of queues or a share group. It uses no stream, because a broken one would release the running jobs."""
 
 import inspect
+import math
 import os
 import signal
 import threading
@@ -16,7 +17,9 @@ from typing import Any
 from . import _errors
 from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
 from ._errors import Error, check_range
+from ._publisher import Delivery
 from ._records import Record, to_list, to_ms
+from ._sends import Sends, raise_first, senders
 from ._threads import Event, Flag, spawn
 from .v1 import stream_pb2
 from .v1.stream_pb2 import Acknowledgement, AcknowledgeRequest, AcknowledgeResponse, ReceivedRecord, ReceiveRequest
@@ -185,16 +188,33 @@ class Worker:
             job.postpone(0)
             return
         try:
-            result = handler(job)
+            result = self._run_and_store(handler, job)
         except BaseException as failure:
             job._decide(stream_pb2.ACKNOWLEDGE_TYPE_RELEASE, "".join(traceback.format_exception_only(failure)).strip())
             if not isinstance(failure, Exception):
                 raise
             log.exception("Attempt %d of job %s failed", job.attempt, job._id())
             return
+        if isinstance(result, Delivery):  # It can be awaited, but its record is already stored.
+            return
         if inspect.isawaitable(result) or inspect.isgenerator(result) or inspect.isasyncgen(result):
             job.postpone(0)
             raise TypeError(f"the handler returned {result!r} and has not run; flotilla.aio takes async handlers")
+
+    def _run_and_store(self, handler: Callable[[Job], object], job: Job) -> object:
+        """Returns once the handler's sends are stored."""
+        sends, started = Sends(), time.monotonic()
+        sends.active = True
+        outer = senders.set((sends,))
+        try:
+            result = handler(job)
+        finally:
+            senders.reset(outer)
+        sends.active = False
+        if not sends.changed.wait(sends.is_settled, (self._job_timeout or math.inf) + started - time.monotonic()):
+            raise TimeoutError(f"the job's sends were not stored within job_timeout={self._job_timeout:g} s")
+        raise_first(sends.failed())
+        return result
 
     def _acknowledge(self, job: Job) -> None:
         def check(response: AcknowledgeResponse) -> None:

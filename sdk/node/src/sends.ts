@@ -1,0 +1,119 @@
+/** Tracks the records that a handler or a loop has sent, so that its input is acknowledged only after them. */
+import { AsyncLocalStorage } from "node:async_hooks";
+import { FlotillaError } from "./errors.js";
+
+/** A record of `send` that has failed. */
+export interface Failure {
+  topic: string;
+  error: FlotillaError;
+  publisher: { onReported(): void };
+  reported?: boolean;
+}
+
+/** A context's reference to a job or a loop, which can be withdrawn. */
+interface Link {
+  sends?: Sends;
+}
+
+const running = new AsyncLocalStorage<Link[]>();
+
+/** The job and the loops whose code is the caller. They own its sends, through any client. */
+export function currentOwners(): Sends[] | undefined {
+  let owners: Sends[] | undefined;
+  for (const { sends } of running.getStore() ?? []) if (sends?.active) (owners ??= []).push(sends);
+  return owners;
+}
+
+/** For work that one caller starts on behalf of all. */
+export function withoutOwners<T>(work: () => T): T {
+  return running.run([], work);
+}
+
+/** The sends of one job, or of one loop. */
+export class Sends {
+  /** Whether the application's code runs. At other times, a task that it has left behind sends for itself. */
+  active = false;
+  /** Both have the position of each record. */
+  readonly #buffered = new Map<object, number>();
+  readonly #failed = new Map<Failure, number>();
+  readonly #waits = new Set<{ before: number; done(): void }>();
+  #link: Link = {};
+  #entries = 0;
+
+  /** @param position returns the index of the loop's current item in its delivery */
+  constructor(private readonly position = () => 0) {}
+
+  /** Resolves once the handler has returned and its sends are stored. */
+  async run(handler: () => unknown): Promise<void> {
+    this.active = true;
+    await running.run([{ sends: this }], handler);
+    this.active = false;
+    await this.settled();
+    throwFirst([this]);
+  }
+
+  /**
+   * A loop calls this as it asks for an item, and its body then inherits the context. The first call can also reach the
+   * code that has started the loop without awaiting it, so the second withdraws that link.
+   */
+  enter(): void {
+    const links = running.getStore() ?? [];
+    if (++this.#entries > 2 && links.includes(this.#link)) return;
+    if (this.#entries === 2) this.#link.sends = undefined;
+    if (this.#entries <= 2) this.#link = { sends: this };
+    running.enterWith([...links.filter(({ sends }) => sends?.active), this.#link]);
+  }
+
+  add(record: object): void {
+    this.#buffered.set(record, this.position());
+  }
+
+  finish(record: object, failure: Failure | undefined): void {
+    if (failure) this.#failed.set(failure, this.#buffered.get(record) ?? 0);
+    this.#buffered.delete(record);
+  }
+
+  /** Called after a request's records have finished. */
+  notify(): void {
+    const first = this.#firstBuffered();
+    for (const wait of this.#waits) if (first >= wait.before && this.#waits.delete(wait)) wait.done();
+  }
+
+  /** Resolves once the sends of the items before this position have their outcomes. */
+  settled(before = Infinity): Promise<void> {
+    return new Promise((done) => {
+      this.#waits.add({ before, done });
+      this.notify();
+    });
+  }
+
+  /** The number of leading items that are complete, and whose sends are stored. */
+  storedItems(): number {
+    return this.#failed.values().reduce((a, b) => Math.min(a, b), Math.min(this.position(), this.#firstBuffered()));
+  }
+
+  #firstBuffered(): number {
+    return this.#buffered.values().next().value ?? Infinity;
+  }
+
+  /** The code that gets the error decides about its own item. An earlier item stays unacknowledged. */
+  takeFailures(publisher?: object): Failure[] {
+    const failures = [...this.#failed.keys()].filter((failure) => !publisher || failure.publisher === publisher);
+    for (const failure of failures) if (this.#failed.get(failure) === this.position()) this.#failed.delete(failure);
+    return failures;
+  }
+}
+
+/** Reports the failed records of these owners, or only those of one publisher, so that no later flush does. */
+export function throwFirst(owners: Sends[], publisher?: object): void {
+  const failures = new Set(owners.flatMap((owner) => owner.takeFailures(publisher)));
+  for (const failure of failures) {
+    if (!failure.reported) failure.publisher.onReported();
+    failure.reported = true;
+  }
+  for (const { topic, error } of failures) {
+    const others = failures.size > 1 ? `, as have ${failures.size - 1} others` : "";
+    const message = `a record that was sent to ${topic} has failed${others}: ${error.message}`;
+    throw new FlotillaError(error.reason, message, error.retriable, error.maybeApplied);
+  }
+}

@@ -1,0 +1,171 @@
+// A job or a record is acknowledged only after its sends. Runs against the cluster in FLOTILLA_SERVERS.
+import { deepEqual, equal, rejects } from "node:assert/strict";
+import { randomUUID } from "node:crypto";
+import { afterEach, beforeEach, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { connect } from "flotilla-client";
+
+const NUMBERS = ["0", "1", "2", "3", "4", "5"];
+/** The topics have no such partition. */
+const INVALID = 9;
+const FAILED = { message: /sent to .*-out has failed/ };
+let client, name, out, group, attempts;
+
+const open = (options) => connect(process.env.FLOTILLA_SERVERS, { logger: { warn() {} }, ...options });
+const forward = ({ text }, sender = client) => sender.send(out, text, { partition: text === "3" ? INVALID : 0 });
+
+beforeEach(async () => {
+  client = await open();
+  name = randomUUID();
+  [out, group, attempts] = [`${name}-out`, `${name}-group`, []];
+  await client.createQueue(name, { partitions: 1, configs: { "share.retry.backoff.ms": 0 } });
+  await client.createTopic(out, { partitions: 1 });
+  await Promise.all(NUMBERS.map((number) => client.publish(name, number)));
+});
+afterEach(() => client.close());
+
+/** The result of an odd job fails at its first attempt. */
+function sendResult(job, sender = client) {
+  attempts.push(job.text);
+  return sender.send(out, job.value, { partition: job.text % 2 && job.attempt === 1 ? INVALID : 0 });
+}
+
+async function workUntilEmpty(handler, options) {
+  const worker = client.work(name, handler, options);
+  while ((await client.call("QueuesService/DescribeQueue", { name })).depth !== "0") await sleep(50);
+  client.stop();
+  await worker;
+}
+
+async function assertOnlyOddJobsRanAgain() {
+  deepEqual((await Array.fromAsync(client.read(out), (record) => record.text)).sort(), NUMBERS);
+  deepEqual(attempts.sort(), [...NUMBERS, "1", "3", "5"].sort());
+}
+
+async function firstUncommitted() {
+  await client.publish(name, "end");
+  for await (const record of client.consume(name, { group })) return record.text;
+}
+
+async function each(source, body) {
+  for await (const item of source) await body(item);
+}
+
+test("a job with a failed send is retried alone", async () => {
+  await workUntilEmpty(sendResult, { concurrency: NUMBERS.length });
+
+  await assertOnlyOddJobsRanAgain();
+  await client.flush();
+});
+
+test("a job waits for another client, whose onError sends for no job", async () => {
+  const onError = (error, { text }) => text && other.send(out, "", { partition: INVALID });
+  const other = await open({ onError });
+
+  await workUntilEmpty((job) => sendResult(job, other), { concurrency: NUMBERS.length });
+
+  await assertOnlyOddJobsRanAgain();
+  await rejects(other.close(), { message: /^3 records have failed/ });
+});
+
+test("flush in a handler throws only for its own job", async () => {
+  await workUntilEmpty(async (job) => {
+    await sendResult(job);
+    if (job.text === "1" && job.attempt === 1) throw new Error();
+    await client.flush();
+  });
+
+  await assertOnlyOddJobsRanAgain();
+  await rejects(client.flush(), { message: /^1 records have failed/ });
+});
+
+test("a handler that catches the failure decides", async () => {
+  await workUntilEmpty(async (job) => {
+    attempts.push(job.text);
+    await client.send(out, job.value, { partition: INVALID });
+    await rejects(client.flush());
+  });
+
+  deepEqual(attempts, NUMBERS);
+});
+
+test("a job whose send is stuck is not accepted", async () => {
+  let token = "";
+  const released = Promise.withResolvers();
+  await using stuck = await open({ token: () => token, tls: false });
+  token = released.promise;
+
+  await workUntilEmpty(async (job) => {
+    attempts.push(job.text);
+    if (job.attempt > 1) released.resolve("");
+    else if (job.text === "0") await stuck.send(out, job.value);
+  }, { jobTimeoutMs: 500 });
+  released.resolve("");
+
+  equal(attempts.filter((text) => text === "0").length, 2);
+});
+
+test("a loop throws, and commits the records before a failed send", async () => {
+  await using other = await open();
+  const records = client.consume(name, { group, idleTimeoutMs: 2_000 });
+
+  await rejects(each(records, (record) => forward(record, other)), FAILED);
+
+  equal(await firstUncommitted(), "3");
+});
+
+test("a loop that is left commits the records before a failed send", async () => {
+  await rejects(async () => {
+    for await (const record of client.consume(name, { group })) {
+      await forward(record);
+      if (record.text === "4") break;
+    }
+    await client.flush();
+  }, { name: "FlotillaError" });
+
+  equal(await firstUncommitted(), "3");
+});
+
+test("flush in a later iteration does not commit the failed record", async () => {
+  await rejects(each(client.consume(name, { group }), async (record) => {
+    await forward(record);
+    if (record.text === "4") await client.flush();
+  }), { name: "FlotillaError" });
+
+  equal(await firstUncommitted(), "3");
+});
+
+test("a batch with a failed send is not committed, also if it is the first", async () => {
+  const batches = client.consumeBatches(name, { group, maxBatch: 4, idleTimeoutMs: 2_000 });
+
+  await rejects(each(batches, (batch) => Promise.all(batch.map((record) => forward(record)))), FAILED);
+
+  equal(await firstUncommitted(), "0");
+});
+
+test("a transaction is not committed after a failed send", async () => {
+  const pairs = client.transform(name, { group, maxBatch: 1, idleTimeoutMs: 2_000 });
+
+  await rejects(each(pairs, ([record]) => forward(record)), FAILED);
+
+  equal(await firstUncommitted(), "3");
+});
+
+test("the failed sends of code that runs beside a loop do not end it", async () => {
+  const [otherFailed, reached, done] = [0, 1, 2].map(() => Promise.withResolvers());
+  const consumer = client.consume(name, { group });
+  const loop = each(consumer, async ({ text }) => {
+    if (text === "0") await otherFailed.promise;
+    if (text === "1") await (reached.resolve(), done.promise);
+    if (text === "5") consumer.stop();
+  });
+
+  const other = client.consume(name, { group: `${group}-other`, idleTimeoutMs: 2_000 });
+  await rejects(each(other, forward), FAILED).finally(otherFailed.resolve);
+  await reached.promise;
+  await client.send(out, "", { partition: INVALID });
+  await rejects(client.flush(), { message: /^1 records have failed/ }).finally(done.resolve);
+  await loop;
+
+  equal(await firstUncommitted(), "end");
+});

@@ -1,0 +1,64 @@
+"""Tracks the records that a handler or a loop has sent, so that its input is acknowledged only after them."""
+
+import math
+from collections.abc import Callable
+from contextvars import ContextVar
+from typing import TYPE_CHECKING
+
+from ._errors import Error
+from ._threads import Waiters
+
+if TYPE_CHECKING:
+    from ._publisher import Delivery
+
+# Of the job and the loops that run in this thread or task. They own its sends, through any client.
+senders: ContextVar[tuple["Sends", ...]] = ContextVar("senders", default=())
+
+
+class Sends:
+    """The sends of one job, or of one loop. Like the publisher, it takes no lock."""
+
+    def __init__(self, position: Callable[[], int] = int) -> None:
+        """`position` returns the index of the loop's current item in its delivery."""
+        self._position = position
+        # The position of each record that is buffered, or has failed.
+        self._unstored: dict[Delivery, int] = {}
+        # Whether the application's code runs. At other times, a task that it has left behind sends for itself.
+        self.active = False
+        self.changed = Waiters()
+
+    def enter(self) -> None:
+        senders.set((*[each for each in senders.get() if each.active and each is not self], self))
+
+    def add(self, delivery: "Delivery") -> None:
+        self._unstored[delivery] = self._position()
+        if delivery.done() and not delivery._error():
+            self.on_stored(delivery)
+
+    def on_stored(self, delivery: "Delivery") -> None:
+        self._unstored.pop(delivery, None)
+
+    def on_raised(self, delivery: "Delivery") -> None:
+        """The code that gets the error decides about its own item. An earlier item stays unacknowledged."""
+        if self._unstored.get(delivery) == self._position():
+            self._unstored.pop(delivery, None)
+
+    def stored_items(self) -> int:
+        """The number of leading items that are complete, and whose sends are stored."""
+        return min([self._position(), *self._unstored.copy().values()])
+
+    def is_settled(self, before: float = math.inf) -> bool:
+        return all(delivery.done() or position >= before for delivery, position in self._unstored.copy().items())
+
+    def failed(self) -> list["Delivery"]:
+        return [delivery for delivery in self._unstored.copy() if delivery._error()]
+
+
+def raise_first(failed: list["Delivery"]) -> None:
+    """Reports all these records, so that no later flush does."""
+    if failed and (error := failed[0]._error()):
+        for delivery in failed:
+            delivery._on_raised()
+        others = f", as have {len(failed) - 1} others" if len(failed) > 1 else ""
+        message = f"a record that was sent to {failed[0]._topic.name} has failed{others}: {error.message}"
+        raise Error(error.reason, message, error.retriable, error.maybe_applied)

@@ -1,0 +1,214 @@
+"""A job or a record is acknowledged only after its sends. Runs against the cluster in FLOTILLA_SERVERS."""
+
+import asyncio
+import logging
+import os
+import threading
+import unittest
+import uuid
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
+from typing import Any
+
+import flotilla
+from flotilla.v1.queues_pb2 import DescribeQueueRequest
+from flotilla.v1.queues_pb2_grpc import QueuesServiceStub
+
+SERVERS = os.environ["FLOTILLA_SERVERS"]
+NUMBERS = [str(number) for number in range(6)]
+# The topics have no such partition.
+INVALID = 9
+
+
+class SendsTest(unittest.TestCase):
+    def setUp(self) -> None:
+        logging.disable()
+        self.addCleanup(logging.disable, logging.NOTSET)
+        self.client = self.enterContext(flotilla.connect(SERVERS))
+        self.name = uuid.uuid4().hex
+        self.out, self.group = f"{self.name}-out", f"{self.name}-group"
+        self.client.create_queue(self.name, partitions=1, configs={"share.retry.backoff.ms": 0})
+        self.client.create_topic(self.out, partitions=1)
+        for number in NUMBERS:
+            self.client.send(self.name, number)
+        self.client.flush()
+        self.attempts: list[str] = []
+
+    def partition_for(self, job: flotilla.Job) -> int:
+        """The result of an odd job fails at its first attempt."""
+        self.attempts.append(job.text)
+        return INVALID if int(job.text) % 2 and job.attempt == 1 else 0
+
+    def work_until_empty(self, work: Callable[[], object], stop: Callable[[], object]) -> None:
+        queues = self.client.stub(QueuesServiceStub)
+        with ThreadPoolExecutor() as threads:
+            worker = threads.submit(work)
+            while not worker.done() and queues.DescribeQueue(DescribeQueueRequest(name=self.name)).depth:
+                with suppress(TimeoutError):
+                    worker.result(0.05)
+            stop()
+            worker.result()
+
+    def work(self, handler: Callable[[flotilla.Job], object], **options: Any) -> None:
+        self.work_until_empty(lambda: self.client.work(self.name, handler, **options), self.client.stop)
+
+    def assert_only_odd_jobs_ran_again(self) -> None:
+        self.assertCountEqual([record.text for record in self.client.read(self.out)], NUMBERS)
+        self.assertCountEqual(self.attempts, NUMBERS + NUMBERS[1::2])
+
+    def first_uncommitted(self) -> str:
+        self.client.publish(self.name, "end")
+        return next(iter(self.client.consume(self.name, group=self.group))).text
+
+    def forward(self, record: flotilla.Record, client: flotilla.Client | None = None) -> flotilla.Delivery:
+        return (client or self.client).send(self.out, record.value, partition=INVALID if record.text == "3" else 0)
+
+    def test_job_with_a_failed_send_is_retried_alone(self) -> None:
+        together = threading.Barrier(len(NUMBERS))
+
+        def handle(job: flotilla.Job) -> None:
+            if job.attempt == 1:
+                together.wait(30)
+            self.client.send(self.out, job.value, partition=self.partition_for(job))
+
+        self.work(handle, concurrency=len(NUMBERS))
+
+        self.assert_only_odd_jobs_ran_again()
+        self.client.flush()
+
+    def test_job_waits_for_another_client_also_with_a_time_limit(self) -> None:
+        other = self.enterContext(flotilla.connect(SERVERS))
+
+        self.work(lambda job: other.send(self.out, job.value, partition=self.partition_for(job)), job_timeout=30)
+
+        self.assert_only_odd_jobs_ran_again()
+
+    def test_flush_in_a_handler_raises_only_for_its_own_job(self) -> None:
+        def handle(job: flotilla.Job) -> None:
+            delivery = self.client.send(self.out, job.value, partition=(partition := self.partition_for(job)))
+            if partition == INVALID and job.text == "1":
+                raise ValueError(delivery)
+            self.client.flush()
+
+        self.work(handle)
+
+        self.assert_only_odd_jobs_ran_again()
+        self.assertRaisesRegex(flotilla.Error, "1 records have failed", self.client.flush)
+
+    def test_handler_that_catches_the_failure_decides(self) -> None:
+        def handle(job: flotilla.Job) -> None:
+            delivery = self.client.send(self.out, job.value, partition=INVALID)
+            self.attempts.append(job.text)
+            self.assertRaises(flotilla.Error, delivery.result if int(job.text) % 2 else self.client.flush)
+
+        self.work(handle)
+
+        self.assertEqual(self.attempts, NUMBERS)
+
+    def test_job_whose_send_is_stuck_is_not_accepted(self) -> None:
+        released = threading.Event()
+        blocks = False
+
+        def token() -> str:
+            if blocks:
+                released.wait(30)
+            return ""
+
+        def handle(job: flotilla.Job) -> None:
+            self.attempts.append(job.text)
+            if job.attempt > 1:
+                released.set()
+            elif job.text == "0":
+                stuck.send(self.out, job.value)
+
+        stuck = self.enterContext(flotilla.connect(SERVERS, token=token, tls=False))
+        self.addCleanup(released.set)
+        blocks = True
+        self.work(handle, job_timeout=0.5)
+
+        self.assertEqual(self.attempts.count("0"), 2)
+
+    def test_asyncio_job_with_a_failed_send_in_a_task_is_retried_alone(self) -> None:
+        clients: list[flotilla.aio.Client] = []
+
+        async def main() -> None:
+            async with flotilla.aio.connect(SERVERS) as client:
+
+                async def handle(job: flotilla.Job) -> None:
+                    await asyncio.gather(client.send(self.out, job.value, partition=self.partition_for(job)))
+
+                clients.append(client)
+                await client.work(self.name, handle, concurrency=3)
+
+        self.work_until_empty(lambda: asyncio.run(main()), lambda: clients[0].stop())
+
+        self.assert_only_odd_jobs_ran_again()
+
+    def test_loop_raises_and_commits_the_records_before_a_failed_send(self) -> None:
+        other = self.enterContext(flotilla.connect(SERVERS))
+
+        with self.assertRaisesRegex(flotilla.Error, f"sent to {self.out} has failed"):
+            for record in self.client.consume(self.name, group=self.group, idle_timeout=2):
+                self.forward(record, other)
+
+        self.assertEqual(self.first_uncommitted(), "3")
+
+    def test_loop_that_is_left_commits_the_records_before_a_failed_send(self) -> None:
+        with self.assertRaises(flotilla.Error):
+            for record in self.client.consume(self.name, group=self.group):
+                self.forward(record)
+                if record.text == "4":
+                    break
+            self.client.flush()
+
+        self.assertEqual(self.first_uncommitted(), "3")
+
+    def test_flush_in_a_later_iteration_does_not_commit_the_failed_record(self) -> None:
+        with self.assertRaises(flotilla.Error):
+            for record in self.client.consume(self.name, group=self.group):
+                self.forward(record)
+                if record.text == "4":
+                    self.client.flush()
+
+        self.assertEqual(self.first_uncommitted(), "3")
+
+    def test_batch_with_a_failed_send_is_not_committed(self) -> None:
+        with self.assertRaisesRegex(flotilla.Error, "has failed"):
+            for batch in self.client.consume_batches(self.name, group=self.group, max_batch=2, idle_timeout=2):
+                for record in batch:
+                    self.forward(record)
+
+        self.assertEqual(self.first_uncommitted(), "2")
+
+    def test_transaction_is_not_committed_after_a_failed_send(self) -> None:
+        with self.assertRaisesRegex(flotilla.Error, "has failed"):
+            for record, _ in self.client.transform(self.name, group=self.group, max_batch=1, idle_timeout=2):
+                self.forward(record)
+
+        self.assertEqual(self.first_uncommitted(), "3")
+
+    def test_asyncio_loop_raises_also_if_another_task_asks_for_its_records(self) -> None:
+        async def main() -> None:
+            async with flotilla.aio.connect(SERVERS) as client:
+                records = aiter(client.consume(self.name, group=self.group, idle_timeout=2))
+                with self.assertRaisesRegex(flotilla.Error, "has failed"):
+                    while record := await asyncio.wait_for(anext(records, None), 30):
+                        await client.send(self.out, record.value, partition=INVALID if record.text == "3" else 0)
+
+        asyncio.run(main())
+
+        self.assertEqual(self.first_uncommitted(), "3")
+
+    def test_failed_send_of_another_thread_does_not_end_a_loop(self) -> None:
+        def bystander() -> None:
+            self.client.send(self.out, "", partition=INVALID)
+            self.assertRaises(flotilla.Error, self.client.flush)
+
+        with ThreadPoolExecutor() as threads:
+            for record in (consumer := self.client.consume(self.name, group=self.group)):
+                threads.submit(bystander).result()
+                if record.text == NUMBERS[-1]:
+                    consumer.stop()
+
+        self.assertEqual(self.first_uncommitted(), "end")
