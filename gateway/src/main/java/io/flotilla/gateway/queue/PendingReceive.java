@@ -19,6 +19,7 @@ import io.flotilla.model.image.FeatureRange;
 import io.flotilla.model.image.MetadataImage;
 import io.flotilla.model.image.Queues;
 import io.flotilla.model.image.TopicImage;
+import io.flotilla.model.record.payload.RecordDelay;
 import io.flotilla.model.retry.Backoff;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.model.wire.Errors;
@@ -364,7 +365,11 @@ final class PendingReceive {
                         acquired.getSinceMs(),
                         context.clock().nanos());
         if (acquired.getRecordsCount() > 0) {
-            deliver(target, acquired.getRecordsList());
+            deliver(
+                    target,
+                    acquired.getRecordsList().stream()
+                            .map(PendingReceive::withoutDelay)
+                            .toList());
             return;
         } else if (acquired.hasError()) {
             onFailure(Errors.ofMessage(acquired.getError()));
@@ -376,6 +381,18 @@ final class PendingReceive {
             partitions.addAll(target.partitions());
             acquired.getFailedList().forEach(partitions::remove);
         }
+    }
+
+    /** The delay is over, and would apply again to a result that copies the job's headers. */
+    private static ReceivedRecord withoutDelay(ReceivedRecord job) {
+        ReceivedRecord.Builder stripped = null;
+        for (int i = job.getRecord().getHeadersCount() - 1; i >= 0; i--) {
+            if (job.getRecord().getHeaders(i).getKey().equals(RecordDelay.HEADER)) {
+                stripped = stripped == null ? job.toBuilder() : stripped;
+                stripped.getRecordBuilder().removeHeaders(i);
+            }
+        }
+        return stripped == null ? job : stripped.build();
     }
 
     private void deliver(Target target, List<ReceivedRecord> records) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import com.google.common.collect.Lists;
 import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.flotilla.client.Admin;
@@ -14,6 +15,8 @@ import io.flotilla.proto.v1.AcknowledgeType;
 import io.flotilla.proto.v1.Header;
 import io.flotilla.proto.v1.PublishRecord;
 import io.flotilla.proto.v1.PublishRequest;
+import io.flotilla.proto.v1.ReadRequest;
+import io.flotilla.proto.v1.ReadResponse;
 import io.flotilla.proto.v1.ReceivedRecord;
 import io.flotilla.system.support.InProcessCommand;
 import io.flotilla.system.support.StubQueue;
@@ -83,6 +86,15 @@ class QueueDelayTest {
     }
 
     @Test
+    void resultWithTheHeadersOfItsJobIsNotDelayedAgain() {
+        CLUSTER.createTopic(name, 1);
+        var trace = Header.newBuilder().setKey("trace").setValue(ByteString.copyFromUtf8("t"));
+        queue.publish(Stream.of(QueueClient.record("job").addHeaders(trace).setDelayMs(50)));
+
+        assertThat(StubQueue.headers(receive().getFirst().getRecord())).containsExactly("trace=t");
+    }
+
+    @Test
     void invalidDelayIsNamedAndNothingIsStored() throws Exception {
         CLUSTER.createTopic(name, 1);
         var words = Header.newBuilder().setKey(HEADER).setValue(ByteString.copyFromUtf8("5 s"));
@@ -112,7 +124,14 @@ class QueueDelayTest {
 
             assertThat(admin.queues().redriveQueue(name)).isEqualTo(1);
 
-            assertThat(StubQueue.headers(queue.expect("soon#1").get(0).getRecord()))
+            long offset = queue.expect("soon#1").getFirst().getRecord().getOffset();
+            var read = ReadRequest.newBuilder()
+                    .setTopic(name)
+                    .putOffsets(0, offset)
+                    .setStopAtEnd(true);
+            assertThat(Lists.newArrayList(queue.stubs.streams().read(read.build())))
+                    .flatExtracting(ReadResponse::getRecordsList)
+                    .flatExtracting(StubQueue::headers)
                     .containsExactly(HEADER + "=0");
         }
     }
