@@ -96,7 +96,7 @@ class ConsumeResponse(_message.Message):
     def __init__(self, records: _Optional[_Iterable[_Union[ConsumedRecord, _Mapping]]] = ..., delivery_id: _Optional[int] = ..., committed_delivery_id: _Optional[int] = ..., assignment: _Optional[_Union[ConsumeAssignment, _Mapping]] = ..., ack_token: _Optional[str] = ..., recall_id: _Optional[int] = ...) -> None: ...
 
 class ConsumedRecord(_message.Message):
-    __slots__ = ["decode_error", "headers", "key", "key_json", "key_message_name", "key_schema_id", "message_name", "offset", "partition", "schema_id", "timestamp_ms", "topic", "value", "value_json"]
+    __slots__ = ["decode_error", "headers", "key", "key_json", "key_message_name", "key_schema_id", "message_name", "offset", "partition", "schema_id", "stored_key", "timestamp_ms", "topic", "value", "value_json"]
     DECODE_ERROR_FIELD_NUMBER: _ClassVar[int]
     HEADERS_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
@@ -107,6 +107,7 @@ class ConsumedRecord(_message.Message):
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     SCHEMA_ID_FIELD_NUMBER: _ClassVar[int]
+    STORED_KEY_FIELD_NUMBER: _ClassVar[int]
     TIMESTAMP_MS_FIELD_NUMBER: _ClassVar[int]
     TOPIC_FIELD_NUMBER: _ClassVar[int]
     VALUE_FIELD_NUMBER: _ClassVar[int]
@@ -121,11 +122,12 @@ class ConsumedRecord(_message.Message):
     offset: int
     partition: int
     schema_id: int
+    stored_key: bytes
     timestamp_ms: int
     topic: str
     value: bytes
     value_json: str
-    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., headers: _Optional[_Iterable[_Union[_record_pb2.Header, _Mapping]]] = ..., value_json: _Optional[str] = ..., schema_id: _Optional[int] = ..., key_json: _Optional[str] = ..., key_schema_id: _Optional[int] = ..., decode_error: _Optional[str] = ..., message_name: _Optional[str] = ..., key_message_name: _Optional[str] = ...) -> None: ...
+    def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., offset: _Optional[int] = ..., timestamp_ms: _Optional[int] = ..., key: _Optional[bytes] = ..., value: _Optional[bytes] = ..., headers: _Optional[_Iterable[_Union[_record_pb2.Header, _Mapping]]] = ..., value_json: _Optional[str] = ..., schema_id: _Optional[int] = ..., key_json: _Optional[str] = ..., key_schema_id: _Optional[int] = ..., decode_error: _Optional[str] = ..., message_name: _Optional[str] = ..., key_message_name: _Optional[str] = ..., stored_key: _Optional[bytes] = ...) -> None: ...
 
 class CreateProducerTokenRequest(_message.Message):
     __slots__ = ["topic"]

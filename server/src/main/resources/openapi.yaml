@@ -1434,6 +1434,7 @@ components:
         value: {type: [string, "null"]}
         value_base64: {type: string, contentEncoding: base64, description: Replaces a value that is not UTF-8 or is over 1 MiB with control characters.}
         key_json: {description: "With decode, replaces a key that names a schema."}
+        stored_key_base64: {type: string, contentEncoding: base64, description: "With key_json, the key's bytes. Publish them as key_base64 to keep the key."}
         key_schema_id: {type: integer}
         value_json: {description: "With decode, replaces a value that names a schema."}
         schema_id: {type: integer, description: "With decode, the id that the value names."}
@@ -1479,6 +1480,7 @@ components:
         value: {type: [string, "null"]}
         value_base64: {type: string, contentEncoding: base64, description: Replaces a value that is not text.}
         key_json: {description: "With decode, replaces a key that names a schema."}
+        stored_key_base64: {type: string, contentEncoding: base64, description: "With key_json, the key's bytes. Publish them as key_base64 to keep the key."}
         key_schema_id: {type: integer}
         value_json: {description: "With decode, replaces a value that names a schema."}
         schema_id: {type: integer, description: "With decode, the id that the value names."}

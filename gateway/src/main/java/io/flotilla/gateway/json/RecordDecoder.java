@@ -173,7 +173,9 @@ public final class RecordDecoder {
             }
             int growth = text == null
                     ? 0
-                    : text.size() + name.length() - (part.isKey() ? record.getKey() : record.getValue()).size();
+                    : text.size()
+                            + name.length()
+                            - (part.isKey() ? 0 : record.getValue().size());
             if (text != null && growth > room) {
                 error = "its JSON has " + text.size() + " bytes, which exceeds the response; raise max_message_bytes";
                 text = null;
@@ -202,12 +204,20 @@ public final class RecordDecoder {
         if (isKey) {
             record.setKeySchemaId(schemaId);
             if (text != null) {
-                record.clearKey().setKeyJsonBytes(text).setKeyMessageName(messageName);
+                record.setStoredKey(record.getKey())
+                        .clearKey()
+                        .setKeyJsonBytes(text)
+                        .setKeyMessageName(messageName);
             }
         } else {
             record.setSchemaId(schemaId);
             if (text != null) {
                 record.clearValue().setValueJsonBytes(text).setMessageName(messageName);
+                // It describes the bytes that are gone, and would make readers misread a result that copies it.
+                List<Header> headers = record.getHeadersList().stream()
+                        .filter(header -> !header.getKey().equals(SchemaKey.VALUE_HEADER))
+                        .toList();
+                record.clearHeaders().addAllHeaders(headers);
             }
         }
     }

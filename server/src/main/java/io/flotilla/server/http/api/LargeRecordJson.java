@@ -58,7 +58,9 @@ final class LargeRecordJson extends AbstractIterator<ByteString> {
         this.steps = Iterators.concat(
                 step(json -> RecordJson.writeStart(json, fields, leading)),
                 fields.hasKeyJson()
-                        ? raw("key_json", fields.getKeyJsonBytes())
+                        ? Iterators.concat(
+                                raw("key_json", fields.getKeyJsonBytes()),
+                                bytes("stored_key_base64", fields.getStoredKey(), true))
                         : bytes("key", fields.hasKey() ? fields.getKey() : null, base64),
                 fields.hasValueJson()
                         ? raw("value_json", fields.getValueJsonBytes())

@@ -52,6 +52,7 @@ final class RecordJson {
         if (record.hasKeyJson()) {
             json.writeFieldName("key_json");
             json.writeRawValue(record.getKeyJson());
+            writeBytes(json, "stored_key_base64", record.getStoredKey(), true);
         } else {
             writeBytes(json, "key", record.hasKey() ? record.getKey() : null, base64);
         }

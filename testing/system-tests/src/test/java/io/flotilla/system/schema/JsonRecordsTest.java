@@ -50,6 +50,7 @@ import java.net.http.HttpResponse;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -207,10 +208,13 @@ class JsonRecordsTest {
                         framed(id, new byte[] {14, 0}),
                         framed(id, new byte[] {14, 0}));
         assertThat(stored.get(0).getKey()).isEqualTo(framed(keyId, new byte[] {2, 'k'}));
+        String key =
+                Base64.getEncoder().encodeToString(stored.getFirst().getKey().toByteArray());
         assertThat(http(200, "records?decode=true", "").at("/records/0").toString())
                 .isEqualTo(json("{'partition':0,'offset':0,'timestamp_ms':5,'key_schema_id':" + keyId + ",'schema_id':"
                         + id
-                        + ",'key_json':'k','value_json':{'id':7,'note':'a'},'headers':[{'key':'h','value':null}]}"));
+                        + ",'key_json':'k','stored_key_base64':'" + key
+                        + "','value_json':{'id':7,'note':'a'},'headers':[{'key':'h','value':null}]}"));
     }
 
     @Test
@@ -324,6 +328,9 @@ class JsonRecordsTest {
         assertThat(client.read(topic, true)).hasSize(2).allSatisfy(record -> {
             assertThat(record.getValueJson()).isEqualTo(json("{'why':'x'}"));
             assertThat(record.getSchemaId()).isEqualTo(version.getId());
+            assertThat(record.getHeadersList())
+                    .as("a result must not inherit the schema")
+                    .isEmpty();
         });
     }
 
