@@ -42,6 +42,7 @@ export class ConsumedRecord implements Published {
   readonly partition: number;
   readonly offset: number;
   readonly timestampMs: number;
+  /** The stored bytes, also with `decode`. */
   readonly key: Buffer | null;
   /** Null for a tombstone. With `decode`, the JSON of a value that has a schema. */
   readonly value: Buffer | null;
@@ -55,6 +56,7 @@ export class ConsumedRecord implements Published {
   declare readonly keyMessageName?: string;
   /** Why a key or value that names a schema has kept its bytes. */
   declare readonly decodeError?: string;
+  readonly #keyJson?: string;
 
   constructor(record: Consumed) {
     const { topic, partition, offset, timestampMs, key, value, headers, keyJson, valueJson } = record;
@@ -62,7 +64,9 @@ export class ConsumedRecord implements Published {
     this.partition = partition ?? 0;
     this.offset = offset ?? 0;
     this.timestampMs = timestampMs;
-    this.key = keyJson ? Buffer.from(keyJson) : (key ?? null);
+    this.key = key ?? record.storedKey ?? null;
+    this.#keyJson = keyJson;
+    if (keyJson && !this.key) Object.defineProperty(this, "key", { get: throwKeyMissing, enumerable: false });
     this.value = valueJson ? Buffer.from(valueJson) : (value ?? null);
     if (record.schemaId) this.schemaId = record.schemaId;
     if (record.keySchemaId) this.keySchemaId = record.keySchemaId;
@@ -82,17 +86,22 @@ export class ConsumedRecord implements Published {
    * What a number cannot hold is a BigInt or a LongDecimal.
    */
   get json(): unknown {
-    return parsePart(this, "value");
+    return parsePart(this, "value", this.value);
   }
 
   get keyJson(): unknown {
-    return parsePart(this, "key");
+    return parsePart(this, "key", this.#keyJson ?? this.key);
   }
 }
 
-function parsePart(record: ConsumedRecord, part: "key" | "value"): unknown {
+function throwKeyMissing(): never {
+  const message = "the broker sent only the key's JSON; upgrade it to 2.0, or use keyJson";
+  throw new FlotillaError("UNSUPPORTED_VERSION", message);
+}
+
+function parsePart(record: ConsumedRecord, part: "key" | "value", data: Buffer | string | null): unknown {
   try {
-    return parse(record[part]?.toString() ?? "null");
+    return parse(data?.toString() ?? "null");
   } catch {
     const cause = record.decodeError ?? "if it has a schema, read with decode";
     const where = `${record.topic}-${record.partition}@${record.offset}`;
@@ -115,7 +124,8 @@ export type OnError = (error: FlotillaError, record: ConsumedRecord) => unknown;
 
 export function unstored(topic: string, record: PublishRecord): ConsumedRecord {
   const { headers = [], partition = -1, timestampMs = -1 } = record;
-  return new ConsumedRecord({ ...record, topic, partition, offset: -1, timestampMs, headers } as Consumed);
+  const storedKey = record.keyJson && Buffer.from(record.keyJson); // It was never encoded.
+  return new ConsumedRecord({ ...record, topic, partition, offset: -1, timestampMs, headers, storedKey } as Consumed);
 }
 
 /** Object.entries would find nothing in a Map, and destructuring would take a string for a pair. */

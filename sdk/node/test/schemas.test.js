@@ -5,6 +5,7 @@ import { afterEach, beforeEach, test } from "node:test";
 import { promisify } from "node:util";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { connect } from "flotilla-client";
+import { ConsumedRecord } from "../dist/records.js";
 
 const ID = { name: "id", type: "int" };
 let client, name, id;
@@ -113,6 +114,31 @@ test("what JSON.stringify would turn into null or {} is refused", async () => {
     await rejects(publish({ id: value }), TypeError);
     await rejects(publish({ id: 1 }, { keyJson: [value] }), TypeError);
   }
+});
+
+test("a result gets the key of its decoded job, and no delay", async () => {
+  const [out, seen] = [`${name}-out`, []];
+  await client.createTopic(out, { partitions: 7 });
+  await register("key", '"string"');
+  await publish({ id: 1 }, { keyJson: "Köln", headers: { trace: "t" }, delayMs: 1 });
+  const [{ key }] = await take(client.read(name));
+
+  await client.work(name, async (job) => {
+    seen.push(job.keyJson);
+    await client.publish(out, "done", { key: job.key, headers: job.headers });
+    client.stop();
+  }, { decode: true });
+
+  const [result] = await take(client.read(out));
+  deepEqual([seen, result.key, result.headers], [["Köln"], key, { trace: Buffer.from("t") }]);
+  equal(result.partition, (await client.publish(out, "", { key })).partition);
+});
+
+test("a key that an older broker has replaced by JSON is an error", () => {
+  const record = new ConsumedRecord({ keyJson: "7", keySchemaId: 1, headers: [] });
+
+  equal(record.keyJson, 7);
+  throws(() => record.key, { reason: "UNSUPPORTED_VERSION", message: /keyJson/ });
 });
 
 test("a long arrives as it was written, and is a BigInt if a number cannot hold it", async () => {

@@ -71,8 +71,9 @@ class Record:
 
     @property
     def key(self) -> bytes | None:
+        """The stored bytes, also with `decode`."""
         message = self._message
-        return message.key or (b"" if message.HasField("key") else message.key_json.encode() or None)
+        return message.key or (b"" if message.HasField("key") else _stored_key(message))
 
     @property
     def value(self) -> bytes | None:
@@ -95,7 +96,7 @@ class Record:
 
     @property
     def key_json(self) -> Any:
-        return self._parse("key", self.key)
+        return self._parse("key", self._message.key_json.encode() or self.key)
 
     @property
     def schema_id(self) -> int | None:
@@ -133,7 +134,16 @@ class Record:
         return {header.key: header.value if header.HasField("value") else None for header in self._message.headers}
 
     def __repr__(self) -> str:
-        return f"<{type(self).__name__} {self.topic}-{self.partition}@{self.offset} {self.key!r}: {self.value!r:.200}>"
+        key = self._message.key_json or self.key
+        return f"<{type(self).__name__} {self.topic}-{self.partition}@{self.offset} {key!r}: {self.value!r:.200}>"
+
+
+def _stored_key(message: ConsumedRecord) -> bytes | None:
+    if not message.key_json:
+        return None
+    if message.HasField("stored_key"):
+        return message.stored_key
+    raise Error("UNSUPPORTED_VERSION", "the broker sent only the key's JSON; upgrade it to 2.0, or use key_json")
 
 
 class Records(Sequence[Record]):
@@ -203,6 +213,7 @@ def unstored(topic: str, data: bytes) -> Record:
     for name in ("key", "value", "key_json", "value_json", "partition", "timestamp_ms"):
         if sent.HasField(name):
             setattr(message, name, getattr(sent, name))
+    message.stored_key = sent.key_json.encode()  # It was never encoded.
     return Record(message)
 
 

@@ -139,6 +139,31 @@ class SchemasTest(unittest.TestCase):
 
         self.assertEqual(seen, [{"id": 1}, {"id": 2}])
 
+    def test_result_gets_the_key_of_its_decoded_job_and_no_delay(self) -> None:
+        out, seen = f"{self.name}-out", []
+        self.client.create_topic(out, partitions=7)
+        self.register("key", '"string"')
+        self.client.publish(self.name, json={"id": 1}, key_json="Köln", headers={"trace": "t"}, delay=0.001)
+        (stored,) = self.client.read(self.name)
+
+        def handle(job: flotilla.Job) -> None:
+            seen.append(job.key_json)
+            self.client.publish(out, "done", key=job.key, headers=job.headers)
+            self.client.stop()
+
+        self.client.work(self.name, handle, decode=True)
+
+        (result,) = self.client.read(out)
+        self.assertEqual((seen, result.key, result.headers), (["Köln"], stored.key, {"trace": b"t"}))
+        self.assertEqual(result.partition, self.client.publish(out, "", key=stored.key).partition)
+
+    def test_key_that_an_older_broker_has_replaced_by_json_is_an_error(self) -> None:
+        record = flotilla.Record(stream_pb2.ConsumedRecord(key_json="7", key_schema_id=1))
+
+        self.assertEqual(record.key_json, 7)
+        self.assertRaisesRegex(flotilla.Error, "UNSUPPORTED_VERSION.*key_json", lambda: record.key)
+        self.assertIn("7", repr(record))
+
     def test_decimals_keep_the_digits_that_a_float_cannot_hold(self) -> None:
         schema_id = self.register("any", "{}", "JSON")
         texts = ["0.1234567890123456789012", "99999999999999.99", "9007199254740993.0", "-1E+400", "1E-400"]
