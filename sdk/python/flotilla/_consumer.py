@@ -388,7 +388,7 @@ class BatchConsumer(_Member[Records]):
 
     def _decode(self, response: list[ConsumedRecord]) -> Sequence[Records]:
         self._delivery, self._batch, self._rest = self._last, response[: self._max_batch], response[self._max_batch :]
-        return [Records(self._batch.copy())]
+        return [Records(self._batch.copy(), self._subscribe.decode)]
 
     def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse, items: int) -> None:
         if items and self._rest:

@@ -147,17 +147,28 @@ def _stored_key(message: ConsumedRecord) -> bytes | None:
 
 
 class Records(Sequence[Record]):
-    """A batch of records. `messages` has them as protobuf messages, whose fields take no Python call to read."""
+    """A batch of records."""
 
-    def __init__(self, messages: list[ConsumedRecord]) -> None:
-        self.messages = messages
+    def __init__(self, messages: list[ConsumedRecord], decoded: bool = False) -> None:
+        self._messages = messages
+        self._decoded = decoded
+
+    @cached_property
+    def messages(self) -> list[ConsumedRecord]:
+        """The records as protobuf messages, whose fields take no Python call to read."""
+        for message in self._messages if self._decoded else ():
+            if message.value_json:
+                message.value = message.value_json.encode()
+            if (key := _stored_key(message)) is not None:
+                message.key = key
+        return self._messages
 
     @cached_property
     def _records(self) -> list[Record]:
-        return list(map(Record, self.messages))
+        return list(map(Record, self._messages))
 
     def __len__(self) -> int:
-        return len(self.messages)
+        return len(self._messages)
 
     def __iter__(self) -> Iterator[Record]:
         return iter(self._records)

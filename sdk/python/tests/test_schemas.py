@@ -164,6 +164,20 @@ class SchemasTest(unittest.TestCase):
         self.assertRaisesRegex(flotilla.Error, "UNSUPPORTED_VERSION.*key_json", lambda: record.key)
         self.assertIn("7", repr(record))
 
+    def test_messages_of_a_decoded_batch_have_the_keys_and_values_of_its_records(self) -> None:
+        self.register("key", '"int"')
+        self.client.publish(self.name, json={"id": 7}, key_json=1)
+        self.client.publish(self.name, None, key_json=1)
+        self.client.publish(self.name, "plain")
+        key = next(iter(self.client.read(self.name))).key
+
+        batch = next(iter(self.client.consume_batches(self.name, group=f"{self.name}-1", max_batch=3, decode=True)))
+
+        fields = [(each.key, each.key_json, each.value, each.HasField("value")) for each in batch.messages]
+        self.assertEqual(fields, [(key, "1", b'{"id":7}', True), (key, "1", b"", False), (b"", "", b"plain", True)])
+        records = [(each.key, each.key_json, each.json) for each in batch[:2]]
+        self.assertEqual(records, [(key, 1, {"id": 7}), (key, 1, None)])
+
     def test_decimals_keep_the_digits_that_a_float_cannot_hold(self) -> None:
         schema_id = self.register("any", "{}", "JSON")
         texts = ["0.1234567890123456789012", "99999999999999.99", "9007199254740993.0", "-1E+400", "1E-400"]
