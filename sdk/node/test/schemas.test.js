@@ -170,7 +170,7 @@ test("a decimal keeps the digits that a number cannot hold", async () => {
   const { json } = (await decoded())[0];
   await publish(json, { schemaId });
 
-  deepEqual([json.a.map(String), json.a[0] * 2, json.c], [texts, 0.24691357802469136, 1.5]);
+  deepEqual([json.a.map(String), json.a[0] * 2, json.c], [texts, Number(texts[0]) * 2, 1.5]);
   equal((await decoded())[1].text, `{"a":[${texts}],"b":"1790000000000000001","c":1.5}`);
 });
 
