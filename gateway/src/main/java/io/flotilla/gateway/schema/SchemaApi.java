@@ -121,7 +121,7 @@ public final class SchemaApi {
                 call -> checker.with(request.getSchema(), request.hasImported(), call, candidate -> {
                     AddVersion.Builder add = template.clone().setSchema(candidate.stored());
                     metadata.ifPresent(add.getSchemaBuilder().getSchemaBuilder()::setMetadata);
-                    return (request.hasImported() ? add(add) : addIfCompatible(add, candidate, call))
+                    return (request.hasImported() ? add(add, candidate) : addIfCompatible(add, candidate, call))
                             .thenApply(response -> response.toBuilder()
                                     .setVersion(response.getVersion().toBuilder()
                                             .mergeSchema(candidate.stored().getSchema()))
@@ -186,12 +186,18 @@ public final class SchemaApi {
                                             "Schema being registered is incompatible with a filter for" + " subject '"
                                                     + subject.getName() + "': " + String.join(" | ", conflicts)));
                         }
-                        return add(add.setCheckedLevel(level).addAllCheckedVersions(subject.getVersionsList()));
+                        return add(add.setCheckedLevel(level).addAllCheckedVersions(subject.getVersionsList()), candidate);
                     });
         });
     }
 
-    private CompletableFuture<RegisterSchemaResponse> add(AddVersion.Builder add) {
+    private CompletableFuture<RegisterSchemaResponse> add(AddVersion.Builder add, Candidate candidate) {
+        int level = calls.context.image().get().featureLevel();
+        Optional<FlotillaError> tooEarly = candidate.parsed().defect().flatMap(defect -> FeatureRange.check(
+                "the schema is invalid (" + defect + "), and storing it needs", FeatureRange.SCHEMA_METADATA, level));
+        if (tooEarly.isPresent()) {
+            throw tooEarly.get().exception();
+        }
         return calls.send(change().setAdd(add)).thenApply(SchemaStoreResponse::getAdd);
     }
 

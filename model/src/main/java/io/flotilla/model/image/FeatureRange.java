@@ -203,7 +203,7 @@ public record FeatureRange(int min, int max) {
     /** From this level on: schema validation can use the subjects of record names, and mirrors copy that choice. */
     public static final int RECORD_NAME_STRATEGIES = 18;
 
-    /** From this level on: a schema can have properties. */
+    /** From this level on: a schema can have properties, or a defect for which earlier brokers cannot parse it. */
     public static final int SCHEMA_METADATA = 18;
 
     public FeatureRange {

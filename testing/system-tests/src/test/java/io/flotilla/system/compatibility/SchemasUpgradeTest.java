@@ -73,6 +73,11 @@ class SchemasUpgradeTest {
             owned.getSchemaBuilder().getMetadataBuilder().putProperties("owner", "shop");
             assertThatThrownBy(() -> data.admin().schemas().register(owned.build()))
                     .hasMessageContaining("properties need feature level 18");
+            var invalid = register.toBuilder();
+            invalid.getImportedBuilder().setId(7).setVersion(7);
+            invalid.getSchemaBuilder().setText("{\"type\":\"fixed\",\"name\":\"order-id\",\"size\":1}");
+            assertThatThrownBy(() -> data.admin().schemas().register(invalid.build()))
+                    .hasMessageContaining("storing it needs feature level 18");
             var strategy = Map.of("confluent.value.subject.name.strategy", "RecordNameStrategy");
             assertThatThrownBy(() -> data.createTopic("events", strategy)).hasMessageContaining("feature level 18");
         }
