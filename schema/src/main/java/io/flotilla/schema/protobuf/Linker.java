@@ -40,7 +40,10 @@ final class Linker {
     }
 
     static Linked compile(String text, List<Reference> references) {
-        FileDescriptorProto.Builder proto = TextParser.parse(text);
+        return compile(TextParser.parse(text).file(), references);
+    }
+
+    static Linked compile(FileDescriptorProto.Builder proto, List<Reference> references) {
         Linked draft = link(proto, references);
         new Linker(draft.file()).resolve(proto, draft.file());
         FileDescriptor file = build(proto, draft.file().getDependencies());

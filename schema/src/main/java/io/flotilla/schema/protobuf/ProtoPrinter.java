@@ -32,16 +32,35 @@ final class ProtoPrinter {
 
     private final StringBuilder out = new StringBuilder();
     private final Options options;
+    private final Layout layout;
     private int depth;
 
-    private ProtoPrinter(Linked schema) {
+    /** Where nested messages stand. */
+    enum Layout {
+        /** Between the map fields, as they do between the entries, so that their indexes stay. */
+        CANONICAL,
+        /** Above the fields, so that no entry counts towards their indexes. */
+        MESSAGES_FIRST,
+        /** Above the fields, with an empty message in the place of each entry that counts towards an index. */
+        PLACEHOLDERS
+    }
+
+    private ProtoPrinter(Linked schema, Layout layout) {
         this.options = new Options(schema.file());
+        this.layout = layout;
         file(schema.file(), schema.imports());
     }
 
-    /** Nested messages stand between the map fields as they do between the entries, so that their indexes stay. */
-    static String text(Linked schema) {
-        return new ProtoPrinter(schema).out.toString();
+    static String text(Linked schema, Layout layout) {
+        return new ProtoPrinter(schema, layout).out.toString();
+    }
+
+    /** The nested types up to the last that is no map entry. */
+    static List<Descriptor> indexedTypes(Descriptor message) {
+        return message.getNestedTypes().reversed().stream()
+                .dropWhile(type -> type.getOptions().getMapEntry())
+                .toList()
+                .reversed();
     }
 
     private void file(FileDescriptor file, List<String> imports) {
@@ -65,8 +84,12 @@ final class ProtoPrinter {
         open("message " + message.getName(), message.toProto().getOptions());
         List<Descriptor> nested = message.getNestedTypes();
         int printed = 0;
+        if (layout != Layout.CANONICAL) {
+            indexedTypes(message).forEach(this::messageOrPlaceholder);
+            printed = nested.size();
+        }
         for (FieldDescriptor field : message.getFields()) {
-            if (field.isMapField()) {
+            if (field.isMapField() && layout == Layout.CANONICAL) {
                 while (!nested.get(printed).getOptions().getMapEntry()) {
                     message(nested.get(printed++));
                 }
@@ -90,6 +113,14 @@ final class ProtoPrinter {
         proto.getReservedRangeList().forEach(range -> range("reserved ", range.getStart(), range.getEnd() - 1, max));
         proto.getReservedNameList().forEach(name -> line("reserved " + quote(name) + ";"));
         close();
+    }
+
+    private void messageOrPlaceholder(Descriptor type) {
+        if (!type.getOptions().getMapEntry()) {
+            message(type);
+        } else if (layout == Layout.PLACEHOLDERS) {
+            line("message " + type.getName() + TextParser.PLACEHOLDER + " {} // takes a map entry's message index");
+        }
     }
 
     private void field(FieldDescriptor field) {

@@ -1,5 +1,6 @@
 package io.flotilla.schema.protobuf;
 
+import io.flotilla.schema.protobuf.ProtoPrinter.Layout;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.CodedInputStream;
@@ -33,10 +34,12 @@ public final class ProtobufSchema extends AbstractSchema {
     private final Linked linked;
     private final AnyTypes types;
     private final long heapBytes;
+    private final boolean hidesMapEntries;
 
-    private ProtobufSchema(String text, List<Reference> references, Linked linked) {
-        super(SchemaFormat.PROTOBUF, references, text, ProtoPrinter.text(linked).getBytes(UTF_8));
+    private ProtobufSchema(String text, List<Reference> references, Linked linked, boolean hidesMapEntries) {
+        super(SchemaFormat.PROTOBUF, references, text, ProtoPrinter.text(linked, Layout.CANONICAL).getBytes(UTF_8));
         this.linked = linked;
+        this.hidesMapEntries = hidesMapEntries;
         types = AnyTypes.of(file());
         heapBytes = 4096
                 + 2L * text.length()
@@ -51,7 +54,9 @@ public final class ProtobufSchema extends AbstractSchema {
             boolean isDescriptor =
                     BASE64.matcher(source).matches() && !source.strip().contains(" ");
             String text = isDescriptor ? print(source, references) : source;
-            return new ProtobufSchema(text, references, Linker.compile(text, references));
+            TextParser.Parsed parsed = TextParser.parse(text);
+            Linked linked = Linker.compile(parsed.file(), references);
+            return new ProtobufSchema(text, references, linked, !isDescriptor && parsed.hidesEntries());
         } catch (IOException | RuntimeException e) {
             throw refusal("the schema is neither valid .proto text nor a valid descriptor in Base64", e);
         }
@@ -70,7 +75,7 @@ public final class ProtobufSchema extends AbstractSchema {
         Linker.check(List.of("", "proto2", "proto3").contains(proto.getSyntax()), "", Linker.NO_EDITIONS);
         Linked linked = Linker.link(proto.clearSourceCodeInfo(), references);
         Validator.validate(linked.file());
-        String text = ProtoPrinter.text(linked);
+        String text = ProtoPrinter.text(linked, Layout.CANONICAL);
         Linker.check(
                 text.length() <= SchemaLimits.TEXT_BYTES_MAX,
                 "",
@@ -105,6 +110,32 @@ public final class ProtobufSchema extends AbstractSchema {
 
     FileDescriptor file() {
         return linked.file();
+    }
+
+    /** Whether a map's entry type precedes a nested message, whose index then depends on whether entries count. */
+    public boolean hasAmbiguousIndexes() {
+        return Linker.messages(file()).stream()
+                .flatMap(message -> ProtoPrinter.indexedTypes(message).stream())
+                .anyMatch(type -> type.getOptions().getMapEntry());
+    }
+
+    /** Whether the schema was given as a text in which only a map field stands for such an entry. */
+    public boolean hidesMapEntries() {
+        return hidesMapEntries;
+    }
+
+    /**
+     * A text that gives each message the same index in protoc, which counts map entries, and in a parser that does not.
+     *
+     * @param countsMapEntries if so, it is a spelling of this schema; if not, it moves the entries to the end
+     */
+    public String unambiguousText(boolean countsMapEntries) {
+        return ProtoPrinter.text(linked, countsMapEntries ? Layout.PLACEHOLDERS : Layout.MESSAGES_FIRST);
+    }
+
+    /** The full name of the message that JSON is encoded as by default; empty if the schema has no messages. */
+    public String firstMessageName() {
+        return file().getMessageTypes().stream().findFirst().map(Descriptor::getFullName).orElse("");
     }
 
     @Override

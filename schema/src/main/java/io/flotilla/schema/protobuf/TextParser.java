@@ -1,5 +1,7 @@
 package io.flotilla.schema.protobuf;
 
+import java.util.SortedMap;
+import java.util.HashMap;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
@@ -44,6 +46,9 @@ import kotlin.ranges.IntRange;
 
 /** Turns .proto text into the descriptor that protoc's parser would: type names and options are not yet resolved. */
 final class TextParser {
+    /** An empty message with the name of a map's entry and this suffix gives the entry its position. */
+    static final String PLACEHOLDER = "__placeholder";
+
     private static final Map<String, Type> SCALARS = Stream.of(Type.values())
             .filter(type -> type != Type.TYPE_GROUP && type != Type.TYPE_MESSAGE && type != Type.TYPE_ENUM)
             .collect(Collectors.toMap(type -> type.name().substring(5).toLowerCase(Locale.ROOT), type -> type));
@@ -53,12 +58,16 @@ final class TextParser {
     private final FileDescriptorProto.Builder file = FileDescriptorProto.newBuilder();
     private final boolean proto3;
     private boolean usesConfluentOptions;
+    private boolean hidesEntries;
+
+    /** @param hidesEntries whether a map field stands for an entry that counts towards a nested message's index */
+    record Parsed(FileDescriptorProto.Builder file, boolean hidesEntries) {}
 
     private TextParser(boolean proto3) {
         this.proto3 = proto3;
     }
 
-    static FileDescriptorProto.Builder parse(String text) {
+    static Parsed parse(String text) {
         String prepared = SourceScanner.prepare(text);
         ProtoFileElement element;
         try {
@@ -69,7 +78,7 @@ final class TextParser {
         return new TextParser(element.getSyntax() == Syntax.PROTO_3).file(element);
     }
 
-    private FileDescriptorProto.Builder file(ProtoFileElement element) {
+    private Parsed file(ProtoFileElement element) {
         if (proto3) {
             file.setSyntax("proto3");
         }
@@ -99,15 +108,16 @@ final class TextParser {
                 && file.getDependencyList().stream().noneMatch(name -> name.endsWith("meta.proto"))) {
             file.addDependency(BuiltInImports.CONFLUENT_META);
         }
-        return file;
+        return new Parsed(file, hidesEntries);
     }
 
     private DescriptorProto message(MessageElement element) {
         DescriptorProto.Builder message = DescriptorProto.newBuilder().setName(element.getName());
         options(element.getOptions(), message::getOptionsBuilder);
         // Records index nested messages, among which protoc puts a map's entry at the position of its field.
-        Map<Location, DescriptorProto> nested = new TreeMap<>(IN_TEXT);
+        SortedMap<Location, DescriptorProto> nested = new TreeMap<>(IN_TEXT);
         Map<Location, FieldDescriptorProto.Builder> fields = new TreeMap<>(IN_TEXT);
+        Map<DescriptorProto, Location> declared = new HashMap<>();
         for (TypeElement type : element.getNestedTypes()) {
             if (type instanceof MessageElement inner) {
                 nested.put(inner.getLocation(), message(inner));
@@ -115,10 +125,16 @@ final class TextParser {
                 message.addEnumType(enumType((EnumElement) type));
             }
         }
+        nested.forEach((location, inner) -> declared.put(inner, location));
+        Location last = nested.isEmpty() ? element.getLocation() : nested.lastKey();
         for (FieldElement source : element.getFields()) {
             FieldDescriptorProto.Builder field = field(source);
             if (source.getType().startsWith("map<")) {
-                nested.put(source.getLocation(), mapEntry(source));
+                DescriptorProto placeholder = DescriptorProto.newBuilder()
+                        .setName(entryName(source.getName()) + PLACEHOLDER)
+                        .build();
+                hidesEntries |= !declared.containsKey(placeholder) && IN_TEXT.compare(source.getLocation(), last) < 0;
+                nested.put(declared.getOrDefault(placeholder, source.getLocation()), mapEntry(source));
                 field.setLabel(Label.LABEL_REPEATED).setTypeName(entryName(source.getName()));
             }
             fields.put(source.getLocation(), field);
@@ -133,6 +149,11 @@ final class TextParser {
         addFields(message, List.copyOf(fields.values()));
         message.addAllNestedType(nested.values());
         extensions(element.getExtendDeclarations(), message::addExtension);
+        addRanges(message, element);
+        return message.build();
+    }
+
+    private static void addRanges(DescriptorProto.Builder message, MessageElement element) {
         element.getExtensions()
                 .forEach(ranges -> ranges(
                         ranges.getValues(),
@@ -146,7 +167,6 @@ final class TextParser {
                     (first, last) ->
                             message.addReservedRangeBuilder().setStart(first).setEnd(last + 1));
         }
-        return message.build();
     }
 
     /** Gives each optional field of proto3 a oneof of its own. */

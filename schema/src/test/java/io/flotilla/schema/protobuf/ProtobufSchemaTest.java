@@ -111,6 +111,24 @@ class ProtobufSchemaTest {
     }
 
     @Test
+    void anUnambiguousTextKeepsOrDropsTheIndexesOfEntriesAtEveryDepth() {
+        String map = "map<int32, int32> %s = %d;";
+        String inner = "message C { " + map.formatted("m", 1) + " message D {} }";
+        var schema = (ProtobufSchema) proto3("message A { " + map.formatted("m", 1) + " message B {} "
+                + map.formatted("n", 2) + inner + map.formatted("o", 3) + " }");
+
+        var counting = (ProtobufSchema) parse(schema.unambiguousText(true));
+        var skipping = (ProtobufSchema) parse(schema.unambiguousText(false));
+
+        assertThat(schema.hidesMapEntries()).isTrue();
+        assertThat(counting.canonicalForm()).isEqualTo(schema.canonicalForm());
+        assertThat(counting.hidesMapEntries()).isFalse();
+        assertThat(counting.encode("{}", "D")).containsExactly(6, 0, 6, 2);
+        assertThat(skipping.hasAmbiguousIndexes()).isFalse();
+        assertThat(skipping.encode("{}", "D")).containsExactly(6, 0, 2, 0);
+    }
+
+    @Test
     void orderOfMessagesMatters() {
         assertThat(proto3("message A {} message B {}").canonicalForm())
                 .isNotEqualTo(proto3("message B {} message A {}").canonicalForm());
