@@ -836,7 +836,7 @@ paths:
       operationId: lookUpSchema
       tags: [registry]
       summary: Find the version that has a schema
-      parameters: [{$ref: "#/components/parameters/deleted"}, {$ref: "#/components/parameters/format"}]
+      parameters: [{$ref: "#/components/parameters/deleted"}, {$ref: "#/components/parameters/normalize"}, {$ref: "#/components/parameters/format"}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}}
       responses:
         "200":
@@ -873,6 +873,7 @@ paths:
       operationId: registerSchema
       tags: [registry]
       summary: Register a schema, or import it with id and version
+      parameters: [{$ref: "#/components/parameters/normalize"}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RegistrySchema"}}}}
       responses:
         "200":
@@ -1209,6 +1210,7 @@ components:
     offset: {name: offset, in: query, description: "Entries to skip.", schema: {type: integer, minimum: 0}}
     limit: {name: limit, in: query, description: "Negative means no limit.", schema: {type: integer, default: -1}}
     format: {name: format, in: query, description: "With serialized, Protobuf is a FileDescriptorProto in Base64.", schema: {type: string}}
+    normalize: {name: normalize, in: query, description: "The sender's message indexes skip Protobuf's map entries.", schema: {type: boolean, default: false}}
     permanent: {name: permanent, in: query, description: "Removes what is soft-deleted.", schema: {type: boolean, default: false}}
     verbose: {name: verbose, in: query, description: "Adds the reasons.", schema: {type: boolean, default: false}}
     defaultToGlobal: {name: defaultToGlobal, in: query, description: "Falls back to the default.", schema: {type: boolean, default: false}}
@@ -1285,7 +1287,7 @@ components:
           type: string
           enum: [NONE, BACKWARD, BACKWARD_TRANSITIVE, FORWARD, FORWARD_TRANSITIVE, FULL, FULL_TRANSITIVE]
         compatibilityLevel: {type: string}
-        normalize: {type: boolean, description: Has no effect. Schemas are always normalized.}
+        normalize: {type: boolean, description: Has no effect. Serializers send the query parameter instead.}
     RegistryMode:
       type: object
       required: [mode]

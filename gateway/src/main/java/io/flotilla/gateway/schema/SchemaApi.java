@@ -69,6 +69,7 @@ public final class SchemaApi {
     private final RegistryCalls calls;
     private final SchemaResolver resolver;
     private final SchemaChecker checker;
+    private final MessageIndexes indexes;
     private final FilterChecker filters;
     private final MemoryPool responses;
     private final String mirror;
@@ -82,6 +83,7 @@ public final class SchemaApi {
         this.calls = resolver.calls;
         this.resolver = resolver;
         this.checker = checker;
+        this.indexes = new MessageIndexes(resolver);
         this.filters = filters;
         this.responses = responses;
         this.mirror = mirror;
@@ -105,6 +107,11 @@ public final class SchemaApi {
     }
 
     public CompletableFuture<RegisterSchemaResponse> register(RegisterSchemaRequest request, CallContext caller) {
+        return register(request, ConfluentClient.UNKNOWN, caller);
+    }
+
+    public CompletableFuture<RegisterSchemaResponse> register(
+            RegisterSchemaRequest request, ConfluentClient client, CallContext caller) {
         String name = request.getSubject();
         require(caller, request.getImported().getForce() ? AclOperation.ALTER_CONFIGS : AclOperation.WRITE, name);
         SchemaChecker.checkSize(request.getSchema());
@@ -118,7 +125,7 @@ public final class SchemaApi {
         return calls.run(
                 request,
                 caller,
-                call -> checker.with(request.getSchema(), request.hasImported(), call, candidate -> {
+                call -> checker.with(request.getSchema(), request.hasImported(), call, given -> (request.hasImported() ? indexes.toImport(given, template.getImported()) : indexes.toRegister(given, name, client, call)).thenCompose(candidate -> {
                     AddVersion.Builder add = template.clone().setSchema(candidate.stored());
                     metadata.ifPresent(add.getSchemaBuilder().getSchemaBuilder()::setMetadata);
                     return (request.hasImported() ? add(add, candidate) : addIfCompatible(add, candidate, call))
@@ -126,7 +133,7 @@ public final class SchemaApi {
                                     .setVersion(response.getVersion().toBuilder()
                                             .mergeSchema(candidate.stored().getSchema()))
                                     .build());
-                }));
+                })));
     }
 
     /** Below the feature level a mirror copies the rest, because records need it, and reports the loss. */
@@ -202,6 +209,11 @@ public final class SchemaApi {
     }
 
     public CompletableFuture<LookUpSchemaResponse> lookUp(LookUpSchemaRequest request, CallContext caller) {
+        return lookUp(request, ConfluentClient.UNKNOWN, caller);
+    }
+
+    public CompletableFuture<LookUpSchemaResponse> lookUp(
+            LookUpSchemaRequest request, ConfluentClient client, CallContext caller) {
         require(caller, AclOperation.DESCRIBE, request.getSubject());
         SchemaChecker.checkSize(request.getSchema());
         return calls.run(
@@ -211,7 +223,8 @@ public final class SchemaApi {
                                 request.getSchema(),
                                 /* includeDeleted= */ true,
                                 call,
-                                candidate -> find(request.getSubject(), candidate, request.getSchema()))
+                                given -> indexes.toLookUp(given, request.getSubject(), client, call)
+                                        .thenCompose(candidate -> find(request.getSubject(), candidate, request.getSchema())))
                         .thenCompose(found -> {
                             Subjects.versions(found.getDescription().getSubject(), request.getIncludeDeleted());
                             if (!found.hasMatch() || (found.getMatch().getDeleted() && !request.getIncludeDeleted())) {
@@ -315,8 +328,9 @@ public final class SchemaApi {
                         request.getSchema(),
                         /* includeDeleted= */ false,
                         call,
-                        candidate -> find(request.getSubject(), candidate, request.getSchema())
-                                .thenCompose(found -> conflicts(found, request.getVersion(), candidate.parsed(), call))
+                        given -> indexes.toRegister(given, request.getSubject(), ConfluentClient.UNKNOWN, call)
+                                .thenCompose(candidate -> find(request.getSubject(), candidate, request.getSchema()))
+                                .thenCompose(found -> conflicts(found, request.getVersion(), given.parsed(), call))
                                 .thenApply(conflicts -> CheckCompatibilityResponse.newBuilder()
                                         .addAllIncompatibilities(conflicts)
                                         .build())));

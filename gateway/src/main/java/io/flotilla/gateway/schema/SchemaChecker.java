@@ -1,5 +1,6 @@
 package io.flotilla.gateway.schema;
 
+import java.util.function.Supplier;
 import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
 
 import com.google.common.collect.Lists;
@@ -45,7 +46,7 @@ final class SchemaChecker {
     private final MemoryPool parsing;
 
     /** @param stored without id and GUID, and with the references' versions as numbers */
-    record Candidate(ParsedSchema parsed, StoredSchema stored) {}
+    record Candidate(ParsedSchema parsed, StoredSchema stored, List<ResolvedSchema> references) {}
 
     /** The references exceed what the request has reserved for them, so it starts again with the whole pool. */
     private static final class LargeReferencesException extends RuntimeException {}
@@ -175,7 +176,16 @@ final class SchemaChecker {
                         .setSchema(schema.setText(text))
                         .addAllReferenceIds(
                                 references.stream().map(ResolvedSchema::id).toList())
-                        .build());
+                        .build(),
+                references);
+    }
+
+    static Candidate withText(Candidate given, Supplier<String> text) {
+        try {
+            return parse(given.stored().getSchema().toBuilder().setText(text.get()), given.references());
+        } catch (SchemaException e) {
+            throw invalid(e.getMessage());
+        }
     }
 
     /** The versions that a new one must be compatible with, newest first. */

@@ -183,10 +183,10 @@ public final class HttpApi {
         String page = " offset limit";
         return List.of(
                 registry("GET", "/subjects", "subjectPrefix deleted deletedOnly" + page, RegistryRoutes::listSubjects),
-                registry("POST", subject, "deleted format", RegistryRoutes::lookUp),
+                registry("POST", subject, "deleted normalize format", RegistryRoutes::lookUp),
                 registry("DELETE", subject, "permanent", RegistryRoutes::deleteSubject),
                 registry("GET", subject + "/versions", "deleted deletedOnly" + page, RegistryRoutes::listVersions),
-                registry("POST", subject + "/versions", "", RegistryRoutes::register),
+                registry("POST", subject + "/versions", "normalize", RegistryRoutes::register),
                 registry("GET", version, "deleted format", RegistryRoutes::version),
                 registry("DELETE", version, "permanent", RegistryRoutes::deleteVersion),
                 registry("GET", version + "/schema", "deleted format", RegistryRoutes::versionText),

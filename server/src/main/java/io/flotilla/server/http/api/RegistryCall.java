@@ -1,5 +1,6 @@
 package io.flotilla.server.http.api;
 
+import io.flotilla.gateway.schema.ConfluentClient;
 import static io.flotilla.server.http.HttpException.quote;
 
 import com.google.common.primitives.Ints;
@@ -85,6 +86,10 @@ record RegistryCall(ApiCall api) {
             throw HttpException.invalid(400, "query parameter " + name + " is " + quote(value) + "; use true or false");
         }
         return value.equalsIgnoreCase("true");
+    }
+
+    ConfluentClient client() {
+        return new ConfluentClient(api.exchange().headers().get("Confluent-Client-Version", ""), flag("normalize"));
     }
 
     boolean serialized() {

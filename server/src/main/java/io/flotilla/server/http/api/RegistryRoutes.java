@@ -1,5 +1,6 @@
 package io.flotilla.server.http.api;
 
+import io.flotilla.gateway.schema.ConfluentClient;
 import static io.flotilla.server.http.HttpException.quote;
 
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -42,13 +43,14 @@ final class RegistryRoutes {
     private RegistryRoutes() {}
 
     static void register(RegistryCall call) {
+        ConfluentClient client = call.client();
         var request = RegisterSchemaRequest.newBuilder().setSubject(call.subject());
         call.withBody(
                 EXAMPLE,
                 body -> {
                     body.imported().ifPresent(request::setImported);
                     return call.schemas()
-                            .register(request.setSchema(body.schema()).build(), call.caller());
+                            .register(request.setSchema(body.schema()).build(), client, call.caller());
                 },
                 response -> call.respond(json -> {
                     json.writeNumberField("id", response.getVersion().getId());
@@ -58,13 +60,14 @@ final class RegistryRoutes {
     }
 
     static void lookUp(RegistryCall call) {
+        ConfluentClient client = call.client();
         var request = LookUpSchemaRequest.newBuilder()
                 .setSubject(call.subject())
                 .setIncludeDeleted(call.flag("deleted"))
                 .setSerialized(call.serialized());
         call.withBody(
                 EXAMPLE,
-                body -> call.schemas().lookUp(request.setSchema(body.schema()).build(), call.caller()),
+                body -> call.schemas().lookUp(request.setSchema(body.schema()).build(), client, call.caller()),
                 response -> call.respond(json -> write(json, response.getVersion())));
     }
 

@@ -68,7 +68,7 @@ enum RegistrySetting {
                 "{\"" + requestField + "\":\"" + byDefault + "\"}",
                 body -> {
                     String name = this == MODE ? body.mode() : body.compatibility();
-                    // Schemas are always normalized, so a request for that alone changes nothing.
+                    // Only a serializer's own setting changes how it counts, so a request for this one changes nothing.
                     if (this == MODE || !name.isEmpty() || !body.normalize()) {
                         set(request, numberOf(name));
                     }
