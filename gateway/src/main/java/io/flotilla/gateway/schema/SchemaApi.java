@@ -70,6 +70,7 @@ public final class SchemaApi {
     private final SchemaResolver resolver;
     private final SchemaChecker checker;
     private final MessageIndexes indexes;
+    private final FirstMessageCheck firstMessage;
     private final FilterChecker filters;
     private final MemoryPool responses;
     private final String mirror;
@@ -84,6 +85,7 @@ public final class SchemaApi {
         this.resolver = resolver;
         this.checker = checker;
         this.indexes = new MessageIndexes(resolver);
+        this.firstMessage = new FirstMessageCheck(resolver);
         this.filters = filters;
         this.responses = responses;
         this.mirror = mirror;
@@ -170,6 +172,9 @@ public final class SchemaApi {
             boolean writable = settings.getMode() == SubjectMode.SUBJECT_MODE_READWRITE;
             Compatibility level = writable ? settings.getCompatibility() : Compatibility.COMPATIBILITY_NONE;
             return checker.compare(candidate.parsed(), SchemaChecker.toCompare(subject, level), level, caller)
+                    .thenCompose(conflicts -> conflicts.isEmpty()
+                            ? firstMessage.conflicts(subject, level, candidate.parsed(), caller)
+                            : CompletableFuture.completedFuture(conflicts))
                     .thenCompose(conflicts -> {
                         if (!conflicts.isEmpty()) {
                             throw reject(
@@ -349,6 +354,9 @@ public final class SchemaApi {
                 ? List.of(Subjects.version(subject, version, /* includeDeleted= */ false))
                 : SchemaChecker.toCompare(subject, level);
         return checker.compare(schema, versions, level, caller)
+                .thenCompose(conflicts -> conflicts.isEmpty() && !registered && version <= 0
+                        ? firstMessage.conflicts(subject, level, schema, caller)
+                        : CompletableFuture.completedFuture(conflicts))
                 .thenCompose(conflicts -> conflicts.isEmpty() && !registered && version <= 0
                         ? filters.conflicts(subject, schema, caller)
                         : CompletableFuture.completedFuture(conflicts));
