@@ -2,7 +2,7 @@ import type { Metadata } from "@grpc/grpc-js";
 import { MESSAGE_BYTES_MAX, Retry, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, checkRange } from "./errors.js";
 import { ConsumedRecord, entriesOf, sizeOf } from "./records.js";
-import { pinAll } from "./schemas.js";
+import { commitPinned } from "./schemas.js";
 import { Sends, throwFirst } from "./sends.js";
 import { Resuming, Stream, type Source } from "./streams.js";
 import { settles } from "./timing.js";
@@ -420,9 +420,9 @@ export class Transformer extends Member<[ConsumedRecord, Transaction]> {
     this.delivery = undefined;
     if (stream && delivery && this.processed === delivery.records.length) {
       const request = { topics: this.#output.seal(), ackTokens: [delivery.ackToken] };
-      await pinAll(connection, request.topics, new Retry(connection, Infinity, this.stopped.signal));
-      const retry = new Retry(connection, Infinity, this.stopped.signal);
-      await connection.call(streams.Transact, request, { retry }).catch((error: FlotillaError) => {
+      const retry = () => new Retry(connection, Infinity, this.stopped.signal);
+      const commit = () => connection.call(streams.Transact, request, { retry: retry() });
+      await commitPinned(connection, request.topics, retry, commit).catch((error: FlotillaError) => {
         // The output may exceed a transaction's bytes or records. A new stream repeats it in smaller parts.
         if (["MESSAGE_TOO_LARGE", "INVALID_REQUEST"].includes(error.reason) && this.processed > 1) {
           this.subscribe.maxBatchRecords = this.processed >> 1;

@@ -9,7 +9,7 @@ import { Retry, type Connection } from "./connection.js";
 import { FlotillaError, REFUSED, fromMessage, known } from "./errors.js";
 import { hasJson } from "./records.js";
 import { Token } from "./routing.js";
-import { pin } from "./schemas.js";
+import { adopt, isMismatch, pin, pinLatest } from "./schemas.js";
 import { withoutOwners, type Sends } from "./sends.js";
 import { fieldsOf, method, publish, streams, type Pending, type ResponseOf } from "./wire.js";
 
@@ -80,6 +80,12 @@ export class Topic {
         if (index === 0) throw error;
       }
     }
+  }
+
+  /** Returns whether a refused record has another version to try. */
+  async pinLatest({ record, deadline = Infinity }: Outgoing): Promise<boolean> {
+    const retry = new Retry(this.connection, deadline - performance.now());
+    return !Buffer.isBuffer(record) && pinLatest(this.connection, this.name, [record], retry);
   }
 
   avoided(): number[] {
@@ -257,7 +263,9 @@ class Lane {
       // If a proxy refuses every request, asking for a new token ends the splitting.
       if (outdated || error.reason === REFUSED) topic.token = undefined;
       const oneIsInvalid = RECORD_ERRORS.includes(error.reason) || /has no partition/.test(error.message);
-      if (error.maybeApplied || !(outdated || (oneIsInvalid && records.length > 1))) {
+      if (records.length === 1 && isMismatch(error) && (await topic.pinLatest(records[0]))) {
+        this.#recordsMax = 1;
+      } else if (error.maybeApplied || !(outdated || (oneIsInvalid && records.length > 1))) {
         this.#finish(records, outcomes(error));
       } else if (!outdated) {
         this.#recordsMax = records.length >> 1;
@@ -267,6 +275,7 @@ class Lane {
     if (response.nextProducerToken && topic.token === request.token) {
       topic.token = new Token(response.nextProducerToken, request.token.sequence);
     }
+    if (!response.error && !Buffer.isBuffer(records[0].record)) adopt(topic.connection, topic.name, records[0].record);
     this.#finish(records, response.error ? outcomes(fromMessage(response.error)) : response.results);
   }
 

@@ -1,4 +1,8 @@
-/** Gives the JSON of a record its schema id, so that a retry stores the same bytes. */
+/**
+ * Gives the JSON of a record its schema id, so that a retry stores the same bytes.
+ *
+ * A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record.
+ */
 import type { Connection, Retry } from "./connection.js";
 import { FlotillaError, known } from "./errors.js";
 import { hasJson } from "./records.js";
@@ -12,31 +16,76 @@ type Found = { id: number };
 const getSchema = method<Found>("SchemaService", "GetSchema");
 const getVersion = method<{ version: Found }>("SchemaService", "GetSchemaVersion");
 
-export async function pin(connection: Connection, topic: string, record: PublishRecord, retry: Retry): Promise<void> {
-  if (record.valueJson) record.schemaId = await lookUp(connection, record.schemaId || `${topic}-value`, retry);
+/** Without `version`, the program gave the id. A record gets the latest version once the client's has refused it. */
+export type Pinned = PublishRecord & { version?: "client's" | "latest" };
+
+export async function pin(connection: Connection, topic: string, record: Pinned, retry: Retry): Promise<void> {
+  if (record.valueJson && record.version !== "latest") {
+    const given = record.version ? undefined : record.schemaId;
+    record.schemaId = await lookUp(connection, given || `${topic}-value`, retry);
+    if (!given) record.version = "client's";
+  }
   if (record.keyJson) record.keySchemaId = await lookUp(connection, record.keySchemaId || `${topic}-key`, retry);
 }
 
-export async function pinAll(
+/** Returns whether refused records have another version to try. */
+export async function pinLatest(
+  connection: Connection,
+  topic: string,
+  records: Pinned[],
+  retry: Retry,
+): Promise<boolean> {
+  const own = records.filter((record) => record.version === "client's");
+  // If the look-up fails, the caller reports why the records were refused.
+  const schemaId = own.length > 0 && (await fetchId(connection, `${topic}-value`, retry).catch(() => 0));
+  if (!schemaId || own.every((record) => record.schemaId === schemaId)) return false;
+  for (const record of own) [record.schemaId, record.version] = [schemaId, "latest"];
+  return true;
+}
+
+export function adopt(connection: Connection, topic: string, stored: Pinned): void {
+  if (stored.version === "latest" && stored.schemaId) connection.schemaIds.set(`${topic}-value`, stored.schemaId);
+}
+
+export const isMismatch = (error: FlotillaError) => error.reason === "INVALID_RECORD" && !error.maybeApplied;
+
+export async function commitPinned(
   connection: Connection,
   topics: { topic: string; records: PublishRecord[] }[],
-  retry: Retry,
+  retry: () => Retry,
+  commit: () => Promise<unknown>,
 ): Promise<void> {
+  const pinning = retry();
   for (const { topic, records } of topics) {
-    for (const record of records.filter(hasJson)) await pin(connection, topic, record, retry);
+    for (const record of records.filter(hasJson)) await pin(connection, topic, record, pinning);
   }
+  for (;;) {
+    try {
+      await commit();
+      break;
+    } catch (error) {
+      // The other topics keep their versions, since the latest may lack a field that their records have.
+      const refused = topics.find(({ topic }) => known(error).message.includes(`topic '${topic}',`));
+      if (!refused || !isMismatch(known(error))) throw error;
+      if (!(await pinLatest(connection, refused.topic, refused.records, retry()))) throw error;
+    }
+  }
+  for (const { topic, records } of topics) records.forEach((record) => adopt(connection, topic, record));
+}
+
+async function lookUp(connection: Connection, schema: number | string, retry: Retry): Promise<number> {
+  const id = connection.schemaIds.get(schema) ?? (await fetchId(connection, schema, retry));
+  connection.schemaIds.set(schema, id);
+  return id;
 }
 
 /** Also checks a given id: a broker without a registry would ignore the JSON, and store null. */
-async function lookUp(connection: Connection, schema: number | string, retry: Retry): Promise<number> {
-  const cached = connection.schemaIds.get(schema);
-  if (cached) return cached;
+async function fetchId(connection: Connection, schema: number | string, retry: Retry): Promise<number> {
   try {
     // Keys take the oldest version, so that their bytes stay the same.
     const { id } = typeof schema === "string"
       ? (await connection.call(getVersion, defaultOf(schema), { retry })).version
       : await connection.call(getSchema, { id: schema }, { retry });
-    connection.schemaIds.set(schema, id);
     return id;
   } catch (error) {
     const { reason, message, retriable } = known(error);

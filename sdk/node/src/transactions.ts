@@ -3,7 +3,7 @@ import { Retry, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, known } from "./errors.js";
 import type { Lock } from "./locks.js";
 import { newRecord, type Data, type RecordOptions } from "./records.js";
-import { pinAll } from "./schemas.js";
+import { commitPinned } from "./schemas.js";
 import { streams, type PublishRecord } from "./wire.js";
 
 export interface TransactionOptions {
@@ -48,11 +48,11 @@ export class Committer {
     const topics = transaction.seal();
     if (topics.length === 0) return result;
     const request = { transactionalId, topics, lock: lock?.proof() };
-    const retry = new Retry(this.connection, this.connection.retryTimeoutMs);
-    const turn = Promise.allSettled([this.#turns.get(transactionalId)]).then(async () => {
-      await pinAll(this.connection, topics, new Retry(this.connection, this.connection.retryTimeoutMs));
-      return this.connection.call(streams.Transact, { ...request, sequence: this.#next() }, { retry });
-    });
+    const { connection } = this;
+    const retry = () => new Retry(connection, connection.retryTimeoutMs);
+    const commit = () => connection.call(streams.Transact, { ...request, sequence: this.#next() }, { retry: retry() });
+    const previous = Promise.allSettled([this.#turns.get(transactionalId)]);
+    const turn = previous.then(() => commitPinned(connection, topics, retry, commit));
     this.#turns.set(transactionalId, turn);
     try {
       await turn;

@@ -8,6 +8,7 @@ import { connect } from "flotilla-client";
 import { ConsumedRecord } from "../dist/records.js";
 
 const ID = { name: "id", type: "int" };
+const NOTE = { name: "note", type: "string", default: "" };
 let client, name, id;
 
 async function register(part, text, type = "AVRO") {
@@ -58,11 +59,48 @@ test("keys use the oldest version", async () => {
 
 test("a client keeps its version unless it is given an id", async () => {
   await publish({ id: 1 });
-  const newer = await registerFields(ID, { name: "note", type: "string", default: "" });
+  const newer = await registerFields(ID, NOTE);
   await publish({ id: 2 });
   await publish({ id: 3, note: "new" }, { schemaId: newer });
 
   deepEqual((await decoded()).map((record) => record.schemaId), [id, id, newer]);
+});
+
+test("a running publisher uses a field of a new version", async () => {
+  await publish({ id: 0 });
+  const newer = await registerFields(ID, NOTE);
+  await rejects(publish({ id: 1, note: "new" }, { schemaId: id }), { reason: "INVALID_RECORD", message: /note/ });
+
+  const numbers = Array.from({ length: 49 }, (_, index) => index + 1);
+  await Promise.all(numbers.map((number) => publish({ id: number, note: "new" })));
+
+  const stored = (await decoded()).map((record) => [record.json.id, record.schemaId]);
+  deepEqual(stored, [[0, id], ...numbers.map((number) => [number, newer])]);
+});
+
+test("an invalid record leaves the client on its version", async () => {
+  await publish({ id: 1 });
+  await registerFields(NOTE);
+  await rejects(publish({ other: 1 }), { reason: "INVALID_RECORD" });
+  await publish({ id: 2 });
+
+  deepEqual((await decoded()).map((record) => record.json), [{ id: 1 }, { id: 2 }]);
+});
+
+test("transactions use a field of a new version", async () => {
+  await publish({ id: 1 });
+  await registerFields(ID, NOTE);
+  await client.transaction((transaction) => transaction.publish(name, null, { json: { id: 2, note: "new" } }));
+  await registerFields(ID, NOTE, { ...NOTE, name: "tag" });
+  await client.createTopic(`${name}-in`);
+  await client.publish(`${name}-in`, "one");
+  for await (const [, output] of client.transform(`${name}-in`, { group: `${name}-in` })) {
+    output.publish(name, null, { json: { id: 3, tag: "newer" } });
+    client.stop();
+  }
+
+  const stored = await take(client.read(name, { follow: true, decode: true }), 3);
+  deepEqual(stored.map((record) => Object.keys(record.json).length), [1, 2, 3]);
 });
 
 test("bad records fail alone", async () => {

@@ -4,12 +4,13 @@ import math
 import time
 from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
+from functools import partial
 from typing import Any, Literal, TypeVar
 
 from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
 from ._errors import Error, check_range
 from ._records import Record, Records, to_list, to_ms
-from ._schemas import pin_all
+from ._schemas import commit_pinned
 from ._sends import Sends, raise_first
 from ._streams import Source, Stream
 from ._transactions import Batch
@@ -418,9 +419,10 @@ class Transformer(_Member[tuple[Record, Batch]]):
         if stream and delivery and self._processed == len(delivery.records):
             request = self._output._seal()
             request.ack_tokens.append(delivery.ack_token)
-            pin_all(self._connection, request, Retry(self._connection, stop=self._stopped))
+            connection = self._connection
+            retry = partial(Retry, connection, stop=self._stopped)
             try:
-                self._connection.call("Transact", request, Retry(self._connection, stop=self._stopped))
+                commit_pinned(connection, request, retry, lambda: connection.call("Transact", request, retry()))
             except Error as error:
                 # The output may exceed a transaction's bytes or records. A new stream repeats it in smaller parts.
                 if error.reason in ("MESSAGE_TOO_LARGE", "INVALID_REQUEST") and self._processed > 1:

@@ -18,7 +18,7 @@ from ._connection import Connection, Retry
 from ._errors import Error
 from ._records import FieldPrefixes, Unpinned
 from ._routing import Token, parse_token
-from ._schemas import pin
+from ._schemas import adopt, has_default_schema, is_mismatch, pin, pin_latest
 from ._threads import Runner
 from .v1.error_pb2 import OUTCOME_NOT_APPLIED
 from .v1.log_pb2 import TopicRef
@@ -43,6 +43,14 @@ _RECORD = FieldPrefixes(PublishRequest.RECORDS_FIELD_NUMBER)
 Result = PublishResult | Error
 
 
+class _DefaultSchema(bytes):
+    """A serialized PublishRecord whose schema id is the client's choice."""
+
+
+class _LatestSchema(bytes):
+    """Such a record after it was refused, with the id of a later version."""
+
+
 class Outgoing:
     """A buffered record. `_data` is a serialized PublishRecord, and `_size` its share of the buffer.
 
@@ -62,7 +70,7 @@ class Outgoing:
 
     def _fixed_to(self, partition: int) -> Self:
         """Another sequence, or a token with more partitions, would send it elsewhere."""
-        self._data += PublishRecord(partition=partition).SerializeToString()
+        self._data = type(self._data)(self._data + PublishRecord(partition=partition).SerializeToString())
         return self
 
 
@@ -91,9 +99,12 @@ class Topic(ABC):
 
     def pin(self, records: list[Outgoing]) -> None:
         """If a schema is not found, removes its record and those after it from the list, and raises if it is first."""
-        for index in [index for index, record in enumerate(records) if type(record._data) is Unpinned]:
+        for index in [index for index, each in enumerate(records) if type(each._data) in (Unpinned, _DefaultSchema)]:
             record = records[index]
             message = PublishRecord.FromString(record._data)
+            if type(record._data) is _DefaultSchema:
+                message.schema_id = 0
+            kind = _DefaultSchema if has_default_schema(message) else bytes
             try:
                 pin(self.connection, self.name, message, Retry(self.connection, record._deadline - time.monotonic()))
             except Error:
@@ -102,7 +113,17 @@ class Topic(ABC):
                     raise
                 return
             self.has_json_keys |= message.HasField("key_json") and not message.HasField("partition")
-            record._data = message.SerializeToString()
+            record._data = kind(message.SerializeToString())
+
+    def pin_latest(self, record: Outgoing) -> bool:
+        """Returns whether a refused record has another version to try."""
+        if type(record._data) is not _DefaultSchema:
+            return False
+        message = PublishRecord.FromString(record._data)
+        retry = Retry(self.connection, record._deadline - time.monotonic())
+        if changed := pin_latest(self.connection, self.name, [message], retry):
+            record._data = _LatestSchema(message.SerializeToString())
+        return changed
 
     def avoided(self) -> set[int]:
         since = time.monotonic() - _AVOID_SECONDS
@@ -280,7 +301,9 @@ class Lane:
             if outdated or error.reason == _errors.REFUSED:
                 topic.token = None
             one_is_invalid = error.reason in _RECORD_ERRORS or "has no partition" in error.message
-            if error.maybe_applied or not (outdated or (one_is_invalid and len(records) > 1)):
+            if len(records) == 1 and is_mismatch(error) and topic.pin_latest(records[0]):
+                self._records_max = 1
+            elif error.maybe_applied or not (outdated or (one_is_invalid and len(records) > 1)):
                 self._finish(records, [request.outcome(index, error) for index in range(len(records))])
             elif not outdated:
                 self._records_max = len(records) // 2
@@ -291,6 +314,8 @@ class Lane:
                 error = _errors.from_message(response.error)
                 self._finish(records, [request.outcome(index, error) for index in range(len(records))])
             else:
+                if type(records[0]._data) is _LatestSchema:
+                    adopt(topic.connection, topic.name, PublishRecord.FromString(records[0]._data))
                 self._finish(records, response.results)
 
     def _finish(self, records: list[Outgoing], results: Sequence[Result]) -> None:

@@ -10,7 +10,7 @@ from ._connection import Connection, Retry
 from ._errors import Error
 from ._locks import Lock
 from ._records import Fields, Value, new_record
-from ._schemas import pin_all
+from ._schemas import commit_pinned
 from ._threads import in_thread
 from .v1.stream_pb2 import PublishRecord, TransactRequest, TransactTopic
 
@@ -48,17 +48,21 @@ class Committer:
             request.lock.CopyFrom(lock._proof())
         with self._lock:
             turn = self._turns.setdefault(request.transactional_id, threading.Lock())
-        pin_all(self._connection, request, Retry(self._connection, self._connection.retry_timeout))
-        retry = Retry(self._connection, self._connection.retry_timeout)
         with turn:
-            with self._lock:  # The clock continues the sequence of an earlier process.
-                request.sequence = self._sequence = max(self._sequence + 1, time.time_ns())
             try:
-                self._connection.call("Transact", request, retry)
+                commit_pinned(self._connection, request, self._retry, lambda: self._send(request))
             except Error as error:
                 if lock and error.reason == "PRODUCER_FENCED":
                     raise lock._on_fenced(error.maybe_applied) from error
                 raise
+
+    def _retry(self) -> Retry:
+        return Retry(self._connection, self._connection.retry_timeout)
+
+    def _send(self, request: TransactRequest) -> None:
+        with self._lock:  # The clock continues the sequence of an earlier process.
+            request.sequence = self._sequence = max(self._sequence + 1, time.time_ns())
+        self._connection.call("Transact", request, self._retry())
 
 
 class Transaction(Batch):

@@ -2,6 +2,7 @@
 
 import asyncio
 import base64
+import itertools
 import json
 import os
 import struct
@@ -19,6 +20,7 @@ from flotilla.v1.schemas_pb2_grpc import SchemaServiceStub
 
 SERVERS = os.environ["FLOTILLA_SERVERS"]
 ID = {"name": "id", "type": "int"}
+NOTE = {"name": "note", "type": "string", "default": ""}
 
 
 class SchemasTest(unittest.TestCase):
@@ -64,11 +66,47 @@ class SchemasTest(unittest.TestCase):
 
     def test_client_keeps_its_version_unless_it_is_given_an_id(self) -> None:
         self.client.publish(self.name, json={"id": 1})
-        newer = self.register_fields(ID, {"name": "note", "type": "string", "default": ""})
+        newer = self.register_fields(ID, NOTE)
         self.client.publish(self.name, json={"id": 2})
         self.client.publish(self.name, json={"id": 3, "note": "new"}, schema_id=newer)
 
         self.assertEqual([record.schema_id for record in self.decoded()], [self.first_id, self.first_id, newer])
+
+    def test_running_publisher_uses_a_field_of_a_new_version(self) -> None:
+        self.client.publish(self.name, json={"id": 0})
+        newer = self.register_fields(ID, NOTE)
+        with self.assertRaisesRegex(flotilla.Error, "INVALID_RECORD.*note"):
+            self.client.publish(self.name, json={"id": 1, "note": "new"}, schema_id=self.first_id)
+
+        sent = [self.client.send(self.name, json={"id": n, "note": "new"}) for n in range(1, 50)]
+        for each in sent:
+            each.result()
+
+        stored = [(record.json["id"], record.schema_id) for record in self.decoded()]
+        self.assertEqual(stored, [(0, self.first_id), *((n, newer) for n in range(1, 50))])
+
+    def test_invalid_record_leaves_the_client_on_its_version(self) -> None:
+        self.client.publish(self.name, json={"id": 1})
+        self.register_fields(NOTE)
+        self.assertRaisesRegex(flotilla.Error, "INVALID_RECORD", self.client.publish, self.name, json={"other": 1})
+        self.client.publish(self.name, json={"id": 2})
+
+        self.assertEqual([record.json for record in self.decoded()], [{"id": 1}, {"id": 2}])
+
+    def test_transactions_use_a_field_of_a_new_version(self) -> None:
+        self.client.publish(self.name, json={"id": 1})
+        self.register_fields(ID, NOTE)
+        with self.client.transaction() as transaction:
+            transaction.publish(self.name, json={"id": 2, "note": "new"})
+        self.register_fields(ID, NOTE, NOTE | {"name": "tag"})
+        self.client.create_topic(source := f"{self.name}-in")
+        self.client.publish(source, "one")
+        for _, output in (transformer := self.client.transform(source, group=source)):
+            output.publish(self.name, json={"id": 3, "tag": "newer"})
+            transformer.stop()
+
+        stored = itertools.islice(self.client.read(self.name, follow=True, decode=True), 3)
+        self.assertEqual([len(record.json) for record in stored], [1, 2, 3])
 
     def test_bad_records_fail_alone(self) -> None:
         client = self.enterContext(flotilla.connect(SERVERS, on_error=lambda _, record: self.failed.append(record)))
