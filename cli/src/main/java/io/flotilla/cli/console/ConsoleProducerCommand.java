@@ -109,7 +109,8 @@ public final class ConsoleProducerCommand implements Callable<Integer> {
                 } else if (encoding.encodesValues() && format.isBlank(line)) {
                     continue;
                 }
-                var unused = producer.send(delayed(encoding.encode(format.record(line, number), number)), (done, e) -> {
+                var record = encoding.encode(format.record(line, number), number, cluster, properties);
+                var unused = producer.send(delayed(record), (done, e) -> {
                     if (e == null) {
                         sent.incrementAndGet();
                     } else {

@@ -48,7 +48,6 @@ final class EncodeOptions {
         return keys || keyId != null || !keyMessage.isEmpty();
     }
 
-    /** Fetches the schemas once, so that all lines get the same version. */
     void load(String topic, ClusterOptions cluster, Map<String, String> properties) throws IOException, CommandFailure {
         if (!encodesValues() && !encodesKeys()) {
             return;
@@ -68,9 +67,22 @@ final class EncodeOptions {
     }
 
     @SuppressWarnings("NullAway") // key and value may be null; a record's compiled constructor does not show that
-    ProducerRecord encode(ProducerRecord record, long line) throws CommandFailure {
+    ProducerRecord encode(ProducerRecord record, long line, ClusterOptions cluster, Map<String, String> properties)
+            throws IOException, CommandFailure {
         byte[] key = encode(record.key(), keySchema, keyMessage, line, "key");
-        byte[] value = encode(record.value(), valueSchema, valueMessage, line, "value");
+        byte[] value;
+        try {
+            value = encode(record.value(), valueSchema, valueMessage, line, "value");
+        } catch (CommandFailure mismatch) {
+            if (valueId != null) {
+                throw mismatch;
+            }
+            // The line may use a version that was registered after the start.
+            try (var schemas = new RecordSchemas(cluster, properties)) {
+                valueSchema = schemas.version(record.topic() + "-value", RecordSchemas.LATEST);
+            }
+            value = encode(record.value(), valueSchema, valueMessage, line, "value");
+        }
         return new ProducerRecord(record.topic(), null, null, key, value, record.headers());
     }
 
