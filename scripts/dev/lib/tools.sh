@@ -38,7 +38,8 @@ fetch_peers() {
   $all || return 0
   fetch_jars apache-kafka-zookeeper kafka/2.1 -Dkafka.version=2.1.1 &&
     fetch_jars apache-kafka-zookeeper kafka/2.8 -Dkafka.version=2.8.2 &&
-    fetch_jars apache-flink flink
+    fetch_jars apache-flink flink &&
+    fetch_jars confluent confluent
 }
 
 # Before the tests: a test compiles the releases that it lacks, but all of them together could exceed its timeout.

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("process")
 class SerializerProgramsTest {
     private static final List<String> TYPES = List.of("AVRO", "JSON", "PROTOBUF");
-    private static final String PYTHON_TOOLS = "target/python-schema-registry/bin/";
-    private static final String NODE_MODULES = "target/node-schema-registry/node_modules";
+    static final String PYTHON_TOOLS = "target/python-schema-registry/bin/";
+    static final String NODE_MODULES = "target/node-schema-registry/node_modules";
     private static final String SOURCES = " testing/system-tests/src/test/clients/";
 
     @RegisterExtension

@@ -1,0 +1,69 @@
+// Confluent's serializers, or the Node library, for HardValuesTest; ValueClients describes the protocol.
+const { createInterface } = require("node:readline");
+
+// A program keeps an integer that a number would round in a BigInt.
+const isLarge = (value, source) => /^-?\d+$/.test(source) && !Number.isSafeInteger(value);
+const parse = (text) => JSON.parse(text, (name, value, { source }) => (isLarge(value, source) ? BigInt(source) : value));
+const print = (json) => JSON.stringify(json, (name, value) => (typeof value === "bigint" ? JSON.rawJSON(`${value}`) : value));
+
+function confluent(url) {
+  const serdes = require("@confluentinc/schemaregistry");
+  const protobuf = require("@bufbuild/protobuf");
+  const { FileDescriptorSetSchema } = require("@bufbuild/protobuf/wkt");
+  const client = new serdes.SchemaRegistryClient({ baseURLs: [url] });
+  const { VALUE } = serdes.SerdeType;
+  const link = (descriptors) => protobuf.createFileRegistry(protobuf.fromBinary(FileDescriptorSetSchema, Buffer.from(descriptors, "base64")));
+  return {
+    async write({ topic, schemaType, descriptors, message, json, config }) {
+      let value = parse(json);
+      if (value === null) return { bytes: null }; // Programs pass a tombstone by the serializer.
+      let serializer;
+      if (schemaType === "PROTOBUF") {
+        const files = link(descriptors);
+        const useLatestVersion = config["use.latest.version"];
+        const registry = protobuf.createMutableRegistry(files);
+        serializer = new serdes.ProtobufSerializer(client, VALUE, { autoRegisterSchemas: !useLatestVersion, useLatestVersion, registry });
+        value = protobuf.fromJson(files.getMessage(message), value);
+      } else {
+        serializer = new (schemaType === "AVRO" ? serdes.AvroSerializer : serdes.JsonSerializer)(client, VALUE, { useLatestVersion: true });
+      }
+      return { bytes: (await serializer.serialize(topic, value)).toString("base64") };
+    },
+    async read({ topic, schemaType, descriptors, bytes }) {
+      const Deserializer = { AVRO: serdes.AvroDeserializer, JSON: serdes.JsonDeserializer, PROTOBUF: serdes.ProtobufDeserializer }[schemaType];
+      const value = await new Deserializer(client, VALUE, {}).deserialize(topic, Buffer.from(bytes ?? "", "base64"));
+      const message = value?.$typeName;
+      return { json: print(message ? protobuf.toJson(link(descriptors).getMessage(message), value) : value), message };
+    },
+  };
+}
+
+async function library(servers) {
+  const client = await require("flotilla-client").connect(servers);
+  return {
+    async write({ topic, message, json }) {
+      await client.publish(topic, null, json === "null" ? {} : { json: parse(json), messageName: message });
+      return {};
+    },
+    async read({ topic, offset }) {
+      for await (const record of client.read(topic, { start: { 0: offset }, decode: true })) {
+        return { json: print(record.json), message: record.messageName };
+      }
+    },
+  };
+}
+
+async function main() {
+  const [name, address] = process.argv.slice(2);
+  const client = await { confluent, library }[name](address);
+  for await (const line of createInterface({ input: process.stdin })) {
+    const request = JSON.parse(line);
+    const response = await ("json" in request ? client.write(request) : client.read(request)).catch((error) => ({ error: `${error}` }));
+    console.log(JSON.stringify(response));
+  }
+}
+
+main().catch((error) => {
+  console.error(error);
+  process.exit(1);
+});
