@@ -65,7 +65,10 @@ final class MessageIndexes {
         }
         var get = GetSchemaRequest.newBuilder().setId(imported.getId());
         return calls.send(SchemaStoreRequest.newBuilder().setGet(get))
-                .thenApply(found -> found.getGet().getSchema().getHash().equals(given.stored().getHash()))
+                .thenApply(found -> found.getGet()
+                        .getSchema()
+                        .getHash()
+                        .equals(given.stored().getHash()))
                 .exceptionallyCompose(failure -> StatusErrors.ofFailure(failure).code() == ErrorCode.SCHEMA_NOT_FOUND
                         ? CompletableFuture.completedFuture(false)
                         : CompletableFuture.failedFuture(failure))
@@ -85,7 +88,9 @@ final class MessageIndexes {
     }
 
     private CompletableFuture<FoundSubject> read(String subject, Candidate candidate) {
-        var read = ReadSubject.newBuilder().setSubject(subject).setHash(candidate.stored().getHash());
+        var read = ReadSubject.newBuilder()
+                .setSubject(subject)
+                .setHash(candidate.stored().getHash());
         return calls.send(SchemaStoreRequest.newBuilder().setRead(read)).thenApply(found -> found.getRead());
     }
 }

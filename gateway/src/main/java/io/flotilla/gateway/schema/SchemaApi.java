@@ -127,15 +127,22 @@ public final class SchemaApi {
         return calls.run(
                 request,
                 caller,
-                call -> checker.with(request.getSchema(), request.hasImported(), call, given -> (request.hasImported() ? indexes.toImport(given, template.getImported()) : indexes.toRegister(given, name, client, call)).thenCompose(candidate -> {
-                    AddVersion.Builder add = template.clone().setSchema(candidate.stored());
-                    metadata.ifPresent(add.getSchemaBuilder().getSchemaBuilder()::setMetadata);
-                    return (request.hasImported() ? add(add, candidate) : addIfCompatible(add, candidate, call))
-                            .thenApply(response -> response.toBuilder()
-                                    .setVersion(response.getVersion().toBuilder()
-                                            .mergeSchema(candidate.stored().getSchema()))
-                                    .build());
-                })));
+                call -> checker.with(request.getSchema(), request.hasImported(), call, given -> {
+                    var indexed = request.hasImported()
+                            ? indexes.toImport(given, template.getImported())
+                            : indexes.toRegister(given, name, client, call);
+                    return indexed.thenCompose(candidate -> store(template.clone(), candidate, metadata, call));
+                }));
+    }
+
+    private CompletableFuture<RegisterSchemaResponse> store(
+            AddVersion.Builder add, Candidate candidate, Optional<SchemaMetadata> metadata, CallContext caller) {
+        add.setSchema(candidate.stored());
+        metadata.ifPresent(add.getSchemaBuilder().getSchemaBuilder()::setMetadata);
+        return (add.hasImported() ? add(add, candidate) : addIfCompatible(add, candidate, caller))
+                .thenApply(response -> response.toBuilder()
+                        .setVersion(response.getVersion().toBuilder().mergeSchema(candidate.stored().getSchema()))
+                        .build());
     }
 
     /** Below the feature level a mirror copies the rest, because records need it, and reports the loss. */

@@ -1,6 +1,5 @@
 package io.flotilla.gateway.schema;
 
-import java.util.function.Supplier;
 import static io.flotilla.broker.coordinator.schema.core.Subjects.reject;
 
 import com.google.common.collect.Lists;
@@ -31,6 +30,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 

@@ -1,6 +1,5 @@
 package io.flotilla.schema.protobuf;
 
-import io.flotilla.schema.protobuf.ProtoPrinter.Layout;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.CodedInputStream;
@@ -20,6 +19,7 @@ import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.api.SchemaFormat;
 import io.flotilla.schema.api.SchemaLimits;
 import io.flotilla.schema.protobuf.Linker.Linked;
+import io.flotilla.schema.protobuf.ProtoPrinter.Layout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -37,7 +37,11 @@ public final class ProtobufSchema extends AbstractSchema {
     private final boolean hidesMapEntries;
 
     private ProtobufSchema(String text, List<Reference> references, Linked linked, boolean hidesMapEntries) {
-        super(SchemaFormat.PROTOBUF, references, text, ProtoPrinter.text(linked, Layout.CANONICAL).getBytes(UTF_8));
+        super(
+                SchemaFormat.PROTOBUF,
+                references,
+                text,
+                ProtoPrinter.text(linked, Layout.CANONICAL).getBytes(UTF_8));
         this.linked = linked;
         this.hidesMapEntries = hidesMapEntries;
         types = AnyTypes.of(file());
@@ -135,7 +139,10 @@ public final class ProtobufSchema extends AbstractSchema {
 
     /** The full name of the message that JSON is encoded as by default; empty if the schema has no messages. */
     public String firstMessageName() {
-        return file().getMessageTypes().stream().findFirst().map(Descriptor::getFullName).orElse("");
+        return file().getMessageTypes().stream()
+                .findFirst()
+                .map(Descriptor::getFullName)
+                .orElse("");
     }
 
     @Override

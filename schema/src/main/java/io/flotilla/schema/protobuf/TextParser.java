@@ -1,7 +1,5 @@
 package io.flotilla.schema.protobuf;
 
-import java.util.SortedMap;
-import java.util.HashMap;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
@@ -31,11 +29,13 @@ import com.squareup.wire.schema.internal.parser.TypeElement;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.api.SchemaLimits;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;

@@ -1,10 +1,10 @@
 package io.flotilla.server.http.api;
 
-import io.flotilla.gateway.schema.ConfluentClient;
 import static io.flotilla.server.http.HttpException.quote;
 
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
+import io.flotilla.gateway.schema.ConfluentClient;
 import io.flotilla.gateway.schema.SchemaApi;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.server.http.HttpException;

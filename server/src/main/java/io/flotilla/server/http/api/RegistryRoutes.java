@@ -1,11 +1,11 @@
 package io.flotilla.server.http.api;
 
-import io.flotilla.gateway.schema.ConfluentClient;
 import static io.flotilla.server.http.HttpException.quote;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
+import io.flotilla.gateway.schema.ConfluentClient;
 import io.flotilla.model.error.ErrorCode;
 import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.wire.StatusErrors;
