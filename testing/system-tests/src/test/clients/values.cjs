@@ -1,10 +1,30 @@
 // Confluent's serializers, or the Node library, for HardValuesTest; ValueClients describes the protocol.
 const { createInterface } = require("node:readline");
 
-// A program keeps an integer that a number would round in a BigInt.
-const isLarge = (value, source) => /^-?\d+$/.test(source) && !Number.isSafeInteger(value);
-const parse = (text) => JSON.parse(text, (name, value, { source }) => (isLarge(value, source) ? BigInt(source) : value));
+function parse(text) {
+  return JSON.parse(text, (name, value, { source }) => {
+    if (typeof value !== "number" || source.length < 16) return value;
+    return source.includes(".") ? JSON.rawJSON(source) : BigInt(source);
+  });
+}
+
 const print = (json) => JSON.stringify(json, (name, value) => (typeof value === "bigint" ? JSON.rawJSON(`${value}`) : value));
+
+// Confluent's Avro serializer has no logical types, and wraps the value of a union of numbers.
+function avroField(schema) {
+  if (schema.includes("decimal")) {
+    return {
+      to: (text) => Buffer.from(BigInt.asUintN(128, BigInt(text.replace(".", ""))).toString(16).padStart(32, "0"), "hex"),
+      from: (bytes) => `${BigInt.asIntN(8 * bytes.length, BigInt(`0x${bytes.toString("hex")}`))}`.replace(/\d{9}$/, ".$&"),
+    };
+  } else if (schema.includes("timestamp")) {
+    return {
+      to: (text) => parse(`${globalThis.Temporal.Instant.from(text).epochNanoseconds / 1000n}`),
+      from: (micros) => `${new globalThis.Temporal.Instant(BigInt(micros) * 1000n)}`,
+    };
+  }
+  return schema.includes("double") ? { to: (double) => ({ double }), from: ({ double }) => double } : undefined;
+}
 
 function confluent(url) {
   const serdes = require("@confluentinc/schemaregistry");
@@ -14,9 +34,9 @@ function confluent(url) {
   const { VALUE } = serdes.SerdeType;
   const link = (descriptors) => protobuf.createFileRegistry(protobuf.fromBinary(FileDescriptorSetSchema, Buffer.from(descriptors, "base64")));
   return {
-    async write({ topic, schemaType, descriptors, message, json, config }) {
+    async write({ topic, schemaType, schema, descriptors, message, json, config }) {
       let value = parse(json);
-      if (value === null) return { bytes: null }; // Programs pass a tombstone by the serializer.
+      if (value === null) return { bytes: null }; // The serializers refuse null, so programs send a tombstone without them.
       let serializer;
       if (schemaType === "PROTOBUF") {
         const files = link(descriptors);
@@ -25,13 +45,15 @@ function confluent(url) {
         serializer = new serdes.ProtobufSerializer(client, VALUE, { autoRegisterSchemas: !useLatestVersion, useLatestVersion, registry });
         value = protobuf.fromJson(files.getMessage(message), value);
       } else {
+        if (avroField(schema)) value.v = avroField(schema).to(value.v);
         serializer = new (schemaType === "AVRO" ? serdes.AvroSerializer : serdes.JsonSerializer)(client, VALUE, { useLatestVersion: true });
       }
       return { bytes: (await serializer.serialize(topic, value)).toString("base64") };
     },
-    async read({ topic, schemaType, descriptors, bytes }) {
+    async read({ topic, schemaType, schema, descriptors, bytes }) {
       const Deserializer = { AVRO: serdes.AvroDeserializer, JSON: serdes.JsonDeserializer, PROTOBUF: serdes.ProtobufDeserializer }[schemaType];
       const value = await new Deserializer(client, VALUE, {}).deserialize(topic, Buffer.from(bytes ?? "", "base64"));
+      if (schemaType === "AVRO" && avroField(schema)) value.v = avroField(schema).from(value.v);
       const message = value?.$typeName;
       return { json: print(message ? protobuf.toJson(link(descriptors).getMessage(message), value) : value), message };
     },

@@ -19,12 +19,13 @@ registry = SchemaRegistryClient({"url": sys.argv[1]})
 
 def message_class(request: dict[str, Any]) -> Any:
     files = descriptor_pb2.FileDescriptorSet.FromString(base64.b64decode(request["descriptors"]))
-    pool = next(iter(message_factory.GetMessages(list(files.file)).values())).DESCRIPTOR.file.pool
+    pool: Any = next(iter(message_factory.GetMessages(list(files.file)).values())).DESCRIPTOR.file.pool
     return message_factory.GetMessageClass(pool.FindMessageTypeByName(request["message"]))
 
 
 def write(request: dict[str, Any], context: Any) -> dict[str, Any]:
-    value, conf = json.loads(request["json"]), request["config"]
+    value = json.loads(request["json"], parse_float=lambda text: Decimal(text) if len(text) > 17 else float(text))
+    conf = request["config"]
     if request["schemaType"] == "AVRO":
         serializer = AvroSerializer(registry, request["schema"], conf=conf)
         if "decimal" in request["schema"]:

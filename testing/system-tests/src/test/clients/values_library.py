@@ -1,14 +1,18 @@
 """The Python library for HardValuesTest; ValueClients describes the protocol."""
 
+import importlib
 import json
+import re
 import sys
+from decimal import Decimal
 from typing import Any
 
-import flotilla
+# The other clients are type-checked against bare stubs of the same name.
+flotilla: Any = importlib.import_module("flotilla")
 
 
 def write(client: Any, request: dict[str, Any]) -> dict[str, Any]:
-    value = json.loads(request["json"])
+    value = json.loads(request["json"], parse_float=Decimal)
     if value is None:
         client.publish(request["topic"], None)
     else:
@@ -18,7 +22,8 @@ def write(client: Any, request: dict[str, Any]) -> dict[str, Any]:
 
 def read(client: Any, request: dict[str, Any]) -> dict[str, Any]:
     record = next(iter(client.read(request["topic"], start={0: request["offset"]}, decode=True)))
-    return {"json": json.dumps(record.json), "message": record.message_name}
+    text = json.dumps(record.json, default=lambda decimal: f"<{decimal}>")
+    return {"json": re.sub('"<(.*?)>"', r"\1", text), "message": record.message_name}
 
 
 with flotilla.connect(sys.argv[1]) as connected:

@@ -20,7 +20,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.CachedSchemaRegistryClient;
+import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.*;
 import org.apache.flink.avro.registry.confluent.shaded.io.confluent.kafka.schemaregistry.client.rest.RestService;
 import org.apache.flink.avro.shaded.com.fasterxml.jackson.databind.DeserializationFeature;
 import org.apache.flink.avro.shaded.com.fasterxml.jackson.databind.JsonNode;
@@ -94,10 +94,14 @@ public final class Values {
                 var record = new GenericData.Record(schema);
                 record.put("v", toAvro(value.get("v"), text));
                 new ConfluentSchemaRegistryCoder(subject, registry).writeSchema(schema, out);
-                new GenericDatumWriter<>(schema, avro).write(record, EncoderFactory.get().directBinaryEncoder(out, null));
+                new GenericDatumWriter<>(schema, avro)
+                        .write(record, EncoderFactory.get().directBinaryEncoder(out, null));
             }
             case "JSON" -> {
-                writeId(out, rest.registerSchema(text, "JSON", List.of(), subject, false).getId());
+                writeId(
+                        out,
+                        rest.registerSchema(text, "JSON", List.of(), subject, false)
+                                .getId());
                 out.write(JSON.writeValueAsBytes(value));
             }
             default -> writeProtobuf(request, subject, out);
@@ -110,7 +114,9 @@ public final class Values {
             return value.isIntegralNumber() ? (Object) value.longValue() : (Object) value.doubleValue();
         }
         String text = value.textValue();
-        return schema.contains("decimal") ? new BigDecimal(text) : schema.contains("timestamp") ? Instant.parse(text) : text;
+        return schema.contains("decimal")
+                ? new BigDecimal(text)
+                : schema.contains("timestamp") ? Instant.parse(text) : text;
     }
 
     /** A generated class declares its map entries, which count unless the serializer normalizes. */
@@ -118,7 +124,8 @@ public final class Values {
         JsonNode config = request.get("config");
         boolean normalize = config.path("normalize.schemas").asBoolean();
         FileDescriptor file = link(request);
-        String path = request.get("message").asText().substring(file.getPackage().length() + 1);
+        String path =
+                request.get("message").asText().substring(file.getPackage().length() + 1);
         List<Declared> level = declared(file.getMessageTypes(), normalize);
         String schema = Base64.getEncoder().encodeToString(file.toProto().toByteArray());
         if (config.path("use.latest.version").asBoolean()) {
@@ -126,9 +133,15 @@ public final class Values {
             level = declared(BLOCKS.matcher(latest.getSchema()));
             writeId(out, latest.getId());
         } else if (config.path("auto.register.schemas").asBoolean(true)) {
-            writeId(out, rest.registerSchema(schema, "PROTOBUF", List.of(), subject, normalize).getId());
+            writeId(
+                    out,
+                    rest.registerSchema(schema, "PROTOBUF", List.of(), subject, normalize)
+                            .getId());
         } else {
-            writeId(out, rest.lookUpSubjectVersion(schema, "PROTOBUF", List.of(), subject, normalize, false).getId());
+            writeId(
+                    out,
+                    rest.lookUpSubjectVersion(schema, "PROTOBUF", List.of(), subject, normalize, false)
+                            .getId());
         }
         CodedOutputStream coded = CodedOutputStream.newInstance(out);
         String[] names = path.split("\\.");
@@ -162,7 +175,11 @@ public final class Values {
                     .read(null, DecoderFactory.get().binaryDecoder(in, null))
                     .get("v");
             boolean isText = value instanceof CharSequence || value instanceof BigDecimal || value instanceof Instant;
-            response.put("json", JSON.createObjectNode().putPOJO("v", isText ? value.toString() : value).toString());
+            response.put(
+                    "json",
+                    JSON.createObjectNode()
+                            .putPOJO("v", isText ? value.toString() : value)
+                            .toString());
             return;
         }
         String text = rest.getId(ByteBuffer.wrap(in.readNBytes(5)).getInt(1)).getSchemaString();
@@ -205,7 +222,9 @@ public final class Values {
 
     private static FileDescriptor link(JsonNode request) throws Exception {
         List<FileDescriptor> files = new ArrayList<>();
-        for (FileDescriptorProto file : FileDescriptorSet.parseFrom(request.get("descriptors").binaryValue()).getFileList()) {
+        for (FileDescriptorProto file : FileDescriptorSet.parseFrom(
+                        request.get("descriptors").binaryValue())
+                .getFileList()) {
             files.add(FileDescriptor.buildFrom(file, files.toArray(FileDescriptor[]::new)));
         }
         return files.getLast();

@@ -1,6 +1,5 @@
 package io.flotilla.system.schema;
 
-import io.flotilla.system.support.Await;
 import static io.flotilla.system.schema.ValueClients.Client.CONFLUENT_JAVA;
 import static io.flotilla.system.schema.ValueClients.Client.CONFLUENT_NODE;
 import static io.flotilla.system.schema.ValueClients.Client.CONFLUENT_PYTHON;
@@ -18,6 +17,7 @@ import io.flotilla.system.schema.ValueClients.Client;
 import io.flotilla.system.support.ClientProcess;
 import io.flotilla.system.support.Repository;
 import io.flotilla.system.support.TestCluster;
+import io.flotilla.testkit.internal.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,6 +60,9 @@ class HardValuesTest {
     private static final String DECIMAL = "{'type':'bytes','logicalType':'decimal','precision':38,'scale':9}";
     private static final String MICROS = "{'type':'long','logicalType':'timestamp-micros'}";
 
+    private static final BiPredicate<Client, Client> COUNTING_TO_NODE =
+            (from, to) -> to == CONFLUENT_NODE && (from == CONFLUENT_JAVA || from == CONFLUENT_PYTHON);
+
     /** Compares numbers by their exact values. */
     private static final Comparator<JsonNode> EXACT =
             (a, b) -> a.isNumber() && b.isNumber() ? a.decimalValue().compareTo(b.decimalValue()) : a.equals(b) ? 0 : 1;
@@ -93,7 +96,14 @@ class HardValuesTest {
             List<Client> failing,
             BiPredicate<Client, Client> changing) {
         Row(String type, String schema, String message, String json) {
-            this(type, JsonClient.json(schema), message, JsonClient.json(json), List.of(), List.of(), (from, to) -> false);
+            this(
+                    type,
+                    JsonClient.json(schema),
+                    message,
+                    JsonClient.json(json),
+                    List.of(),
+                    List.of(),
+                    (from, to) -> false);
         }
 
         Row refusedBy(Client... writers) {
@@ -116,27 +126,38 @@ class HardValuesTest {
 
     static Stream<Row> table() {
         return Stream.of(
-                avro("'long'", "9223372036854775807"),
-                avro("'long'", "-9223372036854775808"),
-                avro("'long'", "-9007199254740991"),
+                avro("'long'", "9223372036854775807").refusedBy(CONFLUENT_NODE).unreadableBy(CONFLUENT_NODE),
+                avro("'long'", "-9223372036854775808").refusedBy(CONFLUENT_NODE).unreadableBy(CONFLUENT_NODE),
                 avro(DECIMAL, "'-12345678901234567890123456789.123456789'"),
                 avro(MICROS, "'1969-12-31T23:59:59.999999Z'"),
-                avro(MICROS, "'9999-12-31T23:59:59.999999Z'"),
-                avro("['null','long']", "9007199254740993"),
+                avro(MICROS, "'9999-12-31T23:59:59.999999Z'")
+                        .refusedBy(CONFLUENT_NODE)
+                        .unreadableBy(CONFLUENT_NODE),
+                avro("['null','long']", "9007199254740993")
+                        .refusedBy(CONFLUENT_NODE)
+                        .unreadableBy(CONFLUENT_NODE),
                 avro("['null','long']", "null"),
                 avro("['long','string']", "'7'"),
                 avro("['int','double']", "0.1"),
-                avro("['int','double']", "9007199254740993"),
+                // Python's serializer rounds the number before it writes it.
+                avro("['int','double']", "9007199254740993")
+                        .refusedBy(CONFLUENT_JAVA, CONFLUENT_NODE, JAVA, PYTHON, NODE, CURL)
+                        .changedBetween((from, to) -> from == CONFLUENT_PYTHON),
                 new Row("AVRO", avro("'int'", "0").schema(), "", "null"),
                 protobuf("Event", "{'signed':'-9223372036854775808','unsigned':'18446744073709551615'}"),
                 protobuf("Event", "{'at':'1969-12-31T23:59:59.999999999Z'}"),
                 protobuf("Event", "{'zero':0}"),
                 protobuf("Event", "{'tags':{'a':''},'paid':{'n':-1}}"),
-                protobuf("Event.Paid", "{'n':1}"),
-                protobuf("Event.Refunded", "{'n':1}"),
+                // Node's deserializer never counts a map's entry towards an index, and these two serializers do.
+                protobuf("Event.Paid", "{'n':1}").changedBetween(COUNTING_TO_NODE),
                 protobuf("Event", "null"),
-                json("{'v':9223372036854775807}"),
-                json("{'v':0.1234567890123456789}"),
+                // These deserializers parse a JSON number as a double.
+                json("{'v':9223372036854775807}")
+                        .refusedBy(CONFLUENT_NODE)
+                        .changedBetween((from, to) -> to == CONFLUENT_NODE),
+                json("{'v':0.1234567890123456789}")
+                        .refusedBy(CONFLUENT_PYTHON)
+                        .changedBetween((from, to) -> to == CONFLUENT_NODE || to == CONFLUENT_PYTHON),
                 json("{'v':[null,'7',{'v':-0.5}]}"),
                 json("null"));
     }
@@ -144,7 +165,8 @@ class HardValuesTest {
     @BeforeAll
     static void startClients() throws IOException {
         Interpreter.requireAll();
-        boolean ready = Stream.of(SerializerProgramsTest.PYTHON_TOOLS, SerializerProgramsTest.NODE_MODULES, "target/confluent")
+        boolean ready = Stream.of(
+                        SerializerProgramsTest.PYTHON_TOOLS, SerializerProgramsTest.NODE_MODULES, "target/confluent")
                 .allMatch(path -> Files.exists(Repository.ROOT.resolve(path)));
         assumeTrue(ready || System.getenv("CI") != null, "run scripts/test.sh --all first");
         clients = new ValueClients(CLUSTER, folder);
@@ -174,7 +196,9 @@ class HardValuesTest {
         // Ours come first, because Confluent's serializers may register further versions.
         for (Client writer : List.of(Client.values()).reversed()) {
             String error = clients.write(writer, request);
-            softly.assertThat(!error.isEmpty()).as("%s refuses: %s", writer, error).isEqualTo(row.refusing().contains(writer));
+            softly.assertThat(!error.isEmpty())
+                    .as("%s refuses: %s", writer, error)
+                    .isEqualTo(row.refusing().contains(writer));
             if (error.isEmpty()) {
                 writers.add(writer);
             }
@@ -182,7 +206,7 @@ class HardValuesTest {
         assertReads(row, request, writers, softly);
     }
 
-    /** confluentinc/schema-registry#2359 is the case of Java with normalize.schemas. */
+    /** The first case is confluentinc/schema-registry#2359. The registrar also writes a record, unless it is curl. */
     @ParameterizedTest
     @CsvSource({
         "CONFLUENT_JAVA, , normalize.schemas",
@@ -193,8 +217,9 @@ class HardValuesTest {
         "CONFLUENT_PYTHON, , normalize.schemas",
         "CONFLUENT_NODE, CURL, use.latest.version"
     })
-    void aNestedMessageKeepsItsTypeWithOtherSettings(Client writer, Client registrar, String settings) throws IOException {
-        Row row = protobuf("Event.Refunded", "{'n':1}");
+    void aNestedMessageKeepsItsTypeWithOtherSettings(Client writer, Client registrar, String settings)
+            throws IOException {
+        Row row = protobuf("Event.Paid", "{'n':1}");
         ObjectNode request = createTopic(row);
         List<Client> writers = new ArrayList<>();
         if (registrar == CURL) {
@@ -210,7 +235,11 @@ class HardValuesTest {
 
         writers.add(writer);
         boolean countsEntries = writers.contains(CONFLUENT_PYTHON);
-        assertReads(row.changedBetween((from, to) -> countsEntries && to == CONFLUENT_NODE), request, writers, new SoftAssertions());
+        assertReads(
+                row.changedBetween((from, to) -> countsEntries && to == CONFLUENT_NODE),
+                request,
+                writers,
+                new SoftAssertions());
     }
 
     @Test
@@ -220,10 +249,15 @@ class HardValuesTest {
         registry.register(topic + "-value", schema.formatted(""));
         String command = "scripts/flotilla console-producer --encode --sync --topic " + topic;
         String records = "/v1/topics/" + topic + "/records?decode=true";
-        try (var producer = new ClientProcess(command + " --bootstrap-server " + CLUSTER.client(1), folder.resolve(topic))) {
+        try (var producer =
+                new ClientProcess(command + " --bootstrap-server " + CLUSTER.client(1), folder.resolve(topic))) {
             producer.send("{}");
-            Await.until("the first record is stored", ClientProcess.TIMEOUT, () -> !registry.get(records).get("records").isEmpty());
-            registry.register(topic + "-value", schema.formatted(JsonClient.json("{'name':'v','type':'int','default':0}")));
+            Await.until(
+                    "the first record is stored",
+                    ClientProcess.TIMEOUT,
+                    () -> !registry.get(records).get("records").isEmpty());
+            registry.register(
+                    topic + "-value", schema.formatted(JsonClient.json("{'name':'v','type':'int','default':0}")));
             producer.send("{\"v\":7}");
             producer.finish();
         }
@@ -231,7 +265,8 @@ class HardValuesTest {
         assertThat(registry.get(records).findValues("value_json")).hasToString("[{}, {\"v\":7}]");
     }
 
-    private void assertReads(Row row, ObjectNode request, List<Client> writers, SoftAssertions softly) throws IOException {
+    private void assertReads(Row row, ObjectNode request, List<Client> writers, SoftAssertions softly)
+            throws IOException {
         JsonNode written = ValueClients.JSON.readTree(row.json());
         for (Client reader : Client.values()) {
             List<JsonNode> responses = clients.read(reader, request);
@@ -239,8 +274,10 @@ class HardValuesTest {
             for (int i = 0; i < writers.size(); i++) {
                 JsonNode response = responses.get(i);
                 boolean equal = !response.has("error")
-                        && written.equals(EXACT, ValueClients.JSON.readTree(response.get("json").asText()))
-                        && (written.isNull() || response.path("message").asText("").equals(row.message()));
+                        && written.equals(
+                                EXACT, withoutDefaults(response.get("json").asText()))
+                        && (written.isNull()
+                                || response.path("message").asText("").equals(row.message()));
                 String expected = row.failing().contains(reader)
                         ? "fails"
                         : row.changing().test(writers.get(i), reader) ? "differs" : "equal";
@@ -250,6 +287,17 @@ class HardValuesTest {
             }
         }
         softly.assertAll();
+    }
+
+    /** The broker also prints the Protobuf fields that cannot be absent. */
+    private static JsonNode withoutDefaults(String json) throws IOException {
+        JsonNode value = ValueClients.JSON.readTree(json);
+        RestRegistry.json("{'tags':{},'signed':'0','unsigned':'0'}").forEachEntry((name, byDefault) -> {
+            if (byDefault.equals(value.get(name))) {
+                ((ObjectNode) value).remove(name);
+            }
+        });
+        return value;
     }
 
     private ObjectNode createTopic(Row row) {

@@ -1,15 +1,15 @@
 package io.flotilla.system.schema;
 
-import io.flotilla.client.NewTopic;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.flotilla.client.NewTopic;
 import io.flotilla.system.support.InProcessCluster;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
@@ -74,7 +74,10 @@ class ProtobufVersionsTest {
     void anImportKeepsTheIndexesOfConfluentsRegistry(boolean declaresEntry, int id, int indexOfPaid) {
         registry.ok("PUT", "/mode/" + topic + "-value", "{\"mode\":\"IMPORT\"}");
 
-        registry.ok("POST", subject + "/versions", schema(declaresEntry ? WITH_ENTRY : WITH_MAP).put("id", id));
+        registry.ok(
+                "POST",
+                subject + "/versions",
+                schema(declaresEntry ? WITH_ENTRY : WITH_MAP).put("id", id));
 
         assertPaidHasIndex(id, indexOfPaid);
     }
@@ -126,7 +129,9 @@ class ProtobufVersionsTest {
     private String publishAndRead(String fields) {
         String records = "/v1/topics/" + topic + "/records";
         registry.ok("POST", records, "{\"records\":[{" + fields + "}]}");
-        return registry.get(records + "?decode=true").at("/records/0/message_name").asText();
+        return registry.get(records + "?decode=true")
+                .at("/records/0/message_name")
+                .asText();
     }
 
     private int idOf(String path, JsonNode schema, String client) {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.flotilla.system.support.Release;
 import io.flotilla.system.support.TestCluster;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -71,10 +72,13 @@ class SchemaRecordsUpgradeTest {
         TOPICS.forEach(this::publish);
         List<List<JsonNode>> stored = read("");
         List<List<JsonNode>> decoded = read("&decode=true");
-        assertThat(decoded.getFirst()).allMatch(record -> record.path("message_name").asText().equals("Event.Paid"));
+        assertThat(decoded.getFirst())
+                .allMatch(record -> record.path("message_name").asText().equals("Event.Paid"));
 
         CLUSTER.upgrade(1);
-        CLUSTER.admin().upgradeFeatures(CLUSTER.admin().describeFeatures().brokers().getFirst().maxLevel());
+        CLUSTER.admin()
+                .upgradeFeatures(
+                        CLUSTER.admin().describeFeatures().brokers().getFirst().maxLevel());
 
         assertThat(register()).isEqualTo(registered);
         assertThat(read("&decode=true")).isEqualTo(decoded);
@@ -90,7 +94,10 @@ class SchemaRecordsUpgradeTest {
     /** As a mirror of the release, or restore-topic, imports it. */
     private void assertCopyOfAVersionKeepsItsId(JsonNode version) {
         http.ok("PUT", "/mode/copy", "{\"mode\":\"IMPORT\"}");
-        ObjectNode copy = TOPICS.getFirst().schema().put("id", 5).put("guid", version.get("guid").asText());
+        ObjectNode copy = TOPICS.getFirst()
+                .schema()
+                .put("id", 5)
+                .put("guid", version.get("guid").asText());
         http.ok("POST", "/subjects/copy/versions", copy);
         assertThat(http.get("/schemas/ids/5").get("schema")).isEqualTo(version.get("schema"));
     }
@@ -116,13 +123,16 @@ class SchemaRecordsUpgradeTest {
         http.ok("POST", topic.records(), JsonClient.json("{'records':[" + records + "]}"));
     }
 
-    /** Returns each topic's records with their partitions, but without offsets and times. */
+    /** Returns each topic's records with their partitions, without the fields that differ by time or release. */
     private List<List<JsonNode>> read(String query) {
         return TOPICS.stream()
                 .map(topic -> http.get(topic.records() + "?max_records=100" + query)
                         .get("records")
                         .valueStream()
-                        .<JsonNode>map(record -> ((ObjectNode) record).remove(List.of("offset", "timestamp_ms")))
+                        .sorted(Comparator.comparing(
+                                record -> record.get("partition").asInt()))
+                        .<JsonNode>map(record ->
+                                ((ObjectNode) record).remove(List.of("offset", "timestamp_ms", "stored_key_base64")))
                         .toList())
                 .toList();
     }

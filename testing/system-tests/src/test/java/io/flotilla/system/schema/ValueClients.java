@@ -62,8 +62,12 @@ final class ValueClients implements AutoCloseable {
         String servers = " " + cluster.client(1);
         String node = "node" + SOURCES + "values.cjs";
         start(Client.CONFLUENT_JAVA, "java -cp 'target/confluent/*'" + SOURCES + "confluent/Values.java" + url);
-        start(Client.CONFLUENT_PYTHON, SerializerProgramsTest.PYTHON_TOOLS + "python" + SOURCES + "values_confluent.py" + url);
-        start(Client.CONFLUENT_NODE, "env NODE_PATH=" + SerializerProgramsTest.NODE_MODULES + " " + node + " confluent" + url);
+        start(
+                Client.CONFLUENT_PYTHON,
+                SerializerProgramsTest.PYTHON_TOOLS + "python" + SOURCES + "values_confluent.py" + url);
+        start(
+                Client.CONFLUENT_NODE,
+                "env NODE_PATH=" + SerializerProgramsTest.NODE_MODULES + " " + node + " confluent" + url);
         start(Client.PYTHON, "target/python-grpcio/bin/python" + SOURCES + "values_library.py" + servers);
         start(Client.NODE, node + " library" + servers);
     }
@@ -78,11 +82,15 @@ final class ValueClients implements AutoCloseable {
         String json = request.get("json").asText();
         String message = request.get("message").asText();
         if (client == Client.JAVA) {
-            Command result = console(json, "console-producer --encode --property null.marker=null --topic " + topic
-                    + (message.isEmpty() ? "" : " --message-name " + message));
+            Command result = console(
+                    json,
+                    "console-producer --encode --property null.marker=null --topic " + topic
+                            + (message.isEmpty() ? "" : " --message-name " + message));
             return result.code() == 0 ? "" : result.output();
         } else if (client == Client.CURL) {
-            String fields = json.equals("null") ? "\"value\":null" : "\"message_name\":\"" + message + "\",\"value_json\":" + json;
+            String fields = json.equals("null")
+                    ? "\"value\":null"
+                    : "\"message_name\":\"" + message + "\",\"value_json\":" + json;
             Path body = Files.writeString(folder.resolve("body"), "{\"records\":[{" + fields + "}]}");
             JsonNode response = curl(topic + "/records -d @" + body);
             return response.has("error") ? response.toString() : "";
@@ -104,7 +112,8 @@ final class ValueClients implements AutoCloseable {
         if (client == Client.JAVA) {
             String command = "console-consumer --decode --output json --partition 0 --offset 0 --timeout-ms 30000";
             Command result = console("", command + " --topic " + topic + " --max-messages " + records.size());
-            for (String line : result.output().lines().filter(each -> each.startsWith("{")).toList()) {
+            for (String line :
+                    result.output().lines().filter(each -> each.startsWith("{")).toList()) {
                 responses.add(response(JSON.readTree(line), "value", "valueMessageName"));
             }
         } else if (client == Client.CURL) {
@@ -112,7 +121,9 @@ final class ValueClients implements AutoCloseable {
                     .get("records")
                     .forEach(record -> responses.add(response(record, "value_json", "message_name")));
         } else {
-            responses.addAll(ask(client, records.stream().map(record -> toRead(request, record)).toList()));
+            responses.addAll(ask(
+                    client,
+                    records.stream().map(record -> toRead(request, record)).toList()));
         }
         assertThat(responses).as("read by %s", client).hasSameSizeAs(records);
         return responses;
@@ -120,7 +131,11 @@ final class ValueClients implements AutoCloseable {
 
     private static ObjectNode toRead(ObjectNode request, ConsumedRecord record) {
         ObjectNode read = request.deepCopy().put("offset", record.getOffset()).without("json");
-        return read.put("bytes", record.hasValue() ? Base64.getEncoder().encodeToString(record.getValue().toByteArray()) : null);
+        return read.put(
+                "bytes",
+                record.hasValue()
+                        ? Base64.getEncoder().encodeToString(record.getValue().toByteArray())
+                        : null);
     }
 
     private static JsonNode response(JsonNode record, String value, String message) {
@@ -141,7 +156,10 @@ final class ValueClients implements AutoCloseable {
                 .atMost(ClientProcess.TIMEOUT)
                 .pollInterval(Duration.ofMillis(5))
                 .failFast(program::assertRunning)
-                .until(program::output, lines -> lines.size() == before + requests.size() && lines.getLast().endsWith("}"))
+                .until(
+                        program::output,
+                        lines -> lines.size() == before + requests.size()
+                                && lines.getLast().endsWith("}"))
                 .stream()
                 .skip(before)
                 .map(RestRegistry::json)
