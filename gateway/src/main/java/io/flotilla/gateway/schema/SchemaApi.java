@@ -141,7 +141,8 @@ public final class SchemaApi {
         metadata.ifPresent(add.getSchemaBuilder().getSchemaBuilder()::setMetadata);
         return (add.hasImported() ? add(add, candidate) : addIfCompatible(add, candidate, caller))
                 .thenApply(response -> response.toBuilder()
-                        .setVersion(response.getVersion().toBuilder().mergeSchema(candidate.stored().getSchema()))
+                        .setVersion(response.getVersion().toBuilder()
+                                .mergeSchema(candidate.stored().getSchema()))
                         .build());
     }
 
@@ -205,15 +206,21 @@ public final class SchemaApi {
                                             "Schema being registered is incompatible with a filter for" + " subject '"
                                                     + subject.getName() + "': " + String.join(" | ", conflicts)));
                         }
-                        return add(add.setCheckedLevel(level).addAllCheckedVersions(subject.getVersionsList()), candidate);
+                        return add(
+                                add.setCheckedLevel(level).addAllCheckedVersions(subject.getVersionsList()), candidate);
                     });
         });
     }
 
     private CompletableFuture<RegisterSchemaResponse> add(AddVersion.Builder add, Candidate candidate) {
         int level = calls.context.image().get().featureLevel();
-        Optional<FlotillaError> tooEarly = candidate.parsed().defect().flatMap(defect -> FeatureRange.check(
-                "the schema is invalid (" + defect + "), and storing it needs", FeatureRange.SCHEMA_METADATA, level));
+        Optional<FlotillaError> tooEarly = candidate
+                .parsed()
+                .defect()
+                .flatMap(defect -> FeatureRange.check(
+                        "the schema is invalid (" + defect + "), and storing it needs",
+                        FeatureRange.SCHEMA_METADATA,
+                        level));
         if (tooEarly.isPresent()) {
             throw tooEarly.get().exception();
         }
@@ -236,7 +243,8 @@ public final class SchemaApi {
                                 /* includeDeleted= */ true,
                                 call,
                                 given -> indexes.toLookUp(given, request.getSubject(), client, call)
-                                        .thenCompose(candidate -> find(request.getSubject(), candidate, request.getSchema())))
+                                        .thenCompose(candidate ->
+                                                find(request.getSubject(), candidate, request.getSchema())))
                         .thenCompose(found -> {
                             Subjects.versions(found.getDescription().getSubject(), request.getIncludeDeleted());
                             if (!found.hasMatch() || (found.getMatch().getDeleted() && !request.getIncludeDeleted())) {
