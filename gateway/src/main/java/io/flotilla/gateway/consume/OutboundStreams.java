@@ -12,6 +12,7 @@ import io.flotilla.gateway.stream.ConsumeSession;
 import io.flotilla.gateway.stream.ResponseSink;
 import io.flotilla.gateway.stream.StreamSession;
 import io.flotilla.model.call.CallContext;
+import io.flotilla.model.id.TopicId;
 import io.flotilla.model.image.TopicImage;
 import io.flotilla.model.security.AclOperation;
 import io.flotilla.proto.v1.ConsumeRequest;
@@ -24,8 +25,10 @@ import io.flotilla.proto.v1.ReceiveStreamResponse;
 import io.flotilla.proto.v1.WatchKeysRequest;
 import io.flotilla.proto.v1.WatchKeysResponse;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,9 +57,17 @@ public final class OutboundStreams {
         return session;
     }
 
-    /** Finds the topic of a read in metadata that has caught up with the controller's. */
-    public CompletableFuture<TopicImage> resolve(ReadRequestOrBuilder request, CallContext caller) {
-        return context.catchUp(caller)
+    /**
+     * Finds the topic of a read, in metadata that has caught up with the controller's unless the read is resumed.
+     *
+     * @param resumes whether the client's position is in the topic with this id
+     */
+    public CompletableFuture<TopicImage> resolve(
+            ReadRequestOrBuilder request, Predicate<TopicId> resumes, CallContext caller) {
+        Optional<TopicImage> known = context.image().get().topics().named(request.getTopic());
+        return (known.map(TopicImage::id).filter(resumes).isPresent()
+                        ? CompletableFuture.completedFuture(null)
+                        : context.catchUp(caller))
                 .thenCompose(done -> context.topics()
                         .resolve(request.getTopic(), request.getPartition(), AclOperation.READ, caller));
     }

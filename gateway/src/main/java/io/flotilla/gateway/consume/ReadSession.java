@@ -82,6 +82,9 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
     private int pendingLookups;
     private boolean started;
 
+    /** A resumed read catches up with the controller only when it reaches the end, so that full pages cost less. */
+    private boolean mayLackPartitions;
+
     /** Whether an idle stream gets empty responses, so that a proxy does not close it. */
     private boolean keepsAlive;
 
@@ -130,6 +133,13 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
             Limits.requireNotNegative("epochs[" + partition + "].offset", position.getOffset());
             Limits.requireNotNegative("epochs[" + partition + "].leader_epoch", position.getLeaderEpoch());
         });
+        boolean resumed = currentTopic(request.getTopic())
+                .filter(topic -> Ids.bytes(topic.id()).equals(request.getTopicId()))
+                .isPresent();
+        mayLackPartitions = resumed && request.getStopAtEnd() && !request.hasPartition() && ends == null;
+        if (resumed) {
+            skipCatchUp();
+        }
         requireTopic(request.getTopic(), highest, this::open);
     }
 
@@ -148,16 +158,31 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         }
         feed = new RecordFeed(
                 this, chunks, request.getDecode() ? json : null, filter, ResetPolicy.NONE, readCommitted, this);
-        addPartitions(topic, request.hasPartition() ? 1 : count, partition -> {
-            int number = partition.name.partition();
-            if (endOffsets != null) {
-                partition.endOffset = endOffsets.getOrDefault(number, 0L);
-                if (request.getOffsetsOrDefault(number, 0) >= partition.endOffset) {
-                    unfinished.remove(partition);
-                    return;
-                }
+        addPartitions(topic, request.hasPartition() ? 1 : count, this::locate);
+    }
+
+    private void locate(PartitionPosition partition) {
+        int number = partition.name.partition();
+        if (endOffsets != null) {
+            partition.endOffset = endOffsets.getOrDefault(number, 0L);
+            if (request.getOffsetsOrDefault(number, 0) >= partition.endOffset) {
+                unfinished.remove(partition);
+                return;
             }
-            find(partition, OffsetSpec.LATEST, end -> findStart(partition, end));
+        }
+        find(partition, OffsetSpec.LATEST, end -> findStart(partition, end));
+    }
+
+    private void findLackingPartitions() {
+        mayLackPartitions = false;
+        pendingLookups++;
+        catchUpAgain();
+        requireTopic(request.getTopic(), 0, topic -> {
+            pendingLookups--;
+            if (!Ids.bytes(topic.id()).equals(topicId)) {
+                throw deleted(topic.name());
+            }
+            addPartitions(topic, topic.partitions().size(), this::locate);
         });
     }
 
@@ -326,7 +351,11 @@ final class ReadSession extends AbstractSession<RecordsResponse<ReadResponse>> i
         if (ready && failure == null) {
             deliver(records.poll((int) Math.min(recordsLeft, Limits.RESPONSE_RECORDS_MAX), messageBytesMax));
         }
-        if (failure != null || recordsLeft == 0 || (unfinished.isEmpty() && startOffsets.isEmpty())) {
+        if (mayLackPartitions && failure == null && recordsLeft > 0 && unfinished.isEmpty()) {
+            findLackingPartitions();
+        }
+        boolean atEnd = unfinished.isEmpty() && startOffsets.isEmpty() && pendingLookups == 0;
+        if (failure != null || recordsLeft == 0 || atEnd) {
             finish(failure);
             return NEVER;
         }

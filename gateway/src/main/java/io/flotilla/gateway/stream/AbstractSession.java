@@ -133,9 +133,13 @@ public abstract class AbstractSession<R> implements StreamSession {
         return new Retrier(context, loop, context.clock().nanos() + Limits.TIMEOUT_NANOS, code -> closed);
     }
 
-    /** For a caller that has just run {@link GatewayContext#catchUp} itself. */
+    /** Makes {@link #requireTopic} use this broker's metadata without {@link GatewayContext#catchUp}. */
     public final void skipCatchUp() {
         caughtUp = CompletableFuture.completedFuture(null);
+    }
+
+    protected final void catchUpAgain() {
+        caughtUp = null;
     }
 
     /** Looks up a topic that must exist for as long as the stream does, and continues on the loop. */

@@ -146,14 +146,29 @@ class ReadSessionTest {
         assertThat(resume(6, 6, -1).status).startsWith("INVALID_REQUEST");
     }
 
-    @Test
-    void aLaggingBrokerReadsAPartitionThatWasAddedBeforeTheCall() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLaggingBrokerReadsAPartitionThatWasAddedBeforeTheCall(boolean resumed) {
         leader.append(
                 1,
                 new RecordBatchBuilder(Codec.NONE, 0).add(7, null, new byte[1]).build());
         gateway.lagBehind(ConsumeFixture.TOPIC_ID);
 
-        assertThat(offsets(gateway.readOverGrpc(toEnd(), ALWAYS_READY))).containsExactly(0L);
+        var request = resumed ? toEnd().setTopicId(Ids.bytes(ConsumeFixture.TOPIC_ID)) : toEnd();
+        var sink = gateway.readOverGrpc(request, ALWAYS_READY);
+        assertThat(offsets(sink)).containsExactly(0L);
+        assertThat(sink.status).isEqualTo("OK");
+    }
+
+    @Test
+    void aResumedReadThatStopsBeforeTheEndDoesNotWaitForTheController() {
+        leader.append(
+                1,
+                new RecordBatchBuilder(Codec.NONE, 0).add(7, null, new byte[1]).build());
+        gateway.controllerRevision = new CompletableFuture<>();
+
+        var request = toEnd().setTopicId(Ids.bytes(ConsumeFixture.TOPIC_ID)).setMaxRecords(1);
+        assertThat(gateway.readOverGrpc(request, ALWAYS_READY).status).isEqualTo("OK");
     }
 
     @Test

@@ -76,6 +76,15 @@ final class Cursor {
         }
     }
 
+    static boolean belongsTo(String text, TopicId topic) {
+        try {
+            var unused = decode(text, topic, 0);
+            return true;
+        } catch (HttpException e) {
+            return false;
+        }
+    }
+
     private static HttpException invalid(String text) {
         return HttpException.invalid(
                 400,

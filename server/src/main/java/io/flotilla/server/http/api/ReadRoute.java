@@ -19,6 +19,7 @@ import io.flotilla.server.http.HttpException;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -98,7 +99,9 @@ final class ReadRoute {
 
     /** Continues on a worker thread if the caller may read the topic, with memory charged for a cursor. */
     static void withTopic(ApiCall call, ReadRequest.Builder request, Consumer<TopicImage> next) {
-        call.then(call.backend().streams().resolve(request, call.lookup()), topic -> {
+        String cursor = cursorText(call);
+        Predicate<TopicId> resumes = id -> cursor != null && Cursor.belongsTo(cursor, id);
+        call.then(call.backend().streams().resolve(request, resumes, call.lookup()), topic -> {
             int partitions = request.hasPartition() ? 1 : topic.partitions().size();
             call.memory().charge((long) CURSOR_BYTES_PER_PARTITION * partitions);
             next.accept(topic);
@@ -163,8 +166,7 @@ final class ReadRoute {
 
     /** A cursor overrides the start in the URL, which an EventSource repeats when it reconnects. */
     private static Cursor applyCursor(ApiCall call, ReadRequest.Builder request, TopicId topic) {
-        String lastEventId = call.exchange().headers().get("Last-Event-ID", "");
-        String text = lastEventId.isEmpty() ? call.parameters().get("cursor") : lastEventId;
+        String text = cursorText(call);
         if (text == null) {
             return newCursor(call, request, topic);
         }
@@ -172,6 +174,11 @@ final class ReadRoute {
         // Partitions that were added since the cursor was issued are read from their start.
         cursor.applyTo(request.setPosition(Position.POSITION_EARLIEST));
         return cursor;
+    }
+
+    private static @Nullable String cursorText(ApiCall call) {
+        String lastEventId = call.exchange().headers().get("Last-Event-ID", "");
+        return lastEventId.isEmpty() ? call.parameters().get("cursor") : lastEventId;
     }
 
     static Cursor newCursor(ApiCall call, ReadRequest.Builder request, TopicId topic) {
