@@ -314,10 +314,7 @@ fetch_kafka() {
   rm -rf target/kafka/{lib,previous} # the jars of an earlier version would stay on the class path
   "${maven[@]}" "$poms/apache-kafka/pom.xml" dependency:copy-dependencies "$into/lib" &&
     "${maven[@]}" "$poms/apache-kafka-previous/pom.xml" dependency:copy-dependencies -DincludeGroupIds=org.apache.kafka "$into/previous" &&
-    "${maven[@]}" "$poms/apache-kafka/pom.xml" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 "$into/old" &&
-    # Confluent does not publish its Avro converter on Maven Central, but this jar contains it.
-    "${maven[@]}" "$poms/apache-kafka/pom.xml" dependency:copy -Dartifact=com.snowflake:snowflake-kafka-connector:2.5.0 -Dmdep.stripVersion \
-      "$into/converter"
+    "${maven[@]}" "$poms/apache-kafka/pom.xml" dependency:copy -Dartifact=org.apache.kafka:kafka-clients:3.9.1 "$into/old"
 }
 
 # The S3 server of the tests and benchmarks, from conda-forge.

@@ -39,7 +39,10 @@ fetch_peers() {
   fetch_jars apache-kafka-zookeeper kafka/2.1 -Dkafka.version=2.1.1 &&
     fetch_jars apache-kafka-zookeeper kafka/2.8 -Dkafka.version=2.8.2 &&
     fetch_jars apache-flink flink &&
-    fetch_jars confluent confluent
+    fetch_jars confluent confluent &&
+    # Confluent does not publish its Avro converter on Maven Central, but this jar contains it.
+    ./mvnw -B -ntp -q -Dstyle.color=never -N dependency:copy -Dartifact=com.snowflake:snowflake-kafka-connector:2.5.0 -Dmdep.stripVersion \
+      -DoutputDirectory="$PWD/target/converter"
 }
 
 # Before the tests: a test compiles the releases that it lacks, but all of them together could exceed its timeout.

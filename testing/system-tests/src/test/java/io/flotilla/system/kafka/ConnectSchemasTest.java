@@ -2,6 +2,7 @@ package io.flotilla.system.kafka;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.flotilla.system.support.ApacheKafka;
 import io.flotilla.system.support.Repository;
@@ -27,6 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** The manual's recipe for Kafka Connect, with Confluent's Avro converter. */
 @Tag("process")
 class ConnectSchemasTest {
+    private static final Path CONVERTER = Repository.ROOT.resolve("target/converter/snowflake-kafka-connector.jar");
+
     private static final String RECORDS = "/v1/topics/lines/records";
 
     @RegisterExtension
@@ -39,6 +42,7 @@ class ConnectSchemasTest {
     @Test
     void aSourcesRecordsAreDecodedAndASinkReadsPublishedJson() throws Exception {
         ApacheKafka.assumeDownloaded();
+        assumeTrue(Files.exists(CONVERTER) || System.getenv("CI") != null, "run scripts/test.sh --all first");
         CLUSTER.createTopic("lines", 1, 1);
         Path source = Files.writeString(folder.resolve("source.txt"), "from Connect\n");
         Path sink = Files.createFile(folder.resolve("sink.txt"));
@@ -76,9 +80,7 @@ class ConnectSchemasTest {
     /** Adds the manifest that the jar lacks, without which the worker would have to scan all of its classes. */
     private Path installConverter() throws IOException {
         Path plugin = Files.createDirectories(folder.resolve("plugins/avro"));
-        Files.createSymbolicLink(
-                plugin.resolve("converter.jar"),
-                Repository.ROOT.resolve("target/kafka/converter/snowflake-kafka-connector.jar"));
+        Files.createSymbolicLink(plugin.resolve("converter.jar"), CONVERTER);
         try (var jar = new ZipOutputStream(Files.newOutputStream(plugin.resolve("manifest.jar")))) {
             jar.putNextEntry(new ZipEntry("META-INF/services/org.apache.kafka.connect.storage.Converter"));
             jar.write("io.confluent.connect.avro.AvroConverter\n".getBytes(UTF_8));
