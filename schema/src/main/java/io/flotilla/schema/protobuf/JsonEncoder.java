@@ -17,6 +17,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.api.SchemaLimits;
+import io.flotilla.schema.text.FloatingPoint;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
@@ -26,6 +27,7 @@ import java.util.ArrayDeque;
 import java.util.Base64;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -140,11 +142,16 @@ final class JsonEncoder {
         } else if (field.isMapField()) {
             expect(in.hasToken(JsonToken.START_OBJECT), "an object");
             Descriptor type = field.getMessageType();
+            Set<Object> keys = new HashSet<>(); // the parser finds only keys that are spelled alike
             while (in.nextToken() == JsonToken.FIELD_NAME) {
                 budget.chargeMessage(type, depth + 1);
                 budget.charge(3 * HeapBudget.FIELD_BYTES);
                 DynamicMessage.Builder entry = DynamicMessage.newBuilder(type);
-                entry.setField(type.findFieldByNumber(1), value(type.findFieldByNumber(1), depth + 1));
+                Object key = value(type.findFieldByNumber(1), depth + 1);
+                if (!keys.add(key)) {
+                    throw error("the map already has this key; remove one of them");
+                }
+                entry.setField(type.findFieldByNumber(1), key);
                 in.nextToken();
                 entry.setField(type.findFieldByNumber(2), value(type.findFieldByNumber(2), depth + 1));
                 message.addRepeatedField(field, entry.buildPartial());
@@ -211,6 +218,11 @@ final class JsonEncoder {
         expect(NUMBER.matcher(text).matches(), "a number");
         double value = isFloat ? Float.parseFloat(text) : Double.parseDouble(text);
         expect(Double.isFinite(value), isFloat ? "a number in the range of float" : "a number in the range of double");
+        if (!FloatingPoint.holds(new BigDecimal(text), value, isFloat)) {
+            throw error("a " + (isFloat ? "float" : "double") + " would change " + text + " to "
+                    + (isFloat ? Float.toString((float) value) : Double.toString(value))
+                    + "; round it, or use a string or a 64-bit integer");
+        }
         return value;
     }
 

@@ -128,6 +128,10 @@ class ProtobufConversionTest {
             Order   | ``                                | Order: expected an object, but found nothing
             Scalars | {"size":"HUGE"}                   | Scalars.size: expected one of [SMALL, LARGE]
             Scalars | {"ratio":1e39}                    | Scalars.ratio: expected a number in the range of float
+            Scalars | {"ratio":16777217}                | Scalars.ratio: a float would change 16777217 to 1.6777216E7
+            Scalars | {"ratio":"1e-60"}                 | Scalars.ratio: a float would change 1e-60 to 0.0
+            Known   | {"struct":{"a":9007199254740993}} | Known.struct.a: a double would change 9007199254740993
+            Order   | {"by_position":{"1":{},"01":{}}}  | Order.by_position.01: the map already has this key
             Scalars | {"salt":"!"}                      | Scalars.salt: expected a string in Base64
             Known   | {"at":"today"}                    | Known.at: not a valid google.protobuf.Timestamp
             Known   | {"at":"2027-02-30T00:00:00Z"}     | Known.at: expected a timestamp
