@@ -38,7 +38,9 @@ record CharClass(IntPredicate members, String re2, int single) {
     }
 
     static CharClass of(int codePoint) {
-        return range(codePoint, codePoint);
+        return isWord(codePoint)
+                ? new CharClass(c -> c == codePoint, Character.toString(codePoint), codePoint)
+                : range(codePoint, codePoint);
     }
 
     /** For {@code \d}, {@code \s}, {@code \w} and their complements. */

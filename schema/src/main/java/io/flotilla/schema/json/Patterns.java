@@ -77,7 +77,9 @@ final class Patterns {
     /** Null if RE2 cannot compile the pattern within the limits. */
     private @Nullable BiPredicate<String, Budget> linear(String source, String re2) {
         long size = 10 + PatternSize.estimate(re2, SIZE_MAX);
-        long stored = size + source.length() / 4 + UNICODE_CLASS_SIZE * (source.split("\\\\[pP]", -1).length - 1L);
+        // RE2/J parses in quadratic time, and our spelling of a class can be 100 times as long as the source's.
+        long spelling = Math.max(source.length() / 4, re2.length() / 8);
+        long stored = size + spelling + UNICODE_CLASS_SIZE * (source.split("\\\\[pP]", -1).length - 1L);
         if (stored > SIZE_MAX
                 || re2Size >= TOTAL_SIZE_MAX
                 || (FOLDS_CASE.matcher(source).find()

@@ -14,6 +14,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -79,6 +80,13 @@ class PatternsTest {
                             .filter(text -> matches(linear, text) != matches(backtracking, text)))
                     .isEmpty();
         }
+    }
+
+    @Test
+    @Timeout(10)
+    void patternWithManyClassesIsParsedQuickly() {
+        assertThat(matches(schema("[" + "\\S".repeat(4_990) + "]"), "a")).isTrue();
+        assertThat(matches(schema("\\S".repeat(4_000)), "a".repeat(4_000))).isTrue();
     }
 
     @Test
