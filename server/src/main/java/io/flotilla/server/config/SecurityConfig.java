@@ -386,12 +386,11 @@ public record SecurityConfig(
             }
         });
         boolean mixed = clients.values().stream().anyMatch(client -> client.protocol() != Protocol.PLAINTEXT);
-        listeners
-                .http()
+        Stream.concat(listeners.http().stream(), listeners.registry().stream())
                 .filter(endpoint -> mixed
                         && http.protocol() == Protocol.PLAINTEXT
                         && !endpoint.host().matches(LOOPBACK))
-                .ifPresent(endpoint -> open.add(ListenerList.HTTP + "://" + endpoint));
+                .forEach(endpoint -> open.add(ListenerList.HTTP + "://" + endpoint));
         if (!open.isEmpty()) {
             warnings.add("plaintext is accepted on " + String.join(", ", open)
                     + ": anyone who can connect can read and change data; see docs/operate/security.md");

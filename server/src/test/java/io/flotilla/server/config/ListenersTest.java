@@ -118,6 +118,8 @@ class ListenersTest {
         assertThat(open.security().warnings(open.listeners())).anyMatch(warning -> warning.contains("HTTP://"));
         assertThat(secured.security().warnings(secured.listeners())).isEmpty();
         assertThat(secured.security().http().protocol().isTls()).isTrue();
+        NodeConfig registry = load(mixed + "\nhttp.listener=127.0.0.1:9095\nschema.registry.listener=0.0.0.0:8081");
+        assertThat(registry.security().warnings(registry.listeners())).anyMatch(warning -> warning.contains(":8081"));
     }
 
     @Test
