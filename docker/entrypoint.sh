@@ -57,12 +57,12 @@ export_launcher_variables() {
 
 # Whether the schema registry gets Confluent's port by default. It must not be a way around a login, or a node's chosen addresses.
 opens_registry() {
-  local listeners=${FLOTILLA_LISTENERS:-${KAFKA_LISTENERS:-${KAFKA_ADVERTISED_LISTENERS:-CLIENT://:9092}}} listener name
+  local listeners=${FLOTILLA_LISTENERS:-${KAFKA_LISTENERS:-${KAFKA_ADVERTISED_LISTENERS:-CLIENT://:9092,INTERNAL://:9093}}} listener name
   local protocols=,${FLOTILLA_LISTENER_SECURITY_PROTOCOL_MAP:-},${KAFKA_LISTENER_SECURITY_PROTOCOL_MAP:-}
   protocols=${protocols//[[:space:]]/}
   [ -z "${FLOTILLA_HTTP_LISTENER:-}${KAFKA_HTTP_LISTENER:-}${KAFKA_SCHEMA_REGISTRY_LISTENER:-}" ] || return 1
   ! [ -e /mnt/shared/config/server.properties ] || return 1
-  ! [[ ${FLOTILLA_LISTENERS:-${KAFKA_LISTENERS:-}} =~ ^([^,]*://(127\.|localhost|\[::1\])[^,]*,?)+$ ]] || return 1
+  ! [[ ${FLOTILLA_LISTENERS:-${KAFKA_LISTENERS:-}} =~ ^([^,]*://(localhost|[1-9][0-9.]+|\[[0:]*[^]0:][^]]*\]):[^,]*,?)+$ ]] || return 1
   for listener in ${listeners//,/ } HTTP://; do
     name=${listener%%://*}
     [[ ${name^^} != @(SSL|SASL_*) && ${protocols^^} != *",${name^^}:S"* && $listener != *:@(8081|7081) ]] || return 1
