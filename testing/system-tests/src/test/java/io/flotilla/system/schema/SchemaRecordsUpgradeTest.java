@@ -21,6 +21,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class SchemaRecordsUpgradeTest {
     private static final String NESTED = "message Paid { int64 n = 1; } message Refunded { int64 n = 1; } }";
 
+    private static final ObjectNode DELETED =
+            RestRegistry.schema("PROTOBUF", "syntax = \"proto3\"; message Old { map<int32, int32> m = 1; " + NESTED);
+
     /** Each topic has its schema for both keys and values. */
     private static final List<Topic> TOPICS = List.of(
             new Topic(
@@ -75,6 +78,9 @@ class SchemaRecordsUpgradeTest {
         assertThat(decoded.getFirst())
                 .allMatch(record -> record.path("message_name").asText().equals("Event.Paid"));
 
+        JsonNode deleted = http.ok("POST", "/subjects/deleted/versions", DELETED);
+        http.ok("DELETE", "/subjects/deleted", "");
+
         CLUSTER.upgrade(1);
         CLUSTER.admin()
                 .upgradeFeatures(
@@ -89,6 +95,14 @@ class SchemaRecordsUpgradeTest {
             assertThat(twice.get(i)).hasSize(2 * stored.get(i).size()).hasSameElementsAs(stored.get(i));
         }
         assertCopyOfAVersionKeepsItsId(registered.getFirst());
+        assertAnotherSubjectKeepsTheText(deleted);
+    }
+
+    /** The records of a soft-deleted version are still read, and Java counts their indexes in the text. */
+    private void assertAnotherSubjectKeepsTheText(JsonNode version) {
+        var response = http.send("POST", "/subjects/other/versions", DELETED, "Confluent-Client-Version", "go/2.14");
+        assertThat(RestRegistry.json(response.body()).get("id")).isEqualTo(version.get("id"));
+        assertThat(http.get("/schemas/ids/" + version.get("id")).get("schema")).isEqualTo(DELETED.get("schema"));
     }
 
     /** As a mirror of the release, or restore-topic, imports it. */

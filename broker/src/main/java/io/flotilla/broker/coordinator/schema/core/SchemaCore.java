@@ -27,6 +27,7 @@ import io.flotilla.proto.v1.RegisterSchemaResponse;
 import io.flotilla.proto.v1.SchemaImport;
 import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.proto.v1.SchemaReference;
+import io.flotilla.proto.v1.SchemaType;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
 import io.flotilla.proto.v1.SubjectMode;
@@ -244,7 +245,7 @@ public final class SchemaCore {
         // Equal schemas may reference equal versions of different subjects. Only those of a live version are sure to
         // stay.
         boolean keepsStored = state.hasLiveVersion(id) || (state.isUsed(id) && imported.getDeleted());
-        List<SchemaRecord> changes = new ArrayList<>(keepsStored ? List.of() : List.of(record(schema)));
+        List<SchemaRecord> changes = new ArrayList<>(keepsStored ? List.of() : List.of(record(withKeptText(schema))));
         changes.add(record(next));
         checkRoom(changes);
         changes.forEach(this::write);
@@ -252,6 +253,16 @@ public final class SchemaCore {
                 .setVersion(unrestricted.withMetadata(subject.getName(), added))
                 .setCreated(true)
                 .build();
+    }
+
+    /** Clients count the message indexes of a soft-deleted version's records in its text, so that must not change. */
+    private StoredSchema withKeptText(StoredSchema schema) {
+        if (schema.getSchema().getType() != SchemaType.SCHEMA_TYPE_PROTOBUF || !state.isUsed(schema.getId())) {
+            return schema;
+        }
+        StoredSchema.Builder kept = schema.toBuilder();
+        kept.getSchemaBuilder().setText(state.schema(schema.getId()).getSchema().getText());
+        return kept.build();
     }
 
     /** The schema of the version that the subject has already, or else the given one with its metadata and id. */
