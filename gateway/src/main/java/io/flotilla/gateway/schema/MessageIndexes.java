@@ -1,5 +1,6 @@
 package io.flotilla.gateway.schema;
 
+import io.flotilla.broker.coordinator.schema.core.SchemaIds;
 import io.flotilla.gateway.schema.SchemaChecker.Candidate;
 import io.flotilla.model.call.CallContext;
 import io.flotilla.model.error.ErrorCode;
@@ -7,11 +8,11 @@ import io.flotilla.model.wire.StatusErrors;
 import io.flotilla.proto.internal.v1.FoundSubject;
 import io.flotilla.proto.internal.v1.ReadSubject;
 import io.flotilla.proto.internal.v1.SchemaStoreRequest;
+import io.flotilla.proto.internal.v1.StoredSchema;
 import io.flotilla.proto.v1.GetSchemaRequest;
 import io.flotilla.proto.v1.SchemaImport;
+import io.flotilla.proto.v1.SchemaMetadata;
 import io.flotilla.schema.protobuf.ProtobufSchema;
-import java.nio.ByteBuffer;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -28,23 +29,29 @@ final class MessageIndexes {
         this.resolver = resolver;
     }
 
-    CompletableFuture<Candidate> toRegister(Candidate given, String subject, ConfluentClient client, CallContext call) {
+    CompletableFuture<Candidate> toRegister(
+            Candidate given, ReadSubject subject, ConfluentClient client, CallContext call) {
         if (!(given.parsed() instanceof ProtobufSchema schema) || !schema.hasAmbiguousIndexes()) {
             return CompletableFuture.completedFuture(given);
         }
-        // A subject keeps a version that release 1.1.0 stored with an ambiguous text, since keys contain its id.
         return read(subject, given)
                 .thenCompose(found -> found.hasMatch()
-                        ? resolver.load(found.getMatch().getId(), call)
-                                .thenApply(stored -> ((ProtobufSchema) stored.parsed()).hidesMapEntries())
+                        ? resolver.load(found.getMatch().getId(), call).thenApply(MessageIndexes::isKept)
                         : CompletableFuture.completedFuture(false))
                 .thenCompose(kept -> kept
                         ? CompletableFuture.completedFuture(given)
                         : rewrite(given, schema, client.countsMapEntries(countsInConfluent(schema, client))));
     }
 
+    /** A subject keeps a version that release 1.1.0 stored with an ambiguous text, since keys contain its id. */
+    private static boolean isKept(ResolvedSchema stored) {
+        var schema = (ProtobufSchema) stored.parsed();
+        return schema.hidesMapEntries();
+    }
+
     /** If the subject lacks what the client would register, also finds what Confluent's registry would. */
-    CompletableFuture<Candidate> toLookUp(Candidate given, String subject, ConfluentClient client, CallContext call) {
+    CompletableFuture<Candidate> toLookUp(
+            Candidate given, ReadSubject subject, ConfluentClient client, CallContext call) {
         if (!(given.parsed() instanceof ProtobufSchema schema) || !schema.hasAmbiguousIndexes()) {
             return CompletableFuture.completedFuture(given);
         }
@@ -56,11 +63,12 @@ final class MessageIndexes {
     }
 
     /** An import keeps its source's indexes. A GUID that is derived from the schema shows a Flotilla source. */
-    CompletableFuture<Candidate> toImport(Candidate given, SchemaImport imported) {
-        ByteBuffer hash = given.stored().getHash().asReadOnlyByteBuffer();
+    CompletableFuture<Candidate> toImport(Candidate given, SchemaMetadata metadata, SchemaImport imported) {
+        StoredSchema.Builder original = given.stored().toBuilder();
+        original.getSchemaBuilder().setMetadata(metadata);
         if (!(given.parsed() instanceof ProtobufSchema schema)
                 || !schema.hidesMapEntries()
-                || new UUID(hash.getLong(), hash.getLong()).toString().equals(imported.getGuid())) {
+                || SchemaIds.guid(original.build()).equals(imported.getGuid())) {
             return CompletableFuture.completedFuture(given);
         }
         var get = GetSchemaRequest.newBuilder().setId(imported.getId());
@@ -87,10 +95,8 @@ final class MessageIndexes {
                 () -> SchemaChecker.withText(given, () -> schema.unambiguousText(countsMapEntries)), calls.workers);
     }
 
-    private CompletableFuture<FoundSubject> read(String subject, Candidate candidate) {
-        var read = ReadSubject.newBuilder()
-                .setSubject(subject)
-                .setHash(candidate.stored().getHash());
+    private CompletableFuture<FoundSubject> read(ReadSubject subject, Candidate candidate) {
+        var read = subject.toBuilder().setHash(candidate.stored().getHash());
         return calls.send(SchemaStoreRequest.newBuilder().setRead(read)).thenApply(found -> found.getRead());
     }
 }

@@ -129,8 +129,8 @@ public final class SchemaApi {
                 caller,
                 call -> checker.with(request.getSchema(), request.hasImported(), call, given -> {
                     var indexed = request.hasImported()
-                            ? indexes.toImport(given, template.getImported())
-                            : indexes.toRegister(given, name, client, call);
+                            ? indexes.toImport(given, request.getSchema().getMetadata(), template.getImported())
+                            : indexes.toRegister(given, query(name, request.getSchema()), client, call);
                     return indexed.thenCompose(candidate -> store(template.clone(), candidate, metadata, call));
                 }));
     }
@@ -168,48 +168,52 @@ public final class SchemaApi {
 
     private CompletableFuture<RegisterSchemaResponse> addIfCompatible(
             AddVersion.Builder add, Candidate candidate, CallContext caller) {
-        return find(add.getSubject(), candidate, add.getSchema().getSchema()).thenCompose(found -> {
-            if (found.hasMatch() && !found.getMatch().getDeleted()) {
-                return CompletableFuture.completedFuture(RegisterSchemaResponse.newBuilder()
-                        .setVersion(found.getMatch())
-                        .build());
-            }
-            Subject subject = found.getDescription().getSubject();
-            SubjectSettings settings = found.getDescription().getEffective();
-            // In another mode the coordinator refuses the change, and its reason is the one to report.
-            boolean writable = settings.getMode() == SubjectMode.SUBJECT_MODE_READWRITE;
-            Compatibility level = writable ? settings.getCompatibility() : Compatibility.COMPATIBILITY_NONE;
-            return checker.compare(candidate.parsed(), SchemaChecker.toCompare(subject, level), level, caller)
-                    .thenCompose(conflicts -> conflicts.isEmpty()
-                            ? firstMessage.conflicts(subject, level, candidate.parsed(), caller)
-                            : CompletableFuture.completedFuture(conflicts))
-                    .thenCompose(conflicts -> {
-                        if (!conflicts.isEmpty()) {
-                            throw reject(
-                                    ErrorCode.INCOMPATIBLE_SCHEMA,
-                                    ErrorText.abbreviate("Schema being registered is incompatible with an earlier"
-                                            + " schema for subject '"
-                                            + subject.getName() + "' ("
-                                            + level.name().substring("COMPATIBILITY_".length()) + "): "
-                                            + String.join(" | ", conflicts)
-                                            + SchemaChecker.wayOut(subject)));
-                        }
-                        return writable && mirror.isEmpty()
-                                ? filters.conflicts(subject, candidate.parsed(), caller)
-                                : CompletableFuture.completedFuture(conflicts);
-                    })
-                    .thenCompose(conflicts -> {
-                        if (!conflicts.isEmpty()) {
-                            throw reject(
-                                    ErrorCode.INCOMPATIBLE_SCHEMA,
-                                    ErrorText.abbreviate(
-                                            "Schema being registered is incompatible with a filter for" + " subject '"
-                                                    + subject.getName() + "': " + String.join(" | ", conflicts)));
-                        }
-                        return add(
-                                add.setCheckedLevel(level).addAllCheckedVersions(subject.getVersionsList()), candidate);
-                    });
-        });
+        return find(query(add.getSubject(), add.getSchema().getSchema()), candidate)
+                .thenCompose(found -> {
+                    if (found.hasMatch() && !found.getMatch().getDeleted()) {
+                        return CompletableFuture.completedFuture(RegisterSchemaResponse.newBuilder()
+                                .setVersion(found.getMatch())
+                                .build());
+                    }
+                    Subject subject = found.getDescription().getSubject();
+                    SubjectSettings settings = found.getDescription().getEffective();
+                    // In another mode the coordinator refuses the change, and its reason is the one to report.
+                    boolean writable = settings.getMode() == SubjectMode.SUBJECT_MODE_READWRITE;
+                    Compatibility level = writable ? settings.getCompatibility() : Compatibility.COMPATIBILITY_NONE;
+                    return checker.compare(candidate.parsed(), SchemaChecker.toCompare(subject, level), level, caller)
+                            .thenCompose(conflicts -> conflicts.isEmpty()
+                                    ? firstMessage.conflicts(subject, level, candidate.parsed(), caller)
+                                    : CompletableFuture.completedFuture(conflicts))
+                            .thenCompose(conflicts -> {
+                                if (!conflicts.isEmpty()) {
+                                    throw reject(
+                                            ErrorCode.INCOMPATIBLE_SCHEMA,
+                                            ErrorText.abbreviate(
+                                                    "Schema being registered is incompatible with an earlier"
+                                                            + " schema for subject '"
+                                                            + subject.getName() + "' ("
+                                                            + level.name().substring("COMPATIBILITY_".length()) + "): "
+                                                            + String.join(" | ", conflicts)
+                                                            + SchemaChecker.wayOut(subject)));
+                                }
+                                return writable && mirror.isEmpty()
+                                        ? filters.conflicts(subject, candidate.parsed(), caller)
+                                        : CompletableFuture.completedFuture(conflicts);
+                            })
+                            .thenCompose(conflicts -> {
+                                if (!conflicts.isEmpty()) {
+                                    throw reject(
+                                            ErrorCode.INCOMPATIBLE_SCHEMA,
+                                            ErrorText.abbreviate(
+                                                    "Schema being registered is incompatible with a filter for"
+                                                            + " subject '" + subject.getName() + "': "
+                                                            + String.join(" | ", conflicts)));
+                                }
+                                return add(
+                                        add.setCheckedLevel(level).addAllCheckedVersions(subject.getVersionsList()),
+                                        candidate);
+                            });
+                });
     }
 
     private CompletableFuture<RegisterSchemaResponse> add(AddVersion.Builder add, Candidate candidate) {
@@ -235,6 +239,7 @@ public final class SchemaApi {
             LookUpSchemaRequest request, ConfluentClient client, CallContext caller) {
         require(caller, AclOperation.DESCRIBE, request.getSubject());
         SchemaChecker.checkSize(request.getSchema());
+        ReadSubject query = query(request.getSubject(), request.getSchema());
         return calls.run(
                 request,
                 caller,
@@ -242,9 +247,8 @@ public final class SchemaApi {
                                 request.getSchema(),
                                 /* includeDeleted= */ true,
                                 call,
-                                given -> indexes.toLookUp(given, request.getSubject(), client, call)
-                                        .thenCompose(candidate ->
-                                                find(request.getSubject(), candidate, request.getSchema())))
+                                given -> indexes.toLookUp(given, query, client, call)
+                                        .thenCompose(candidate -> find(query, candidate)))
                         .thenCompose(found -> {
                             Subjects.versions(found.getDescription().getSubject(), request.getIncludeDeleted());
                             if (!found.hasMatch() || (found.getMatch().getDeleted() && !request.getIncludeDeleted())) {
@@ -341,6 +345,7 @@ public final class SchemaApi {
     public CompletableFuture<CheckCompatibilityResponse> check(CheckCompatibilityRequest request, CallContext caller) {
         require(caller, AclOperation.DESCRIBE, request.getSubject());
         SchemaChecker.checkSize(request.getSchema());
+        ReadSubject query = query(request.getSubject(), request.getSchema());
         return calls.run(
                 request,
                 caller,
@@ -348,8 +353,8 @@ public final class SchemaApi {
                         request.getSchema(),
                         /* includeDeleted= */ false,
                         call,
-                        given -> indexes.toRegister(given, request.getSubject(), ConfluentClient.UNKNOWN, call)
-                                .thenCompose(candidate -> find(request.getSubject(), candidate, request.getSchema()))
+                        given -> indexes.toRegister(given, query, ConfluentClient.UNKNOWN, call)
+                                .thenCompose(candidate -> find(query, candidate))
                                 .thenCompose(found -> conflicts(found, request.getVersion(), given.parsed(), call))
                                 .thenApply(conflicts -> CheckCompatibilityResponse.newBuilder()
                                         .addAllIncompatibilities(conflicts)
@@ -431,12 +436,14 @@ public final class SchemaApi {
                 .thenApply(SchemaStoreResponse::getConfigure);
     }
 
-    /** Reads the subject, and looks for the candidate with the metadata of the given schema. */
-    private CompletableFuture<FoundSubject> find(String subject, Candidate candidate, Schema given) {
-        var read = ReadSubject.newBuilder()
-                .setSubject(subject)
-                .setHash(candidate.stored().getHash());
-        return read(given.hasMetadata() ? read.setMetadata(given.getMetadata()) : read);
+    /** Reads the subject, and looks for a version with the metadata of the given schema. */
+    private static ReadSubject query(String subject, Schema given) {
+        var read = ReadSubject.newBuilder().setSubject(subject);
+        return (given.hasMetadata() ? read.setMetadata(given.getMetadata()) : read).build();
+    }
+
+    private CompletableFuture<FoundSubject> find(ReadSubject query, Candidate candidate) {
+        return read(query.toBuilder().setHash(candidate.stored().getHash()));
     }
 
     private CompletableFuture<FoundSubject> read(ReadSubject.Builder read) {

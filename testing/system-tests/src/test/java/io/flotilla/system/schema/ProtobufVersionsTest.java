@@ -69,6 +69,19 @@ class ProtobufVersionsTest {
                 .isEqualTo(id);
     }
 
+    @Test
+    void aClientFindsItsOwnIndexesAmongVersionsWithProperties() {
+        ObjectNode owned = schema(WITH_MAP);
+        owned.putObject("metadata").putObject("properties").put("owner", "shop");
+        int id = idOf(subject + "/versions", owned, "go/2.14");
+        assertThat(idOf(subject + "/versions", owned, "javascript/1.10")).isNotEqualTo(id);
+        ObjectNode later = schema(WITH_MAP + " message Other {}");
+        later.putObject("metadata");
+        idOf(subject + "/versions", later, "");
+
+        assertThat(idOf(subject, owned, "go/2.14")).isEqualTo(id);
+    }
+
     @ParameterizedTest
     @CsvSource({"false, 71, 0", "true, 72, 1"})
     void anImportKeepsTheIndexesOfConfluentsRegistry(boolean declaresEntry, int id, int indexOfPaid) {
@@ -80,6 +93,30 @@ class ProtobufVersionsTest {
                 schema(declaresEntry ? WITH_ENTRY : WITH_MAP).put("id", id));
 
         assertPaidHasIndex(id, indexOfPaid);
+    }
+
+    /** The properties come from the latest version, and the text from a deleted one that release 1.1.0 stored. */
+    @Test
+    void aCopyOfAnAmbiguousTextWithPropertiesKeepsItsIndexes() {
+        String messages = WITH_MAP + " message Copied {}";
+        String guid = registry.get("/schemas/ids/" + idOf(subject + "-go/versions", schema(messages), "go/2.14"))
+                .get("guid")
+                .asText();
+        registry.ok("PUT", "/mode/" + topic + "-value", "{\"mode\":\"IMPORT\"}");
+        registry.ok(
+                "POST", subject + "/versions", schema(messages).put("id", 73).put("guid", guid));
+        registry.ok("PUT", "/mode/" + topic + "-value", "{\"mode\":\"READWRITE\"}");
+        ObjectNode owned = schema(WITH_MAP + " message Copied { int32 n = 1; }");
+        owned.putObject("metadata").putObject("properties").put("owner", "shop");
+        registry.ok("POST", subject + "/versions", owned);
+        registry.ok("DELETE", subject + "/versions/1", "");
+        ObjectNode source =
+                (ObjectNode) registry.get("/schemas/ids/" + idOf(subject + "/versions", schema(messages), ""));
+
+        registry.ok("PUT", "/mode/" + topic + "-copy", "{\"mode\":\"IMPORT\"}");
+        registry.ok("POST", "/subjects/" + topic + "-copy/versions", source.put("id", 74));
+
+        assertThat(registry.get("/schemas/ids/74").get("schema")).isEqualTo(source.get("schema"));
     }
 
     @Test

@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /** Chooses the id and GUID of a schema. Clusters agree on them, so the derivation must never change. */
-final class SchemaIds {
+public final class SchemaIds {
     /** Leaves room below for the counters of other registries, and above for those that continue from these ids. */
     private static final int MIN = 1 << 24;
 
@@ -34,11 +34,8 @@ final class SchemaIds {
      * @param givenGuid empty unless it is imported
      */
     static StoredSchema assign(SchemaState state, StoredSchema schema, int id, String givenGuid) {
-        ByteBuffer hash = SchemaProperties.identity(schema).asReadOnlyByteBuffer();
         StoredSchema old = state.schemas.get(id);
-        String guid = old != null
-                ? old.getGuid()
-                : givenGuid.isEmpty() ? new UUID(hash.getLong(), hash.getLong()).toString() : givenGuid;
+        String guid = old != null ? old.getGuid() : givenGuid.isEmpty() ? guid(schema) : givenGuid;
         if (hasOtherSchema(state, id, schema.getHash())) {
             throw taken("id " + id + " belongs to another schema, and records may carry it");
         } else if (!givenGuid.isEmpty() && !givenGuid.equals(guid)) {
@@ -47,6 +44,12 @@ final class SchemaIds {
             throw taken("GUID " + guid + " belongs to another schema, and records may carry it");
         }
         return schema.toBuilder().setId(id).setGuid(guid).build();
+    }
+
+    /** The GUID of a schema that is not imported with another. */
+    public static String guid(StoredSchema schema) {
+        ByteBuffer hash = SchemaProperties.identity(schema).asReadOnlyByteBuffer();
+        return new UUID(hash.getLong(), hash.getLong()).toString();
     }
 
     private static boolean hasOtherSchema(SchemaState state, int id, ByteString hash) {
