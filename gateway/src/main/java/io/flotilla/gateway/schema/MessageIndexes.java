@@ -46,7 +46,7 @@ final class MessageIndexes {
     /** A subject keeps a version that release 1.1.0 stored with an ambiguous text, since keys contain its id. */
     private static boolean isKept(ResolvedSchema stored) {
         var schema = (ProtobufSchema) stored.parsed();
-        return schema.hidesMapEntries();
+        return schema.hidesMapEntries() || (!schema.hasPlaceholders() && SchemaIds.isDerived(stored.id()));
     }
 
     /** If the subject lacks what the client would register, also finds what Confluent's registry would. */

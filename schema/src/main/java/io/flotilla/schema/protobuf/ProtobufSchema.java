@@ -128,6 +128,11 @@ public final class ProtobufSchema extends AbstractSchema {
         return hidesMapEntries;
     }
 
+    /** Whether the text marks the positions of map entries, as {@link #unambiguousText} does. */
+    public boolean hasPlaceholders() {
+        return text().contains(TextParser.PLACEHOLDER);
+    }
+
     /**
      * A text that gives each message the same index in protoc, which counts map entries, and in a parser that does not.
      *

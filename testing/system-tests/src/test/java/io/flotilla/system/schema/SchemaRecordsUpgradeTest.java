@@ -1,6 +1,7 @@
 package io.flotilla.system.schema;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -95,7 +96,18 @@ class SchemaRecordsUpgradeTest {
             assertThat(twice.get(i)).hasSize(2 * stored.get(i).size()).hasSameElementsAs(stored.get(i));
         }
         assertCopyOfAVersionKeepsItsId(registered.getFirst());
-        assertAnotherSubjectKeepsTheText(deleted);
+        assertAll(
+                () -> assertNormalizingProducerKeepsItsId(registered.get(2)),
+                () -> assertAnotherSubjectKeepsTheText(deleted));
+    }
+
+    /** Java's serializer sends the text of its generated class, which declares the entries. */
+    private void assertNormalizingProducerKeepsItsId(JsonNode version) {
+        for (String path : List.of("/subjects/entry-key/versions", "/subjects/entry-key")) {
+            assertThat(http.ok("POST", path + "?normalize=true", TOPICS.get(1).schema())
+                            .get("id"))
+                    .isEqualTo(version.get("id"));
+        }
     }
 
     /** The records of a soft-deleted version are still read, and Java counts their indexes in the text. */

@@ -52,6 +52,11 @@ public final class SchemaIds {
         return new UUID(hash.getLong(), hash.getLong()).toString();
     }
 
+    /** Whether the id is in the range of derived ones, and so not from another registry's counter. */
+    public static boolean isDerived(int id) {
+        return id >= MIN && id < END;
+    }
+
     private static boolean hasOtherSchema(SchemaState state, int id, ByteString hash) {
         StoredSchema stored = state.schemas.get(id);
         return stored != null && !stored.getHash().equals(hash);
