@@ -108,8 +108,8 @@ public final class TopicResolver {
     }
 
     /**
-     * As {@link #latestImage}, but settles for this broker's image if no controller responds. During an outage, only
-     * the first caller waits to learn that.
+     * As {@link #latestImage}, but settles for this broker's image if no controller responds. Callers stop waiting for
+     * it once it is known to be lost, and a request has failed.
      */
     CompletableFuture<MetadataImage> catchUp(boolean controllerLost, CallContext caller) {
         if (controllerLost && lastCatchUpFailed) {
