@@ -5,7 +5,6 @@ import { ConsumedRecord, entriesOf, sizeOf } from "./records.js";
 import { commitPinned } from "./schemas.js";
 import { Sends, throwFirst } from "./sends.js";
 import { Resuming, Stream, type Source } from "./streams.js";
-import { settles } from "./timing.js";
 import { Transaction } from "./transactions.js";
 import { streams, type Consumed, type RequestOf, type ResponseOf, type Subscribe } from "./wire.js";
 
@@ -64,8 +63,6 @@ const GROWN_BATCH_RECORDS = 5_000;
 const MEMBER_OPTIONS = ["group", "start", "ackTimeoutMs", "idleTimeoutMs", "maxBatch", "decode", "signal"];
 const ACK_MS_MAX = 3_600_000;
 const BATCH_BYTES_MAX = 32 << 20;
-/** How long a loop that is left early waits for the sends of its completed iterations. */
-const LAST_SENDS_MS = 10_000;
 /** The member of a lost call keeps its partitions until its ack timeout or its session ends, which is 45 s in Kafka. */
 const LOST_MEMBER_MS = 60_000;
 
@@ -216,7 +213,7 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
   protected delivery?: Delivery;
   readonly #limit: string;
   readonly #idleTimeoutMs?: number;
-  readonly #sends = new Sends(() => this.processed);
+  readonly #sends = new Sends(this.stopped.signal, () => this.processed);
   #lastStream?: MemberStream;
   #lostPartitions: string[] = [];
   #lostUntil = 0;
@@ -259,15 +256,17 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
     this.#sends.active = true;
   }
 
-  protected override async onProcessed(): Promise<void> {
+  protected override async onProcessed(): Promise<boolean> {
     this.#sends.active = false;
-    await this.#sends.settled();
+    const settled = await this.#sends.settled();
     throwFirst([this.#sends]);
+    return settled;
   }
 
   protected override async onLeft(): Promise<void> {
     this.#sends.active = false;
-    await settles(this.#sends.settled(this.processed), LAST_SENDS_MS);
+    this.stop();
+    await this.#sends.settled(this.processed);
   }
 
   protected open(metadata: Metadata): MemberStream {

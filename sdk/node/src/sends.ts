@@ -1,6 +1,10 @@
 /** Tracks the records that a handler or a loop has sent, so that its input is acknowledged only after them. */
 import { AsyncLocalStorage } from "node:async_hooks";
 import { FlotillaError } from "./errors.js";
+import { onAbort } from "./timing.js";
+
+/** How long a worker or a loop that has been stopped waits for its sends. */
+const LAST_MS = 10_000;
 
 /** A record of `send` that has failed. */
 export interface Failure {
@@ -39,16 +43,17 @@ export class Sends {
   readonly #waits = new Set<{ before: number; done(): void }>();
   #link: Link = {};
   #entries = 0;
+  #deadline?: number;
 
   /** @param position returns the index of the loop's current item in its delivery */
-  constructor(private readonly position = () => 0) {}
+  constructor(private readonly stopped: AbortSignal, private readonly position = () => 0) {}
 
   /** Resolves once the handler has returned and its sends are stored. */
   async run(handler: () => unknown): Promise<void> {
     this.active = true;
     await running.run([{ sends: this }], handler);
     this.active = false;
-    await this.settled();
+    if (!(await this.settled())) throw new Error("the job's sends were not stored in time for the worker's stop");
     throwFirst([this]);
   }
 
@@ -79,11 +84,19 @@ export class Sends {
     for (const wait of this.#waits) if (first >= wait.before && this.#waits.delete(wait)) wait.done();
   }
 
-  /** Resolves once the sends of the items before this position have their outcomes. */
-  settled(before = Infinity): Promise<void> {
-    return new Promise((done) => {
-      this.#waits.add({ before, done });
-      this.notify();
+  /** Resolves to whether the sends of the items before this position have their outcomes. */
+  async settled(before = Infinity): Promise<boolean> {
+    if (this.#firstBuffered() >= before) return true;
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    let timer: NodeJS.Timeout | undefined;
+    const removeListener = onAbort(this.stopped, () => {
+      this.#deadline ??= performance.now() + LAST_MS;
+      timer = setTimeout(resolve, Math.max(0, this.#deadline - performance.now()), false);
+    });
+    this.#waits.add({ before, done: () => resolve(true) });
+    return promise.finally(() => {
+      removeListener();
+      clearTimeout(timer);
     });
   }
 

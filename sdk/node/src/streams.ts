@@ -170,8 +170,8 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
   protected onProgress?(): boolean;
   /** Called before the next response. */
   protected commit?(): Promise<void> | void;
-  /** Called before `commit`. An error ends the loop. */
-  protected onProcessed?(): Promise<void>;
+  /** Called before `commit`. False, or an error, ends the loop without it. */
+  protected onProcessed?(): Promise<boolean>;
   /** Called at the end of the loop, before the last `onProgress`. */
   protected onLeft?(): Promise<void>;
   /** Called before the first item of a response. */
@@ -197,7 +197,7 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
             due = performance.now() + PROGRESS_MS;
           }
         }
-        await this.onProcessed?.();
+        if ((await this.onProcessed?.()) === false) break;
       }
       if (!this.endless) this.signal?.throwIfAborted();
     } finally {

@@ -189,7 +189,7 @@ export class Worker implements Activity {
     this.#renewed.set(receipt, { job, lost, lockedAt: performance.now() });
     try {
       if (this.#stopping.signal.aborted) job.postpone(0);
-      else await this.#limit(new Sends().run(() => this.handler.call(undefined, job)), lost);
+      else await this.#limit(new Sends(this.#stopping.signal).run(() => this.handler.call(undefined, job)), lost);
     } catch (failure) {
       job.outcome = { type: "ACKNOWLEDGE_TYPE_RELEASE", reason: toReason(failure) };
       this.connection.warn(`Attempt ${attempt} of job ${idOf(job)} failed: ${inspect(failure)}`);

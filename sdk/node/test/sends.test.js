@@ -51,6 +51,17 @@ async function each(source, body) {
   for await (const item of source) await body(item);
 }
 
+/** Its requests wait for `release`. */
+async function openStuck() {
+  let token = "";
+  const released = Promise.withResolvers();
+  const stuck = await open({ token: () => token, tls: false });
+  token = released.promise;
+  const release = () => released.resolve("");
+  const close = () => (release(), stuck.close());
+  return { send: ({ value }) => stuck.send(out, value), release, [Symbol.asyncDispose]: close };
+}
+
 test("a job with a failed send is retried alone", async () => {
   await workUntilEmpty(sendResult, { concurrency: NUMBERS.length });
 
@@ -90,17 +101,13 @@ test("a handler that catches the failure decides", async () => {
 });
 
 test("a job whose send is stuck is not accepted", async () => {
-  let token = "";
-  const released = Promise.withResolvers();
-  await using stuck = await open({ token: () => token, tls: false });
-  token = released.promise;
+  await using stuck = await openStuck();
 
   await workUntilEmpty(async (job) => {
     attempts.push(job.text);
-    if (job.attempt > 1) released.resolve("");
-    else if (job.text === "0") await stuck.send(out, job.value);
+    if (job.attempt > 1) stuck.release();
+    else if (job.text === "0") await stuck.send(job);
   }, { jobTimeoutMs: 500 });
-  released.resolve("");
 
   equal(attempts.filter((text) => text === "0").length, 2);
 });
@@ -168,4 +175,23 @@ test("the failed sends of code that runs beside a loop do not end it", async () 
   await loop;
 
   equal(await firstUncommitted(), "end");
+});
+
+test("stop ends a worker and loops whose sends are stuck", { timeout: 20_000 }, async () => {
+  await using stuck = await openStuck();
+  const sent = Promise.withResolvers();
+  const handle = async (record) => {
+    await stuck.send(record);
+    if (attempts.push(record.text) === 3) sent.resolve(client.stop());
+    await sent.promise;
+  };
+
+  await Promise.all([
+    client.work(name, handle),
+    each(client.consume(name, { group: `${group}-other` }), handle),
+    each(client.transform(name, { group }), ([record]) => handle(record)),
+  ]);
+
+  equal(await firstUncommitted(), "0");
+  equal((await client.call("QueuesService/DescribeQueue", { name })).depth, String([...NUMBERS, "end"].length));
 });

@@ -27,8 +27,6 @@ _GROWN_BATCH_RECORDS = 5_000
 _ACK_SECONDS_MAX = 3_600
 _IDLE_SECONDS_MAX = 24 * 3_600
 _POLL_SECONDS = 0.05
-# How long a loop that is left early waits for the sends of its completed iterations.
-_LAST_SENDS_SECONDS = 10
 # The member of a lost call keeps its partitions until its ack timeout or its session ends, which is 45 s in Kafka.
 _LOST_MEMBER_SECONDS = 60
 
@@ -234,7 +232,7 @@ class _Member(Source[T]):
         self._delivery: ConsumeResponse | None = None
         self._lost_partitions: set[tuple[str, int]] = set()
         self._lost_until = 0.0
-        self._sends = Sends(lambda: self._processed)
+        self._sends = Sends(self._stopped, lambda: self._processed)
         self._close_deadline = math.inf
 
     # The context is entered here too, because asyncio.wait_for may ask for each item in a task of its own.
@@ -254,9 +252,9 @@ class _Member(Source[T]):
     def _fetch(self) -> Iterable[T]:
         sends = self._sends
         sends.active = False
-        sends.changed.wait(lambda: self._finished.is_set() or sends.is_settled())
-        if not self._finished.is_set():
-            raise_first(sends.failed())
+        if self._finished.is_set() or not sends.wait():
+            return ()
+        raise_first(sends.failed())
         return super()._fetch()
 
     def close(self) -> None:
@@ -264,10 +262,8 @@ class _Member(Source[T]):
         sends.active = False
         self.stop()
         if not self._finished.is_set():
-            timeout = min(_LAST_SENDS_SECONDS, self._close_deadline - time.monotonic())
-            sends.changed.wait(lambda: sends.is_settled(processed), timeout)
+            sends.wait(processed, self._close_deadline - time.monotonic())
         super().close()
-        sends.changed.notify()
 
     def _drain(self, closer: object, deadline: float) -> None:
         self._close_deadline = deadline

@@ -1,15 +1,20 @@
 """Tracks the records that a handler or a loop has sent, so that its input is acknowledged only after them."""
 
 import math
+import time
 from collections.abc import Callable
 from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
 from ._errors import Error
-from ._threads import Waiters
+from ._threads import Flag, Waiters
 
 if TYPE_CHECKING:
     from ._publisher import Delivery
+
+# How long a worker or a loop that has been stopped waits for its sends.
+_LAST_SECONDS = 10
+_POLL_SECONDS = 0.2
 
 # Of the job and the loops that run in this thread or task. They own its sends, through any client.
 senders: ContextVar[tuple["Sends", ...]] = ContextVar("senders", default=())
@@ -18,8 +23,10 @@ senders: ContextVar[tuple["Sends", ...]] = ContextVar("senders", default=())
 class Sends:
     """The sends of one job, or of one loop. Like the publisher, it takes no lock."""
 
-    def __init__(self, position: Callable[[], int] = int) -> None:
+    def __init__(self, stopped: Flag, position: Callable[[], int] = int) -> None:
         """`position` returns the index of the loop's current item in its delivery."""
+        self._stopped = stopped
+        self._deadline = math.inf
         self._position = position
         # The position of each record that is buffered, or has failed.
         self._unstored: dict[Delivery, int] = {}
@@ -49,6 +56,19 @@ class Sends:
 
     def is_settled(self, before: float = math.inf) -> bool:
         return all(delivery.done() or position >= before for delivery, position in self._unstored.copy().items())
+
+    def wait(self, before: float = math.inf, timeout: float = math.inf) -> bool:
+        """Returns whether the sends of the items before this position have their outcomes."""
+        self._deadline = min(self._deadline, time.monotonic() + timeout)
+        while not self.changed.wait(lambda: self.is_settled(before), min(_POLL_SECONDS, self._seconds_left())):
+            if self._seconds_left() <= 0:
+                return False
+        return True
+
+    def _seconds_left(self) -> float:
+        if self._stopped.is_set():
+            self._deadline = min(self._deadline, time.monotonic() + _LAST_SECONDS)
+        return self._deadline - time.monotonic()
 
     def failed(self) -> list["Delivery"]:
         return [delivery for delivery in self._unstored.copy() if delivery._error()]

@@ -203,7 +203,7 @@ class Worker:
 
     def _run_and_store(self, handler: Callable[[Job], object], job: Job) -> object:
         """Returns once the handler's sends are stored."""
-        sends, started = Sends(), time.monotonic()
+        sends, started = Sends(self._stopping), time.monotonic()
         sends.active = True
         outer = senders.set((sends,))
         try:
@@ -211,8 +211,10 @@ class Worker:
         finally:
             senders.reset(outer)
         sends.active = False
-        if not sends.changed.wait(sends.is_settled, (self._job_timeout or math.inf) + started - time.monotonic()):
-            raise TimeoutError(f"the job's sends were not stored within job_timeout={self._job_timeout:g} s")
+        if not sends.wait(timeout=(self._job_timeout or math.inf) + started - time.monotonic()):
+            job.lost.set()
+            limit = "the worker's stop" if self._stopping.is_set() else f"job_timeout={self._job_timeout:g} s"
+            raise TimeoutError(f"the job's sends were not stored in time for {limit}")
         raise_first(sends.failed())
         return result
 

@@ -6,10 +6,11 @@ import os
 import threading
 import unittest
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from typing import Any
+from unittest import mock
 
 import flotilla
 from flotilla.v1.queues_pb2 import DescribeQueueRequest
@@ -34,6 +35,7 @@ class SendsTest(unittest.TestCase):
             self.client.send(self.name, number)
         self.client.flush()
         self.attempts: list[str] = []
+        self.threads = self.enterContext(ThreadPoolExecutor(len(NUMBERS)))
 
     def partition_for(self, job: flotilla.Job) -> int:
         """The result of an odd job fails at its first attempt."""
@@ -63,6 +65,20 @@ class SendsTest(unittest.TestCase):
 
     def forward(self, record: flotilla.Record, client: flotilla.Client | None = None) -> flotilla.Delivery:
         return (client or self.client).send(self.out, record.value, partition=INVALID if record.text == "3" else 0)
+
+    def stuck_client(self) -> flotilla.Client:
+        """Its requests wait for `released`."""
+
+        def token() -> str:
+            self.released.wait(30)
+            return ""
+
+        self.released = threading.Event()
+        self.released.set()
+        stuck = self.enterContext(flotilla.connect(SERVERS, token=token, tls=False))
+        self.released.clear()
+        self.addCleanup(self.released.set)
+        return stuck
 
     def test_job_with_a_failed_send_is_retried_alone(self) -> None:
         together = threading.Barrier(len(NUMBERS))
@@ -107,24 +123,15 @@ class SendsTest(unittest.TestCase):
         self.assertEqual(self.attempts, NUMBERS)
 
     def test_job_whose_send_is_stuck_is_not_accepted(self) -> None:
-        released = threading.Event()
-        blocks = False
-
-        def token() -> str:
-            if blocks:
-                released.wait(30)
-            return ""
+        stuck = self.stuck_client()
 
         def handle(job: flotilla.Job) -> None:
             self.attempts.append(job.text)
             if job.attempt > 1:
-                released.set()
+                self.released.set()
             elif job.text == "0":
                 stuck.send(self.out, job.value)
 
-        stuck = self.enterContext(flotilla.connect(SERVERS, token=token, tls=False))
-        self.addCleanup(released.set)
-        blocks = True
         self.work(handle, job_timeout=0.5)
 
         self.assertEqual(self.attempts.count("0"), 2)
@@ -212,3 +219,29 @@ class SendsTest(unittest.TestCase):
                     consumer.stop()
 
         self.assertEqual(self.first_uncommitted(), "end")
+
+    def test_stop_ends_a_worker_and_loops_whose_sends_are_stuck(self) -> None:
+        self.enterContext(mock.patch("flotilla._sends._LAST_SECONDS", 0.1, create=True))
+        stuck, sent = self.stuck_client(), threading.Barrier(4)
+
+        def handle(record: flotilla.Record) -> None:
+            stuck.send(self.out, record.value)
+            sent.wait(30)
+            self.client.stop()
+
+        def loop(records: Iterable[flotilla.Record]) -> None:
+            for record in records:
+                handle(record)
+
+        running = [
+            self.threads.submit(self.client.work, self.name, handle),
+            self.threads.submit(loop, self.client.consume(self.name, group=f"{self.group}-other")),
+            self.threads.submit(loop, (record for record, _ in self.client.transform(self.name, group=self.group))),
+        ]
+        sent.wait(30)
+
+        for each in running:
+            each.result(8)
+        self.assertEqual(self.first_uncommitted(), "0")
+        queue = self.client.stub(QueuesServiceStub).DescribeQueue(DescribeQueueRequest(name=self.name))
+        self.assertEqual(queue.depth, len([*NUMBERS, "end"]))
