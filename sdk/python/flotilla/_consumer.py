@@ -258,12 +258,11 @@ class _Member(Source[T]):
         return super()._fetch()
 
     def close(self) -> None:
-        sends, processed = self._sends, self._processed
-        sends.active = False
         self.stop()
         if not self._finished.is_set():
-            sends.wait(processed, self._close_deadline - time.monotonic())
+            self._sends.wait(self._processed, self._close_deadline - time.monotonic())
         super().close()
+        self._sends.active = False  # Until now, an iteration on another thread could still be acknowledged.
 
     def _drain(self, closer: object, deadline: float) -> None:
         self._close_deadline = deadline

@@ -245,3 +245,24 @@ class SendsTest(unittest.TestCase):
         self.assertEqual(self.first_uncommitted(), "0")
         queue = self.client.stub(QueuesServiceStub).DescribeQueue(DescribeQueueRequest(name=self.name))
         self.assertEqual(queue.depth, len([*NUMBERS, "end"]))
+
+    def test_loop_that_another_thread_closes_still_waits_for_the_sends_of_its_iteration(self) -> None:
+        stuck, batch = self.stuck_client(), [str(number) for number in range(6, 200)]
+        for number in batch:
+            self.client.send(self.name, number)
+        self.client.flush()
+
+        with suppress(flotilla.Error):
+            for record in (consumer := self.client.consume(self.name, group=self.group)):
+                if record.text == "198":
+                    stuck.send(self.out, record.value)
+                elif record.text == "199":
+                    closing = self.threads.submit(consumer.close)
+                    consumer._stopped.wait(30)
+                    self.client.send(self.out, record.value, partition=INVALID)
+                    self.released.set()
+        closing.result(30)
+
+        self.assertEqual(self.first_uncommitted(), "199")
+        with suppress(flotilla.Error):
+            self.client.close()
