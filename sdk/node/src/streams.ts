@@ -170,11 +170,11 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
   protected onProgress?(): boolean;
   /** Called before the next response. */
   protected commit?(): Promise<void> | void;
-  /** Called before `commit`. False, or an error, ends the loop without it. */
+  /** Called before `onProgress` and `commit`. False, or an error, ends the loop. */
   protected onProcessed?(): Promise<boolean>;
   /** Called at the end of the loop, before the last `onProgress`. */
   protected onLeft?(): Promise<void>;
-  /** Called before the first item of a response. */
+  /** Called before the first item of a response, and when the items go on after `onProgress`. */
   protected onItems?(): void;
   /** Called if the last stream did not end cleanly. */
   protected onUnconfirmed?(): void;
@@ -192,9 +192,12 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
           yield items[this.processed];
           this.processed++;
           if (performance.now() > due) {
+            // Otherwise a record would be acknowledged an iteration late, and two iterations would share the timeout.
+            if ((await this.onProcessed?.()) === false) return;
             if (this.onProgress?.() === false) break;
             await nextTurn(); // A loop that never waits would keep its acknowledgements from being sent.
             due = performance.now() + PROGRESS_MS;
+            this.onItems?.();
           }
         }
         if ((await this.onProcessed?.()) === false) break;

@@ -195,3 +195,14 @@ test("stop ends a worker and loops whose sends are stuck", { timeout: 20_000 }, 
   equal(await firstUncommitted(), "0");
   equal((await client.call("QueuesService/DescribeQueue", { name })).depth, String([...NUMBERS, "end"].length));
 });
+
+test("a loop that slows down stays in its group while each iteration is in time", async () => {
+  await each(client.consume(name, { group, ackTimeoutMs: 2_000 }), async ({ text }) => {
+    if (["2", "3"].includes(text) && !attempts.includes(text)) await sleep(1_200); // The slow work.
+    attempts.push(text);
+    await client.send(out, text);
+    if (text === "5") client.stop();
+  });
+
+  deepEqual(attempts, NUMBERS);
+});

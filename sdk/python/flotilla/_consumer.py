@@ -233,6 +233,9 @@ class _Member(Source[T]):
         self._lost_partitions: set[tuple[str, int]] = set()
         self._lost_until = 0.0
         self._sends = Sends(self._stopped, lambda: self._processed)
+        self._items: Iterator[T] = iter(())
+        # Whether the rest of the items waits for the sends so far.
+        self._paused = False
         self._close_deadline = math.inf
 
     # The context is entered here too, because asyncio.wait_for may ask for each item in a task of its own.
@@ -247,7 +250,8 @@ class _Member(Source[T]):
     def _track(self, items: Iterable[T]) -> Iterator[T]:
         self._sends.enter()
         self._sends.active = not self._finished.is_set()
-        return super()._track(items)
+        self._items = iter(items)
+        return super()._track(self._items)
 
     def _fetch(self) -> Iterable[T]:
         sends = self._sends
@@ -255,6 +259,10 @@ class _Member(Source[T]):
         if self._finished.is_set() or not sends.wait():
             return ()
         raise_first(sends.failed())
+        paused, self._paused = self._paused, False
+        if paused and self._acknowledge_stored() and not self._stopped.is_set():
+            self._defer_progress()
+            return self._items
         return super()._fetch()
 
     def close(self) -> None:
@@ -297,6 +305,12 @@ class _Member(Source[T]):
         """Tells the broker that the loop has processed this many items of the delivery."""
 
     def _on_progress(self) -> bool:
+        """Otherwise a record would be acknowledged an iteration late, and two iterations would share `ack_timeout`."""
+        self._paused = not self._sends.is_stored()
+        return self._acknowledge_stored() and not self._paused
+
+    def _acknowledge_stored(self) -> bool:
+        """Returns whether the delivered records are still this member's."""
         stream, delivery = self._stream, self._delivery
         if not stream or not delivery or stream.error:
             return False
@@ -304,7 +318,7 @@ class _Member(Source[T]):
         return stream.on_progress()
 
     def _commit(self) -> None:
-        self._on_progress()
+        self._acknowledge_stored()
         self._delivery = None
 
     def _on_unconfirmed(self) -> None:

@@ -54,6 +54,9 @@ class Sends:
         """The number of leading items that are complete, and whose sends are stored."""
         return min([self._position(), *self._unstored.copy().values()])
 
+    def is_stored(self) -> bool:
+        return not self._unstored
+
     def is_settled(self, before: float = math.inf) -> bool:
         return all(delivery.done() or position >= before for delivery, position in self._unstored.copy().items())
 

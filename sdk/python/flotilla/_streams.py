@@ -153,6 +153,7 @@ class Source(ABC, Generic[T]):
         self._finished = Flag()
         # The number of items of the last response whose iteration has completed.
         self._processed = 0
+        self._progress_due = 0.0
 
     @abstractmethod
     def _open(self) -> Stream: ...
@@ -203,6 +204,7 @@ class Source(ABC, Generic[T]):
         if self._owner:
             raise Error("CLOSED", f"a {type(self).__name__} serves one loop; get another from the client")
         self._owner = owner
+        self._defer_progress()
         if self._is_endless():  # Stopping the client must not make a partial read look complete.
             self._connection.resources.add(self)
 
@@ -210,16 +212,20 @@ class Source(ABC, Generic[T]):
         stream, stopped, clock = self._stream, self._stopped.is_set, time.monotonic
         if not stream:
             return
-        due = clock() + _PROGRESS_SECONDS
+        due = self._progress_due
         for item in items:
             if stopped():
                 return
             yield item
             self._processed += 1
             if clock() > due or stream.error:
-                due = clock() + _PROGRESS_SECONDS
+                due = self._defer_progress()
                 if not self._on_progress():
                     return
+
+    def _defer_progress(self) -> float:
+        self._progress_due = time.monotonic() + _PROGRESS_SECONDS
+        return self._progress_due
 
     def _fetch(self) -> Iterable[T]:
         """Returns no items at the end."""

@@ -266,3 +266,14 @@ class SendsTest(unittest.TestCase):
         self.assertEqual(self.first_uncommitted(), "199")
         with suppress(flotilla.Error):
             self.client.close()
+
+    def test_loop_that_slows_down_stays_in_its_group_while_each_iteration_is_in_time(self) -> None:
+        for record in (consumer := self.client.consume(self.name, group=self.group, ack_timeout=2)):
+            if record.text in ("2", "3") and record.text not in self.attempts:
+                threading.Event().wait(1.2)  # The slow work.
+            self.attempts.append(record.text)
+            self.client.send(self.out, record.value)
+            if record.text == NUMBERS[-1]:
+                consumer.stop()
+
+        self.assertEqual(self.attempts, NUMBERS)
