@@ -191,6 +191,10 @@ class MemberStream extends Stream<Request, Delivery> {
     return response;
   }
 
+  hasDelivery(): boolean {
+    return Boolean(this.peek()?.deliveryId);
+  }
+
   acknowledge(records: Consumed[]): void {
     const last = new Map(records.map((record) => [`${record.topic}-${record.partition}`, record]));
     last.forEach(({ topic, partition, offset }) => this.send({ ackRecord: { topic, partition, offset } }));
@@ -211,9 +215,15 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
   declare protected stream?: MemberStream;
   protected readonly subscribe: Subscribe & { ackTimeoutMs: number };
   protected delivery?: Delivery;
+  /** Whether the loop may start its next delivery while the sends of this one are being stored. */
+  protected readonly overlaps: boolean = false;
+  /** The delivery before the current one, if the loop has done that. */
+  #previous?: Delivery;
+  /** The position of the delivery's first item. Those of the previous one are lower. */
+  #first = 0;
   readonly #limit: string;
   readonly #idleTimeoutMs?: number;
-  readonly #sends = new Sends(this.stopped.signal, () => this.processed);
+  readonly #sends = new Sends(this.stopped.signal, () => this.#first + this.processed);
   #lastStream?: MemberStream;
   #lostPartitions: string[] = [];
   #lostUntil = 0;
@@ -256,17 +266,27 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
     this.#sends.active = true;
   }
 
-  protected override async onProcessed(): Promise<boolean> {
-    this.#sends.active = false;
-    const settled = await this.#sends.settled();
-    throwFirst([this.#sends]);
-    return settled;
+  protected override async onProcessed(isComplete: boolean): Promise<boolean> {
+    const sends = this.#sends;
+    sends.active = false;
+    if (!(await sends.settled(this.#first))) return false;
+    const overlaps = this.overlaps && isComplete && !sends.isStored() && this.stream?.hasDelivery();
+    if (!(overlaps || (await sends.settled()))) return false;
+    throwFirst([sends]);
+    if (overlaps) this.#leaveBehind();
+    return true;
+  }
+
+  #leaveBehind(): void {
+    if (this.#previous) this.stream?.send({ ack: this.#previous.deliveryId });
+    [this.#previous, this.delivery] = [this.delivery, undefined];
+    [this.#first, this.processed] = [this.#first + this.processed, 0];
   }
 
   protected override async onLeft(): Promise<void> {
     this.#sends.active = false;
     this.stop();
-    await this.#sends.settled(this.processed);
+    await this.#sends.settled(this.#first + this.processed);
   }
 
   protected open(metadata: Metadata): MemberStream {
@@ -274,6 +294,7 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
     const tooSlow = `${removed}: ${this.advice(this.#limit)}`;
     this.#lostPartitions = [...new Set([...this.#lostPartitions, ...(this.#lastStream?.partitions ?? [])])];
     this.#lostUntil = performance.now() + Math.max(LOST_MEMBER_MS, this.subscribe.ackTimeoutMs);
+    this.#previous = undefined;
     return (this.#lastStream = new MemberStream(this.connection, this.subscribe, metadata, tooSlow));
   }
 
@@ -297,13 +318,19 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
 
   protected override onProgress(): boolean {
     const { stream, delivery } = this;
-    if (!stream || !delivery || stream.error) return false;
-    this.acknowledge?.(stream, delivery, this.#sends.storedItems());
+    if (!stream || stream.error) return false;
+    const items = this.#sends.firstUnstored() - this.#first;
+    if (this.#previous) {
+      this.acknowledge?.(stream, this.#previous, Math.max(0, this.#previous.records.length + Math.min(0, items)));
+      if (items >= 0) this.#previous = undefined;
+    }
+    if (!delivery) return false;
+    this.acknowledge?.(stream, delivery, Math.max(0, items));
     return stream.onProgress();
   }
 
   protected override commit(): Promise<void> | void {
-    this.onProgress();
+    if (this.delivery) this.onProgress();
     this.delivery = undefined;
   }
 
@@ -315,6 +342,8 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
 
 /** A member of a consumer group. A record is committed once the loop asks for the next one. */
 export class Consumer extends Member<ConsumedRecord> {
+  protected override readonly overlaps = true;
+
   protected advice(limit: string): string {
     return `an iteration took ${limit}; raise that`;
   }

@@ -45,7 +45,7 @@ export class Sends {
   #entries = 0;
   #deadline?: number;
 
-  /** @param position returns the index of the loop's current item in its delivery */
+  /** @param position returns that of the loop's current item, which is at least that of any unstored send */
   constructor(private readonly stopped: AbortSignal, private readonly position = () => 0) {}
 
   /** Resolves once the handler has returned and its sends are stored. */
@@ -100,8 +100,12 @@ export class Sends {
     });
   }
 
-  /** The number of leading items that are complete, and whose sends are stored. */
-  storedItems(): number {
+  isStored(): boolean {
+    return this.#buffered.size + this.#failed.size === 0;
+  }
+
+  /** The position of the first item that is incomplete, or has an unstored send. */
+  firstUnstored(): number {
     return this.#failed.values().reduce((a, b) => Math.min(a, b), Math.min(this.position(), this.#firstBuffered()));
   }
 

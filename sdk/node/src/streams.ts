@@ -108,6 +108,11 @@ export class Stream<Q, R> {
     return this.#responses.shift();
   }
 
+  /** What `receive` would return at once. */
+  protected peek(): R | undefined {
+    return this.#ended ? undefined : this.#responses[0];
+  }
+
   /** A proxy may have sent this call to a broker that is now frozen, and the watchdog's calls to another. */
   #onSilence(ms: number): void {
     if ((this.#silentMs += ms) <= QUIET_MS + this.connection.streamPatience.baseMs) return;
@@ -171,7 +176,7 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
   /** Called before the next response. */
   protected commit?(): Promise<void> | void;
   /** Called before `onProgress` and `commit`. False, or an error, ends the loop. */
-  protected onProcessed?(): Promise<boolean>;
+  protected onProcessed?(isComplete: boolean): Promise<boolean>;
   /** Called at the end of the loop, before the last `onProgress`. */
   protected onLeft?(): Promise<void>;
   /** Called before the first item of a response, and when the items go on after `onProgress`. */
@@ -193,14 +198,14 @@ export abstract class Resuming<Q, R, T> implements Source<T>, Activity {
           this.processed++;
           if (performance.now() > due) {
             // Otherwise a record would be acknowledged an iteration late, and two iterations would share the timeout.
-            if ((await this.onProcessed?.()) === false) return;
+            if ((await this.onProcessed?.(false)) === false) return;
             if (this.onProgress?.() === false) break;
             await nextTurn(); // A loop that never waits would keep its acknowledgements from being sent.
             due = performance.now() + PROGRESS_MS;
             this.onItems?.();
           }
         }
-        if ((await this.onProcessed?.()) === false) break;
+        if ((await this.onProcessed?.(this.processed === items.length)) === false) break;
       }
       if (!this.endless) this.signal?.throwIfAborted();
     } finally {

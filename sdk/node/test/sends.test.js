@@ -206,3 +206,14 @@ test("a loop that slows down stays in its group while each iteration is in time"
 
   deepEqual(attempts, NUMBERS);
 });
+
+test("a fast loop commits exactly the records before a failed send", async () => {
+  for (let number = NUMBERS.length; number < 20_000; number++) await client.send(name, String(number));
+  await client.flush();
+
+  for (const failing of ["2500", "9000", "19999"]) {
+    const send = ({ text }) => client.send(out, text, { partition: text === failing ? INVALID : 0 });
+    await rejects(each(client.consume(name, { group }), send), FAILED);
+    equal(await firstUncommitted(), failing);
+  }
+});

@@ -180,6 +180,10 @@ class _MemberStream(Stream):
             if response is not None or self._ended or self._broker.suspected_at < started:
                 return response
 
+    def has_delivery(self) -> bool:
+        with self._changed:
+            return bool(self._responses and self._responses[0].delivery_id and not (self._ended or self.error))
+
     def acknowledge(self, records: Sequence[ConsumedRecord]) -> None:
         offsets = {(record.topic, record.partition): record.offset for record in records}
         for (topic, partition), offset in offsets.items():
@@ -232,7 +236,11 @@ class _Member(Source[T]):
         self._delivery: ConsumeResponse | None = None
         self._lost_partitions: set[tuple[str, int]] = set()
         self._lost_until = 0.0
-        self._sends = Sends(self._stopped, lambda: self._processed)
+        # The delivery before it, if the loop has gone on while its sends were buffered.
+        self._previous: ConsumeResponse | None = None
+        # The position of the delivery's first item. Those of the previous one are lower.
+        self._first = 0
+        self._sends = Sends(self._stopped, lambda: self._first + self._processed)
         self._items: Iterator[T] = iter(())
         # Whether the rest of the items waits for the sends so far.
         self._paused = False
@@ -256,19 +264,35 @@ class _Member(Source[T]):
     def _fetch(self) -> Iterable[T]:
         sends = self._sends
         sends.active = False
-        if self._finished.is_set() or not sends.wait():
+        if self._finished.is_set() or not sends.wait(self._first):
+            return ()
+        overlaps = not (self._paused or sends.is_stored()) and self._can_overlap()
+        if not (overlaps or sends.wait()):
             return ()
         raise_first(sends.failed())
+        if overlaps:
+            self._leave_behind()
         paused, self._paused = self._paused, False
         if paused and self._acknowledge_stored() and not self._stopped.is_set():
             self._defer_progress()
             return self._items
         return super()._fetch()
 
+    def _can_overlap(self) -> bool:
+        """Whether the loop can start its next delivery now, while the sends of this one are being stored."""
+        return False
+
+    def _leave_behind(self) -> None:
+        with self._lock:
+            if self._stream and self._previous:
+                self._stream.send(ConsumeRequest(ack=self._previous.delivery_id))
+            self._previous, self._delivery = self._delivery, None
+            self._first, self._processed = self._first + self._processed, 0
+
     def close(self) -> None:
         self.stop()
         if not self._finished.is_set():
-            self._sends.wait(self._processed, self._close_deadline - time.monotonic())
+            self._sends.wait(self._first + self._processed, self._close_deadline - time.monotonic())
         super().close()
         self._sends.active = False  # Until now, an iteration on another thread could still be acknowledged.
 
@@ -277,6 +301,7 @@ class _Member(Source[T]):
         super()._drain(closer, deadline)
 
     def _open(self) -> Stream:
+        self._previous = None
         return _MemberStream(self._connection, self._subscribe, self._too_slow)
 
     def _receive(self, stream: Any) -> Any:
@@ -311,14 +336,23 @@ class _Member(Source[T]):
 
     def _acknowledge_stored(self) -> bool:
         """Returns whether the delivered records are still this member's."""
-        stream, delivery = self._stream, self._delivery
-        if not stream or not delivery or stream.error:
+        stream, previous, delivery = self._stream, self._previous, self._delivery
+        if not stream or stream.error:
             return False
-        self._acknowledge(stream, delivery, self._sends.stored_items())
+        items = self._sends.first_unstored() - self._first
+        if previous and items < 0:
+            self._acknowledge(stream, previous, max(0, len(previous.records) + items))
+        elif previous:
+            self._acknowledge(stream, previous, len(previous.records))
+            self._previous = None
+        if not delivery:
+            return False
+        self._acknowledge(stream, delivery, max(0, items))
         return stream.on_progress()
 
     def _commit(self) -> None:
-        self._acknowledge_stored()
+        if self._delivery:
+            self._acknowledge_stored()
         self._delivery = None
 
     def _on_unconfirmed(self) -> None:
@@ -337,6 +371,10 @@ class Consumer(_Member[Record]):
     def _decode(self, response: ConsumeResponse) -> Iterable[Record]:
         self._delivery = response
         return _wrap(response.records)
+
+    def _can_overlap(self) -> bool:
+        stream, delivery = self._stream, self._delivery
+        return bool(stream and delivery and self._processed == len(delivery.records) and stream.has_delivery())
 
     def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse, items: int) -> None:
         if items == len(delivery.records):

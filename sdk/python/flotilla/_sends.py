@@ -24,7 +24,7 @@ class Sends:
     """The sends of one job, or of one loop. Like the publisher, it takes no lock."""
 
     def __init__(self, stopped: Flag, position: Callable[[], int] = int) -> None:
-        """`position` returns the index of the loop's current item in its delivery."""
+        """`position` returns that of the loop's current item."""
         self._stopped = stopped
         self._deadline = math.inf
         self._position = position
@@ -50,8 +50,8 @@ class Sends:
         if self._unstored.get(delivery) == self._position():
             self._unstored.pop(delivery, None)
 
-    def stored_items(self) -> int:
-        """The number of leading items that are complete, and whose sends are stored."""
+    def first_unstored(self) -> int:
+        """The position of the first item that is incomplete, or has an unstored send."""
         return min([self._position(), *self._unstored.copy().values()])
 
     def is_stored(self) -> bool:

@@ -277,3 +277,31 @@ class SendsTest(unittest.TestCase):
                 consumer.stop()
 
         self.assertEqual(self.attempts, NUMBERS)
+
+    def test_fast_loop_commits_up_to_a_failed_send_in_a_delivery_that_it_has_left_behind(self) -> None:
+        stuck = self.stuck_client()
+        self.enterContext(mock.patch("flotilla._streams._PROGRESS_SECONDS", 30))
+
+        with self.assertRaisesRegex(flotilla.Error, "has failed"):
+            for record in (consumer := self.client.consume(self.name, group=self.group)):
+                self.attempts.append(record.text)
+                if record.text == "0":  # A new member's first two deliveries have one record each.
+                    stuck.send(self.out, record.value, partition=INVALID)
+                    while not (consumer._stream and consumer._stream._responses):
+                        self.client.publish(self.out, "")
+                else:
+                    self.released.set()
+
+        self.assertEqual(self.attempts, ["0", "1"])
+        self.assertEqual(self.first_uncommitted(), "0")
+
+    def test_fast_loop_commits_exactly_the_records_before_a_failed_send(self) -> None:
+        for number in range(len(NUMBERS), 20_000):
+            self.client.send(self.name, str(number))
+        self.client.flush()
+
+        for failing in ("2500", "9000", "19999"):
+            with self.assertRaisesRegex(flotilla.Error, "has failed"):
+                for record in self.client.consume(self.name, group=self.group):
+                    self.client.send(self.out, record.value, partition=INVALID if record.text == failing else 0)
+            self.assertEqual(next(iter(self.client.consume(self.name, group=self.group))).text, failing)
