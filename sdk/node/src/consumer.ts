@@ -285,6 +285,7 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
 
   protected override async onLeft(): Promise<void> {
     this.#sends.active = false;
+    this.#sends.end();
     this.stop();
     await this.#sends.settled(this.#first + this.processed);
   }

@@ -66,7 +66,12 @@ export class Sends {
     if (++this.#entries > 2 && links.includes(this.#link)) return;
     if (this.#entries === 2) this.#link.sends = undefined;
     if (this.#entries <= 2) this.#link = { sends: this };
-    running.enterWith([...links.filter(({ sends }) => sends?.active), this.#link]);
+    running.enterWith([...links.filter(({ sends }) => sends), this.#link]);
+  }
+
+  /** Withdraws the link, so that a context does not collect the loops that have ended. */
+  end(): void {
+    this.#link.sends = undefined;
   }
 
   add(record: object): void {

@@ -217,3 +217,18 @@ test("a fast loop commits exactly the records before a failed send", async () =>
     equal(await firstUncommitted(), failing);
   }
 });
+
+test("loops that are read together both wait for the sends", async () => {
+  const sources = [group, `${group}-other`].map((group) => client.consume(name, { group, idleTimeoutMs: 2_000 }));
+  const loops = sources.map((source) => source[Symbol.asyncIterator]());
+
+  await rejects(async () => {
+    for (;;) {
+      const [{ value: { text } }] = await Promise.all(loops.map((loop) => loop.next()));
+      await client.send(out, text, { partition: text === "0" ? INVALID : 0 });
+    }
+  }, FAILED);
+  await Promise.all(loops.map((loop) => loop.return()));
+
+  equal(await firstUncommitted(), "0");
+});

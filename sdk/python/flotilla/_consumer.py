@@ -295,6 +295,7 @@ class _Member(Source[T]):
             self._sends.wait(self._first + self._processed, self._close_deadline - time.monotonic())
         super().close()
         self._sends.active = False  # Until now, an iteration on another thread could still be acknowledged.
+        self._sends.end()
 
     def _drain(self, closer: object, deadline: float) -> None:
         self._close_deadline = deadline

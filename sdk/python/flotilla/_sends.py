@@ -32,10 +32,14 @@ class Sends:
         self._unstored: dict[Delivery, int] = {}
         # Whether the application's code runs. At other times, a task that it has left behind sends for itself.
         self.active = False
+        self._ended = False
         self.changed = Waiters()
 
     def enter(self) -> None:
-        senders.set((*[each for each in senders.get() if each.active and each is not self], self))
+        senders.set((*[each for each in senders.get() if not each._ended and each is not self], self))
+
+    def end(self) -> None:
+        self._ended = True
 
     def add(self, delivery: "Delivery") -> None:
         self._unstored[delivery] = self._position()

@@ -305,3 +305,19 @@ class SendsTest(unittest.TestCase):
                 for record in self.client.consume(self.name, group=self.group):
                     self.client.send(self.out, record.value, partition=INVALID if record.text == failing else 0)
             self.assertEqual(next(iter(self.client.consume(self.name, group=self.group))).text, failing)
+
+    def test_loops_that_one_task_reads_together_both_wait_for_its_sends(self) -> None:
+        groups = [self.group, f"{self.group}-other"]
+
+        async def main() -> None:
+            async with flotilla.aio.connect(SERVERS) as client:
+                loops = [aiter(client.consume(self.name, group=group, idle_timeout=2)) for group in groups]
+                while True:
+                    first, second = await asyncio.gather(*map(anext, loops), return_exceptions=True)
+                    if not (isinstance(first, flotilla.Record) and isinstance(second, flotilla.Record)):
+                        break
+                    await client.send(self.out, first.value, partition=INVALID if first.text == "3" else 0)
+
+        asyncio.run(main())
+
+        self.assertEqual(self.first_uncommitted(), "3")
