@@ -7,6 +7,7 @@ import { Addresses } from "./addresses.js";
 import { Broker, CONNECT_MS, PROBE_MS, Patience, Silence, type Security, type Send } from "./broker.js";
 import { CONNECTION_FAILED, FlotillaError, checkOptions, closed, isUnanswered, known } from "./errors.js";
 import type { OnError } from "./records.js";
+import type { Sends } from "./sends.js";
 import { newStop, sleep } from "./timing.js";
 import type { Method } from "./wire.js";
 
@@ -53,6 +54,8 @@ export interface Activity {
 export class Connection {
   readonly closed = newStop();
   readonly activities = new Set<Activity>();
+  /** The jobs and loops that have started and not ended. */
+  readonly senders = new Set<Sends>();
   readonly leases = new Set<{ revoke(): Promise<void> }>();
   /** By subject, the latest version at its first use; by id, those that are known to exist. */
   readonly schemaIds = new Map<number | string, number>();

@@ -3,7 +3,7 @@ import { MESSAGE_BYTES_MAX, Retry, type Connection } from "./connection.js";
 import { FlotillaError, checkOptions, checkRange } from "./errors.js";
 import { ConsumedRecord, entriesOf, sizeOf } from "./records.js";
 import { commitPinned } from "./schemas.js";
-import { Sends, throwFirst } from "./sends.js";
+import { Sends, markReported, throwFirst, type Failure } from "./sends.js";
 import { Resuming, Stream, type Source } from "./streams.js";
 import { Transaction } from "./transactions.js";
 import { streams, type Consumed, type RequestOf, type ResponseOf, type Subscribe } from "./wire.js";
@@ -223,7 +223,9 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
   #first = 0;
   readonly #limit: string;
   readonly #idleTimeoutMs?: number;
-  readonly #sends = new Sends(this.stopped.signal, () => this.#first + this.processed);
+  readonly #sends = new Sends(this.connection.senders, this.stopped.signal, () => this.#first + this.processed);
+  /** For each partition, the last offset that was repeated for sends whose owner was in doubt. */
+  readonly #repeated = new Map<string, { offset: Consumed["offset"]; failures: Failure[] }>();
   #lastStream?: MemberStream;
   #lostPartitions: string[] = [];
   #lostUntil = 0;
@@ -263,7 +265,7 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
   }
 
   protected override onItems(): void {
-    this.#sends.active = true;
+    this.#sends.start();
   }
 
   protected override async onProcessed(isComplete: boolean): Promise<boolean> {
@@ -271,10 +273,26 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
     sends.active = false;
     if (!(await sends.settled(this.#first))) return false;
     const overlaps = this.overlaps && isComplete && !sends.isStored() && this.stream?.hasDelivery();
-    if (!(overlaps || (await sends.settled()))) return false;
-    throwFirst([sends]);
-    if (overlaps) this.#leaveBehind();
+    if (overlaps && !sends.hasFailed()) this.#leaveBehind();
+    else if (!(await sends.settled())) return false;
+    else if (sends.hasFailed()) await this.#repeatOrThrow();
     return true;
+  }
+
+  /** A failure that may be a bystander's ends the loop only if the same record meets one again. */
+  async #repeatOrThrow(): Promise<void> {
+    const earlier = this.#previous?.records ?? [];
+    const index = Math.max(0, earlier.length + this.#sends.firstUnstored() - this.#first);
+    const { topic, partition, offset } = [...earlier, ...(this.delivery?.records ?? [])][index] ?? {};
+    const repeated = this.#repeated.get(`${topic}-${partition}`);
+    const again = repeated !== undefined && repeated.offset === offset;
+    if (again) markReported(repeated.failures);
+    if (again || !this.#sends.isInDoubt()) throwFirst([this.#sends]);
+    this.onProgress();
+    const { stream } = this;
+    this.stream = this.delivery = undefined;
+    this.#repeated.set(`${topic}-${partition}`, { offset, failures: this.#sends.forgetFailures() });
+    await stream?.close();
   }
 
   #leaveBehind(): void {

@@ -44,6 +44,8 @@ export interface Outgoing {
   settle: ((result: Result) => void) | undefined;
   /** The job and the loops that wait for it instead. */
   owners: Sends[] | undefined;
+  /** Whether it was sent without their context. */
+  guessed: boolean;
 }
 
 /** What the lanes of a topic share. They can share a token, since each partition checks sequences by itself. */

@@ -3,7 +3,7 @@ import type { Connection } from "./connection.js";
 import { FlotillaError, closed } from "./errors.js";
 import { RECORD_OVERHEAD_BYTES, Topic, type Outgoing, type Result } from "./lanes.js";
 import { sizeOf, unstored, type OnError, type Published } from "./records.js";
-import { currentOwners, throwFirst, type Failure, type Sends } from "./sends.js";
+import { currentOwners, guessOwners, throwFirst, type Failure, type Sends } from "./sends.js";
 import { settles } from "./timing.js";
 import { fieldsOf, type Pending } from "./wire.js";
 
@@ -48,14 +48,15 @@ export class Publisher {
   }
 
   send(topic: string, record: Pending): Promise<void> | undefined {
-    this.#append(topic, record, undefined, currentOwners());
+    const owners = currentOwners();
+    this.#append(topic, record, undefined, owners ?? guessOwners(this.connection.senders), !owners);
     this.#unawaited++;
     if (this.#usedBytes > this.bufferBytes) return this.#room.promise;
     // A loop that awaits only this method would otherwise allow no I/O until the buffer is full.
     return this.#lastNumber % 1_024 === 0 ? nextTurn() : undefined;
   }
 
-  #append(name: string, record: Pending, settle: Outgoing["settle"], owners?: Sends[]): void {
+  #append(name: string, record: Pending, settle: Outgoing["settle"], owners?: Sends[], guessed = false): void {
     if (this.#closed) throw closed();
     if (this.#usedBytes > 2 * this.bufferBytes) {
       const limit = `unacknowledged records fill twice bufferBytes=${this.bufferBytes}`;
@@ -65,7 +66,7 @@ export class Publisher {
     const bytes = (Buffer.isBuffer(record) ? record.length : sizeOf(record)) + RECORD_OVERHEAD_BYTES;
     const { retryTimeoutMs } = this.connection;
     const deadline = retryTimeoutMs === Infinity ? undefined : performance.now() + retryTimeoutMs;
-    const outgoing = { number: ++this.#lastNumber, record, bytes, deadline, settle, owners };
+    const outgoing = { number: ++this.#lastNumber, record, bytes, deadline, settle, owners, guessed };
     owners?.forEach((owner) => owner.add(outgoing));
     topic.lane.add(outgoing);
     this.#usedBytes += bytes;
@@ -116,7 +117,7 @@ export class Publisher {
     if (this.#buffered === 0 && !this.#unreported) atRisk.delete(this);
   }
 
-  #onUnawaitedFailure(topic: string, { record, owners }: Outgoing, error: FlotillaError): Failure {
+  #onUnawaitedFailure(topic: string, { record, owners, guessed }: Outgoing, error: FlotillaError): Failure {
     const reported = this.connection.closed.signal.aborted; // Closing has reported it.
     if (!reported) {
       this.#unreported = true;
@@ -130,7 +131,7 @@ export class Publisher {
       void (async () => this.onError?.(error, unstored(topic, fieldsOf(record))))()
         .catch((failure) => this.connection.warn(`onError failed: ${failure?.stack ?? failure}`));
     }
-    return { topic, error, publisher: this, reported };
+    return { topic, error, publisher: this, reported, guessed };
   }
 
   /** Resolves to the number of the records so far that have no outcome. */

@@ -12,6 +12,8 @@ export interface Failure {
   error: FlotillaError;
   publisher: { onReported(): void };
   reported?: boolean;
+  /** It was sent without a context, so its sender may be none of its owners. */
+  guessed: boolean;
 }
 
 /** A context's reference to a job or a loop, which can be withdrawn. */
@@ -28,6 +30,13 @@ export function currentOwners(): Sends[] | undefined {
   return owners;
 }
 
+/** The owners of a record that is sent without a context: all that run, since a handler may use a pool of tasks. */
+export function guessOwners(senders: Set<Sends>): Sends[] | undefined {
+  if (senders.size === 0 || running.getStore()?.length === 0) return undefined;
+  const owners = [...senders].filter((sends) => sends.active);
+  return owners.length > 0 ? owners : undefined;
+}
+
 /** For work that one caller starts on behalf of all. */
 export function withoutOwners<T>(work: () => T): T {
   return running.run([], work);
@@ -41,16 +50,30 @@ export class Sends {
   readonly #buffered = new Map<object, number>();
   readonly #failed = new Map<Failure, number>();
   readonly #waits = new Set<{ before: number; done(): void }>();
+  /** The records of a loop's first iteration, and then their failures. The code that started it may have sent them. */
+  readonly #early = new WeakSet<object>();
   #link: Link = {};
   #entries = 0;
   #deadline?: number;
 
-  /** @param position returns that of the loop's current item, which is at least that of any unstored send */
-  constructor(private readonly stopped: AbortSignal, private readonly position = () => 0) {}
+  /**
+   * @param senders the jobs and loops of its client
+   * @param position returns that of the loop's current item, which is at least that of any unstored send
+   */
+  constructor(
+    private readonly senders: Set<Sends>,
+    private readonly stopped: AbortSignal,
+    private readonly position = () => 0,
+  ) {}
+
+  start(): void {
+    this.senders.add(this);
+    this.active = true;
+  }
 
   /** Resolves once the handler has returned and its sends are stored. */
   async run(handler: () => unknown): Promise<void> {
-    this.active = true;
+    this.start();
     await running.run([{ sends: this }], handler);
     this.active = false;
     if (!(await this.settled())) throw new Error("the job's sends were not stored in time for the worker's stop");
@@ -69,17 +92,20 @@ export class Sends {
     running.enterWith([...links.filter(({ sends }) => sends), this.#link]);
   }
 
-  /** Withdraws the link, so that a context does not collect the loops that have ended. */
+  /** Also withdraws the link, so that a context does not collect the loops that have ended. */
   end(): void {
+    this.senders.delete(this);
     this.#link.sends = undefined;
   }
 
   add(record: object): void {
     this.#buffered.set(record, this.position());
+    if (this.#entries === 1) this.#early.add(record);
   }
 
   finish(record: object, failure: Failure | undefined): void {
     if (failure) this.#failed.set(failure, this.#buffered.get(record) ?? 0);
+    if (failure && this.#early.has(record)) this.#early.add(failure);
     this.#buffered.delete(record);
   }
 
@@ -118,6 +144,21 @@ export class Sends {
     return this.#buffered.values().next().value ?? Infinity;
   }
 
+  hasFailed(): boolean {
+    return this.#failed.size > 0;
+  }
+
+  /** Whether all failures may be those of other code. */
+  isInDoubt(): boolean {
+    return this.#failed.keys().every((failure) => failure.guessed || this.#early.has(failure));
+  }
+
+  forgetFailures(): Failure[] {
+    const failures = [...this.#failed.keys()];
+    this.#failed.clear();
+    return failures;
+  }
+
   /** The code that gets the error decides about its own item. An earlier item stays unacknowledged. */
   takeFailures(publisher?: object): Failure[] {
     const failures = [...this.#failed.keys()].filter((failure) => !publisher || failure.publisher === publisher);
@@ -126,13 +167,18 @@ export class Sends {
   }
 }
 
-/** Reports the failed records of these owners, or only those of one publisher, so that no later flush does. */
-export function throwFirst(owners: Sends[], publisher?: object): void {
-  const failures = new Set(owners.flatMap((owner) => owner.takeFailures(publisher)));
+/** A later flush reports only those that may have had another sender. */
+export function markReported(failures: Iterable<Failure>): void {
   for (const failure of failures) {
-    if (!failure.reported) failure.publisher.onReported();
+    if (!failure.reported && !failure.guessed) failure.publisher.onReported();
     failure.reported = true;
   }
+}
+
+/** Reports the failed records of these owners, or only those of one publisher. */
+export function throwFirst(owners: Sends[], publisher?: object): void {
+  const failures = new Set(owners.flatMap((owner) => owner.takeFailures(publisher)));
+  markReported(failures);
   for (const { topic, error } of failures) {
     const others = failures.size > 1 ? `, as have ${failures.size - 1} others` : "";
     const message = `a record that was sent to ${topic} has failed${others}: ${error.message}`;

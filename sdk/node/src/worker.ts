@@ -185,15 +185,17 @@ export class Worker implements Activity {
   async #handle(record: Consumed, receipt: string, attempt: number): Promise<void> {
     const lost = new AbortController();
     const job = new Job(record, attempt, lost.signal);
+    const sends = new Sends(this.connection.senders, this.#stopping.signal);
     this.#running++;
     this.#renewed.set(receipt, { job, lost, lockedAt: performance.now() });
     try {
       if (this.#stopping.signal.aborted) job.postpone(0);
-      else await this.#limit(new Sends(this.#stopping.signal).run(() => this.handler.call(undefined, job)), lost);
+      else await this.#limit(sends.run(() => this.handler.call(undefined, job)), lost);
     } catch (failure) {
       job.outcome = { type: "ACKNOWLEDGE_TYPE_RELEASE", reason: toReason(failure) };
       this.connection.warn(`Attempt ${attempt} of job ${idOf(job)} failed: ${inspect(failure)}`);
     }
+    sends.end();
     this.#renewed.delete(receipt);
     await this.#acknowledge(job, receipt);
     this.#running--;

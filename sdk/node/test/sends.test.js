@@ -1,5 +1,6 @@
 // A job or a record is acknowledged only after its sends. Runs against the cluster in FLOTILLA_SERVERS.
 import { deepEqual, equal, rejects } from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { randomUUID } from "node:crypto";
 import { afterEach, beforeEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -11,6 +12,8 @@ const INVALID = 9;
 const FAILED = { message: /sent to .*-out has failed/ };
 let client, name, out, group, attempts;
 
+/** Runs a function as a pool of tasks would, without the caller's context. */
+const inPool = AsyncLocalStorage.snapshot();
 const open = (options) => connect(process.env.FLOTILLA_SERVERS, { logger: { warn() {} }, ...options });
 const forward = ({ text }, sender = client) => sender.send(out, text, { partition: text === "3" ? INVALID : 0 });
 
@@ -231,4 +234,37 @@ test("loops that are read together both wait for the sends", async () => {
   await Promise.all(loops.map((loop) => loop.return()));
 
   equal(await firstUncommitted(), "0");
+});
+
+test("a job whose send fails in code without its context is retried", async () => {
+  await workUntilEmpty((job) => inPool(() => sendResult(job)));
+
+  await assertOnlyOddJobsRanAgain();
+  // They may have been a bystander's, who must also learn of them.
+  await rejects(client.flush(), { message: /^3 records have failed/ });
+});
+
+test("a loop throws if a send without its context fails twice at a record", async () => {
+  const records = client.consume(name, { group, idleTimeoutMs: 2_000 });
+
+  await rejects(each(records, (record) => inPool(() => forward(record))), FAILED);
+
+  equal(await firstUncommitted(), "3");
+  await rejects(client.flush(), { message: /^2 records have failed/ });
+});
+
+test("a failed send of the code that has started a loop does not end it", async () => {
+  const [reached, sent] = [Promise.withResolvers(), Promise.withResolvers()];
+  const loop = each(client.consume(name, { group }), async ({ text }) => {
+    attempts.push(text);
+    await (reached.resolve(), sent.promise);
+    if (text === "5") client.stop();
+  });
+
+  await reached.promise;
+  sent.resolve(await client.send(out, "", { partition: INVALID }));
+  await loop;
+
+  deepEqual(attempts, ["0", ...NUMBERS]);
+  await rejects(client.flush(), { message: /^1 records have failed/ });
 });

@@ -81,6 +81,8 @@ class Connection:
         # The workers, loops, locks and leases that closing the client must end.
         self.resources: set[object] = set()
         # By subject, the default version at its first use; by id, those that are known to exist.
+        # The Sends of the jobs and loops that have started and not ended.
+        self.senders: set[Any] = set()
         self.schema_ids: dict[int | str, int] = {}
         if any(other.pid != self.pid for other in self._open.copy()):  # gRPC would hang.
             cause = "the parent process was using gRPC when it forked, as for a loop, a worker or a lock"

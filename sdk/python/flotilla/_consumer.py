@@ -11,7 +11,7 @@ from ._connection import MESSAGE_BYTES_MAX, Connection, Retry, log
 from ._errors import Error, check_range
 from ._records import Record, Records, to_list, to_ms
 from ._schemas import commit_pinned
-from ._sends import Sends, raise_first
+from ._sends import Sends, is_guessed, raise_first
 from ._streams import Source, Stream
 from ._transactions import Batch
 from .v1 import stream_pb2
@@ -240,7 +240,9 @@ class _Member(Source[T]):
         self._previous: ConsumeResponse | None = None
         # The position of the delivery's first item. Those of the previous one are lower.
         self._first = 0
-        self._sends = Sends(self._stopped, lambda: self._first + self._processed)
+        self._sends = Sends(connection.senders, self._stopped, lambda: self._first + self._processed)
+        # For each partition, the last offset that was repeated for a send whose owner was a guess.
+        self._repeated: dict[tuple[str, int], int] = {}
         self._items: Iterator[T] = iter(())
         # Whether the rest of the items waits for the sends so far.
         self._paused = False
@@ -257,7 +259,8 @@ class _Member(Source[T]):
 
     def _track(self, items: Iterable[T]) -> Iterator[T]:
         self._sends.enter()
-        self._sends.active = not self._finished.is_set()
+        if not self._finished.is_set():
+            self._sends.start()
         self._items = iter(items)
         return super()._track(self._items)
 
@@ -267,16 +270,38 @@ class _Member(Source[T]):
         if self._finished.is_set() or not sends.wait(self._first):
             return ()
         overlaps = not (self._paused or sends.is_stored()) and self._can_overlap()
-        if not (overlaps or sends.wait()):
-            return ()
-        raise_first(sends.failed())
-        if overlaps:
+        if overlaps and not sends.failed():
             self._leave_behind()
+        elif not sends.wait():
+            return ()
+        elif failed := sends.failed():
+            if not (all(map(is_guessed, failed)) and self._repeat()):
+                raise_first(failed, [sends])
+            sends.forget(failed)
         paused, self._paused = self._paused, False
         if paused and self._acknowledge_stored() and not self._stopped.is_set():
             self._defer_progress()
             return self._items
         return super()._fetch()
+
+    def _repeat(self) -> bool:
+        """Joins the group again, to get the record of the failed send. Returns False if it has done so before."""
+        earlier = self._previous.records if self._previous else ()
+        records = [*earlier, *self._records()]
+        index = len(earlier) + self._sends.first_unstored() - self._first
+        for record in records[max(0, index) :][:1]:
+            if self._repeated.get((record.topic, record.partition)) == record.offset:
+                return False
+            self._repeated[record.topic, record.partition] = record.offset
+        with self._lock:
+            self._acknowledge_stored()
+            stream, self._stream, self._delivery = self._stream, None, None
+            if stream:
+                stream.close()
+        return True
+
+    def _records(self) -> Sequence[ConsumedRecord]:
+        return self._delivery.records if self._delivery else ()
 
     def _can_overlap(self) -> bool:
         """Whether the loop can start its next delivery now, while the sends of this one are being stored."""
@@ -438,6 +463,9 @@ class BatchConsumer(_Member[Records]):
     def _decode(self, response: list[ConsumedRecord]) -> Sequence[Records]:
         self._delivery, self._batch, self._rest = self._last, response[: self._max_batch], response[self._max_batch :]
         return [Records(self._batch.copy(), self._subscribe.decode)]
+
+    def _records(self) -> Sequence[ConsumedRecord]:
+        return self._batch
 
     def _acknowledge(self, stream: _MemberStream, delivery: ConsumeResponse, items: int) -> None:
         if items and self._rest:

@@ -19,7 +19,7 @@ from ._errors import Error
 from ._lanes import RECORD_OVERHEAD_BYTES, Lane, Outgoing, Result, Topic
 from ._process import cached_pid
 from ._records import OnError, Published, unstored
-from ._sends import Sends, raise_first, senders
+from ._sends import Guessed, Sends, raise_first, senders
 from ._threads import Runner, Waiters, log_aside, spawn
 
 _LOG_INTERVAL_SECONDS = 1
@@ -193,7 +193,11 @@ class Publisher:
         delivery._results = None
         delivery._seen = False
         owners: Sequence[Sends] = () if awaited else senders.get()
-        delivery._owners = owners = owners and [owner for owner in owners if owner.active]
+        if owners and (len(owners) > 1 or not owners[0].active):
+            owners = [owner for owner in owners if owner.active]
+        if not owners and connection.senders and not awaited and not _reporting.get():
+            owners = Guessed(connection.senders)
+        delivery._owners = owners
         lane = topic.lane
         lane.queue.append(delivery)
         self._free_bytes -= size
@@ -278,7 +282,8 @@ class Publisher:
         unsent = self.wait(timeout)
         failure = None if close and self.failures.reported else self.failures.error()
         if not close and (owners := [owner for owner in senders.get() if owner.active]):
-            raise_first(list({each: 0 for owner in owners for each in owner.failed() if each._topic.publisher is self}))
+            own = {each: 0 for owner in owners for each in owner.failed() if each._topic.publisher is self}
+            raise_first(list(own), owners)
             if self.failures.count <= self.failures.owned:  # Those of other jobs and loops must not fail this one.
                 failure = None
         if unsent:
@@ -286,4 +291,6 @@ class Publisher:
             raise Error("REQUEST_TIMED_OUT", f"{message}; {failure.message}" if failure else message, True, True)
         if failure:
             self.failures.reported = True
+            for sends in self._connection.senders.copy():
+                sends.on_flush_failed()
             raise failure

@@ -1,8 +1,9 @@
 """Tracks the records that a handler or a loop has sent, so that its input is acknowledged only after them."""
 
 import math
+import threading
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextvars import ContextVar
 from typing import TYPE_CHECKING
 
@@ -20,11 +21,20 @@ _POLL_SECONDS = 0.2
 senders: ContextVar[tuple["Sends", ...]] = ContextVar("senders", default=())
 
 
+class Guessed(list["Sends"]):
+    """The owners of a record that was sent without a context: all that ran, since a handler may use a thread pool."""
+
+    def __init__(self, running: set["Sends"]) -> None:
+        super().__init__([each for each in running.copy() if each.active])
+        self.thread = threading.get_ident()
+
+
 class Sends:
     """The sends of one job, or of one loop. Like the publisher, it takes no lock."""
 
-    def __init__(self, stopped: Flag, position: Callable[[], int] = int) -> None:
-        """`position` returns that of the loop's current item."""
+    def __init__(self, running: set["Sends"], stopped: Flag, position: Callable[[], int] = int) -> None:
+        """`running` has the jobs and loops of its client. `position` returns that of the loop's current item."""
+        self._running = running
         self._stopped = stopped
         self._deadline = math.inf
         self._position = position
@@ -38,7 +48,12 @@ class Sends:
     def enter(self) -> None:
         senders.set((*[each for each in senders.get() if not each._ended and each is not self], self))
 
+    def start(self) -> None:
+        self._running.add(self)
+        self.active = True
+
     def end(self) -> None:
+        self._running.discard(self)
         self._ended = True
 
     def add(self, delivery: "Delivery") -> None:
@@ -52,6 +67,16 @@ class Sends:
     def on_raised(self, delivery: "Delivery") -> None:
         """The code that gets the error decides about its own item. An earlier item stays unacknowledged."""
         if self._unstored.get(delivery) == self._position():
+            self._unstored.pop(delivery, None)
+
+    def on_flush_failed(self) -> None:
+        """A thread without a context that has learned of its own records has handled them."""
+        for delivery in self.failed():
+            if isinstance(delivery._owners, Guessed) and delivery._owners.thread == threading.get_ident():
+                self.on_raised(delivery)
+
+    def forget(self, failed: list["Delivery"]) -> None:
+        for delivery in failed:
             self._unstored.pop(delivery, None)
 
     def first_unstored(self) -> int:
@@ -81,11 +106,19 @@ class Sends:
         return [delivery for delivery in self._unstored.copy() if delivery._error()]
 
 
-def raise_first(failed: list["Delivery"]) -> None:
-    """Reports all these records, so that no later flush does."""
+def is_guessed(delivery: "Delivery") -> bool:
+    return isinstance(delivery._owners, Guessed)
+
+
+def raise_first(failed: list["Delivery"], owners: Sequence[Sends]) -> None:
+    """Reports these records to their owners. A later flush reports only those that may have had another sender."""
     if failed and (error := failed[0]._error()):
         for delivery in failed:
-            delivery._on_raised()
+            if is_guessed(delivery):
+                for owner in owners:
+                    owner.on_raised(delivery)
+            else:
+                delivery._on_raised()
         others = f", as have {len(failed) - 1} others" if len(failed) > 1 else ""
         message = f"a record that was sent to {failed[0]._topic.name} has failed{others}: {error.message}"
         raise Error(error.reason, message, error.retriable, error.maybe_applied)

@@ -203,19 +203,20 @@ class Worker:
 
     def _run_and_store(self, handler: Callable[[Job], object], job: Job) -> object:
         """Returns once the handler's sends are stored."""
-        sends, started = Sends(self._stopping), time.monotonic()
-        sends.active = True
+        sends, started = Sends(self._connection.senders, self._stopping), time.monotonic()
+        sends.start()
         outer = senders.set((sends,))
         try:
             result = handler(job)
         finally:
             senders.reset(outer)
+            sends.end()
         sends.active = False
         if not sends.wait(timeout=(self._job_timeout or math.inf) + started - time.monotonic()):
             job.lost.set()
             limit = "the worker's stop" if self._stopping.is_set() else f"job_timeout={self._job_timeout:g} s"
             raise TimeoutError(f"the job's sends were not stored in time for {limit}")
-        raise_first(sends.failed())
+        raise_first(sends.failed(), [sends])
         return result
 
     def _acknowledge(self, job: Job) -> None:

@@ -321,3 +321,35 @@ class SendsTest(unittest.TestCase):
         asyncio.run(main())
 
         self.assertEqual(self.first_uncommitted(), "3")
+
+    def test_job_whose_send_fails_on_a_thread_without_its_context_is_retried(self) -> None:
+        def handle(job: flotilla.Job) -> None:
+            self.threads.submit(self.client.send, self.out, job.value, partition=self.partition_for(job)).result()
+
+        self.work(handle)
+
+        self.assert_only_odd_jobs_ran_again()
+        # They may have been a bystander's, who must also learn of them.
+        self.assertRaisesRegex(flotilla.Error, "3 records have failed", self.client.flush)
+
+    def test_loop_raises_if_a_send_without_its_context_fails_twice_at_a_record(self) -> None:
+        with self.assertRaisesRegex(flotilla.Error, "has failed"):
+            for record in self.client.consume(self.name, group=self.group, idle_timeout=2):
+                self.threads.submit(self.forward, record).result()
+
+        self.assertEqual(self.first_uncommitted(), "3")
+        self.assertRaisesRegex(flotilla.Error, "2 records have failed", self.client.flush)
+
+    def test_loop_repeats_the_record_at_which_a_send_without_its_context_has_failed(self) -> None:
+        for record in (consumer := self.client.consume(self.name, group=self.group, idle_timeout=2)):
+            if record.text == "3" and "3" not in self.attempts:
+                self.threads.submit(self.forward, record).result()
+            self.attempts.append(record.text)
+            if record.text == "5" and self.attempts.count("3") == 2:
+                consumer.stop()
+            self.assertLess(len(self.attempts), 2 * len(NUMBERS))
+
+        self.assertEqual(self.attempts[-3:], ["3", "4", "5"])
+        self.assertEqual([self.attempts.count("2"), self.attempts.count("3")], [1, 2])
+        self.assertEqual(self.first_uncommitted(), "end")
+        self.assertRaisesRegex(flotilla.Error, "1 records have failed", self.client.flush)
