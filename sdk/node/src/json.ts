@@ -7,6 +7,9 @@ const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 /** Any shorter number survives a double. This also finds some in strings, which only costs time. */
 const LONG_NUMBER = /(?<![^\s:,[])-?\d(?:[\d.]{15,}(?:e[+-]?\d+)?|[\d.]*e[+-]?\d{3,})/gi;
 
+/** Together they find all of those, in half the time. V8 skips ahead only if the repetition is spelled out. */
+const [MANY_DIGITS, LONG_EXPONENT] = [new RegExp("[\\d.]".repeat(16)), /\d[eE][+-]?\d\d\d+(?![^\s,\]}])/];
+
 /** A decimal that a number cannot hold. Arithmetic uses the nearest number, but printing and publishing are exact. */
 export class LongDecimal extends Number {
   constructor(readonly text: string) {
@@ -23,6 +26,7 @@ export class LongDecimal extends Number {
 }
 
 export function parse(text: string): unknown {
+  if (!MANY_DIGITS.test(text) && !LONG_EXPONENT.test(text)) return JSON.parse(text);
   // A reviver makes parsing several times slower.
   return text.match(LONG_NUMBER)?.some((number) => !fits(number)) ? JSON.parse(text, revive) : JSON.parse(text);
 }
