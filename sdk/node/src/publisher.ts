@@ -67,7 +67,7 @@ export class Publisher {
     const { retryTimeoutMs } = this.connection;
     const deadline = retryTimeoutMs === Infinity ? undefined : performance.now() + retryTimeoutMs;
     const outgoing = { number: ++this.#lastNumber, record, bytes, deadline, settle, owners, guessed };
-    owners?.forEach((owner) => owner.add(outgoing));
+    if (owners) for (const owner of owners) owner.add(outgoing);
     topic.lane.add(outgoing);
     this.#usedBytes += bytes;
     if (this.#buffered++ === 0) atRisk.add(this);
@@ -97,10 +97,11 @@ export class Publisher {
       const result = results[index];
       if (outgoing.settle) return outgoing.settle(result);
       const failure = result instanceof FlotillaError ? this.#onUnawaitedFailure(topic, outgoing, result) : undefined;
-      outgoing.owners?.forEach((owner) => {
+      if (!outgoing.owners) return;
+      for (const owner of outgoing.owners) {
         owner.finish(outgoing, failure);
         owners.add(owner);
-      });
+      }
     });
     owners.forEach((owner) => owner.notify());
     this.#updateRisk();

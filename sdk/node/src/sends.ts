@@ -26,7 +26,9 @@ const running = new AsyncLocalStorage<Link[]>();
 /** The job and the loops whose code is the caller. They own its sends, through any client. */
 export function currentOwners(): Sends[] | undefined {
   let owners: Sends[] | undefined;
-  for (const { sends } of running.getStore() ?? []) if (sends?.active) (owners ??= []).push(sends);
+  for (const { sends } of running.getStore() ?? []) {
+    if (sends?.active) owners = owners ? [...owners, sends] : sends.alone;
+  }
   return owners;
 }
 
@@ -46,6 +48,8 @@ export function withoutOwners<T>(work: () => T): T {
 export class Sends {
   /** Whether the application's code runs. At other times, a task that it has left behind sends for itself. */
   active = false;
+  /** The owners of the usual record, which then needs no array of its own. */
+  readonly alone: Sends[] = [this];
   /** Both have the position of each record. */
   readonly #buffered = new Map<object, number>();
   readonly #failed = new Map<Failure, number>();

@@ -58,7 +58,7 @@ class Sends:
 
     def add(self, delivery: "Delivery") -> None:
         self._unstored[delivery] = self._position()
-        if delivery.done() and not delivery._error():
+        if delivery._results is not None and not delivery._error():
             self.on_stored(delivery)
 
     def on_stored(self, delivery: "Delivery") -> None:
@@ -87,7 +87,10 @@ class Sends:
         return not self._unstored
 
     def is_settled(self, before: float = math.inf) -> bool:
-        return all(delivery.done() or position >= before for delivery, position in self._unstored.copy().items())
+        unstored = self._unstored.copy()
+        if min(unstored.values(), default=before) >= before:
+            return True
+        return all(position >= before or delivery.done() for delivery, position in unstored.items())
 
     def wait(self, before: float = math.inf, timeout: float = math.inf) -> bool:
         """Returns whether the sends of the items before this position have their outcomes."""
@@ -103,7 +106,7 @@ class Sends:
         return self._deadline - time.monotonic()
 
     def failed(self) -> list["Delivery"]:
-        return [delivery for delivery in self._unstored.copy() if delivery._error()]
+        return [delivery for delivery in self._unstored.copy() if delivery._results is not None and delivery._error()]
 
 
 def is_guessed(delivery: "Delivery") -> bool:
