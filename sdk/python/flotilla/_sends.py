@@ -81,7 +81,9 @@ class Sends:
 
     def first_unstored(self) -> int:
         """The position of the first item that is incomplete, or has an unstored send."""
-        return min([self._position(), *self._unstored.copy().values()])
+        # A lane removes a record only after it has set its result, which may already have ended a wait.
+        unstored = [position for each, position in self._unstored.copy().items() if not each.done() or each._error()]
+        return min([self._position(), *unstored])
 
     def is_stored(self) -> bool:
         return not self._unstored
