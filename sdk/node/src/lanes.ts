@@ -19,7 +19,7 @@ const REQUEST_BYTES = 1 << 20;
 const REQUEST_RECORDS = Math.floor(REQUEST_BYTES / RECORD_OVERHEAD_BYTES);
 const SEQUENCE_MAX = 2 ** 32 - 1;
 /** One such record makes the broker, or a proxy, reject its whole request. */
-const RECORD_ERRORS = ["INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE", REFUSED];
+const RECORD_ERRORS = ["INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE", "SCHEMA_NOT_FOUND", REFUSED];
 const PARTITION_ERROR = /records failed; partition \d/;
 /** How long the broker tries a request of a lane with several partitions, at first and in a retry. */
 const [STALL_MS, RETRY_STALL_MS] = [2_000, 8_000];

@@ -47,7 +47,8 @@ export function adopt(connection: Connection, topic: string, stored: Pinned): vo
   if (stored.version === "latest" && stored.schemaId) connection.schemaIds.set(`${topic}-value`, stored.schemaId);
 }
 
-export const isMismatch = (error: FlotillaError) => error.reason === "INVALID_RECORD" && !error.maybeApplied;
+export const isMismatch = (error: FlotillaError) =>
+  ["INVALID_RECORD", "SCHEMA_NOT_FOUND"].includes(error.reason) && !error.maybeApplied;
 
 export async function commitPinned(
   connection: Connection,

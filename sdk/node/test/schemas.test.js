@@ -2,6 +2,7 @@
 import { deepEqual, equal, match, ok, rejects, throws } from "node:assert/strict";
 import { randomUUID } from "node:crypto";
 import { afterEach, beforeEach, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Server, ServerCredentials } from "@grpc/grpc-js";
 import { connect } from "flotilla-client";
@@ -85,6 +86,23 @@ test("an invalid record leaves the client on its version", async () => {
   await publish({ id: 2 });
 
   deepEqual((await decoded()).map((record) => record.json), [{ id: 1 }, { id: 2 }]);
+});
+
+test("a running publisher leaves a version that was deleted permanently", async () => {
+  const schemaId = await registerFields(ID, { ...NOTE, doc: name }); // no other subject has its id
+  const refusal = () => publish("invalid", { schemaId }).catch((error) => error.reason);
+  await publish({ id: 0 });
+  equal(await refusal(), "INVALID_RECORD");
+  for (const permanent of [false, true]) {
+    await client.call("SchemaService/DeleteSchemas", { subject: `${name}-value`, version: 2, permanent });
+  }
+  for (const deadline = Date.now() + 60_000; (await refusal()) !== "SCHEMA_NOT_FOUND"; await sleep(200)) {
+    ok(Date.now() < deadline, "the broker still uses the deleted schema");
+  }
+
+  await Promise.all([0, 1, 2].map((number) => publish({ id: number })));
+
+  deepEqual((await decoded()).slice(1).map((record) => record.schemaId), [id, id, id]);
 });
 
 test("transactions use a field of a new version", async () => {

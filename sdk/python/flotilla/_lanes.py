@@ -31,7 +31,7 @@ _REQUEST_BYTES = 1 << 20
 _REQUEST_RECORDS = _REQUEST_BYTES // RECORD_OVERHEAD_BYTES
 _SEQUENCE_MAX = 2**32 - 1
 # One such record makes the broker, or a proxy, reject its whole request.
-_RECORD_ERRORS = {"INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE", _errors.REFUSED}
+_RECORD_ERRORS = {"INVALID_RECORD", "INVALID_TIMESTAMP", "MESSAGE_TOO_LARGE", "SCHEMA_NOT_FOUND", _errors.REFUSED}
 _PARTITION_ERROR = re.compile(r"records failed; partition \d")
 # How long the broker tries a request of a lane with several partitions, at first and in a retry.
 _STALL_MS, _RETRY_STALL_MS = 2_000, 8_000

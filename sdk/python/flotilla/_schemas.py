@@ -41,7 +41,7 @@ def adopt(connection: Connection, topic: str, stored: PublishRecord) -> None:
 
 
 def is_mismatch(error: Error) -> bool:
-    return error.reason == "INVALID_RECORD" and not error.maybe_applied
+    return error.reason in ("INVALID_RECORD", "SCHEMA_NOT_FOUND") and not error.maybe_applied
 
 
 def commit_pinned(

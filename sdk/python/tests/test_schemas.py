@@ -6,6 +6,7 @@ import itertools
 import json
 import os
 import struct
+import time
 import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -92,6 +93,28 @@ class SchemasTest(unittest.TestCase):
         self.client.publish(self.name, json={"id": 2})
 
         self.assertEqual([record.json for record in self.decoded()], [{"id": 1}, {"id": 2}])
+
+    def test_running_publisher_leaves_a_version_that_was_deleted_permanently(self) -> None:
+        def refusal() -> str:
+            with self.assertRaises(flotilla.Error) as raised:
+                self.client.publish(self.name, json="invalid", schema_id=newer)
+            return raised.exception.reason
+
+        newer = self.register_fields(ID, NOTE | {"doc": self.name})  # no other subject has its id
+        self.client.publish(self.name, json={"id": 0})
+        self.assertEqual(refusal(), "INVALID_RECORD")
+        for permanent in (False, True):
+            request = schemas_pb2.DeleteSchemasRequest(subject=f"{self.name}-value", version=2, permanent=permanent)
+            self.client.stub(SchemaServiceStub).DeleteSchemas(request)
+        deadline = time.monotonic() + 60
+        while refusal() != "SCHEMA_NOT_FOUND":
+            self.assertLess(time.monotonic(), deadline, "the broker still uses the deleted schema")
+            time.sleep(0.2)
+
+        for each in [self.client.send(self.name, json={"id": n}) for n in range(3)]:
+            each.result()
+
+        self.assertEqual([record.schema_id for record in self.decoded()[1:]], [self.first_id] * 3)
 
     def test_transactions_use_a_field_of_a_new_version(self) -> None:
         self.client.publish(self.name, json={"id": 1})
