@@ -180,7 +180,8 @@ final class PurityRules {
 
     /** Digests, MACs and PBKDF2 are deterministic. Generating keys or salts is not. */
     private static boolean mayHash(String origin, JavaClass target) {
-        return isUnder("io.flotilla.model.security", origin)
+        return (isUnder("io.flotilla.model.security", origin)
+                        || isUnder("io.flotilla.broker.coordinator.schema.core", origin))
                 && target.getName()
                         .matches("java\\.security\\.(MessageDigest|GeneralSecurityException)"
                                 + "|javax\\.crypto\\.(Mac|SecretKey|SecretKeyFactory|spec\\.\\w+KeySpec)");

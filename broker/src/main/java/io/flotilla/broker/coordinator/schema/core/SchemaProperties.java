@@ -1,10 +1,12 @@
 package io.flotilla.broker.coordinator.schema.core;
 
-import com.google.common.hash.Hasher;
-import com.google.common.hash.Hashing;
 import com.google.protobuf.ByteString;
 import io.flotilla.proto.internal.v1.StoredSchema;
 import io.flotilla.proto.v1.SchemaMetadata;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
@@ -50,12 +52,25 @@ final class SchemaProperties {
         if (metadata.getPropertiesCount() == 0) {
             return schema.getHash();
         }
-        Hasher hasher = Hashing.sha256().newHasher().putBytes(schema.getHash().toByteArray());
-        new TreeMap<>(metadata.getPropertiesMap())
-                .forEach((key, value) -> hasher.putInt(key.length())
-                        .putUnencodedChars(key)
-                        .putInt(value.length())
-                        .putUnencodedChars(value));
-        return ByteString.copyFrom(hasher.hash().asBytes());
+        MessageDigest digest;
+        try {
+            digest = MessageDigest.getInstance("SHA-256");
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("every JVM has SHA-256", e);
+        }
+        digest.update(schema.getHash().toByteArray());
+        new TreeMap<>(metadata.getPropertiesMap()).forEach((key, value) -> {
+            add(digest, key);
+            add(digest, value);
+        });
+        return ByteString.copyFrom(digest.digest());
+    }
+
+    /** Adds the length and the UTF-16 units, little-endian. */
+    private static void add(MessageDigest digest, String text) {
+        ByteBuffer bytes = ByteBuffer.allocate(Integer.BYTES + Character.BYTES * text.length())
+                .order(ByteOrder.LITTLE_ENDIAN);
+        bytes.putInt(text.length()).asCharBuffer().put(text);
+        digest.update(bytes.array());
     }
 }
