@@ -37,7 +37,7 @@ public record RestoredSettings(Optional<SavedSettings> saved, MetadataImage imag
     private static final Pattern OF_THE_HOST = Pattern.compile(String.join(
             "|",
             "process\\.roles|node\\.id|cluster\\.id|broker\\.rack",
-            "(advertised\\.)?listeners|listener\\..*|http\\..*|controller\\.quorum\\..*",
+            "(advertised\\.)?listeners|listener\\..*|http\\..*|.*\\.listener|controller\\.quorum\\..*",
             "(?!.*(\\.rules|\\.claim\\.name)$)(ssl|sasl|gssapi|security)\\..*",
             "log\\.dirs|.*\\.dir|.*free\\.bytes\\.min|log\\.open\\.files\\.max",
             "remote\\.storage\\.(uri|endpoint|region|cache\\.bytes|.*style.*|.*virtual.*)",
