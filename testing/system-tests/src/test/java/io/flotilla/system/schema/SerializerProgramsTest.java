@@ -103,7 +103,8 @@ class SerializerProgramsTest {
             String path = url(2) + "/v1/topics/" + topic + "/records";
             JsonNode read = curl(path + "?decode=true").get("records");
             assertThat(read.findValues("value_json")).as("%s", read).isEqualTo(records.subList(0, 2));
-            assertThat(read.get(1).get("headers").toString()).contains("__value_schema_id");
+            assertThat(read.get(1).get("headers")).isEmpty();
+            assertThat(curl(path).at("/records/1/headers").toString()).contains("__value_schema_id");
 
             String message = type.equals("PROTOBUF") ? "'message_name':'shop.Order'," : "";
             JsonNode publish = RestRegistry.json("{'records':[{" + message + "'value_json':" + records.get(2) + "}]}");
