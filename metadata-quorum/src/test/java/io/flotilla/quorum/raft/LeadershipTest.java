@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.flotilla.quorum.raft.QuorumChange.Verdict;
 import io.flotilla.quorum.raft.QuorumStatus.MemberProgress;
 import io.flotilla.quorum.raft.config.RaftConfig;
+import io.flotilla.quorum.raft.config.RaftTuning;
 import io.flotilla.testsupport.Await;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -137,6 +138,34 @@ class LeadershipTest {
             Await.until("it knows no leader", () -> !deposed.raft().isReady());
             assertThat(deposed.submit("x")).isNotInstanceOf(SubmitOutcome.Applied.class);
             assertThat(quorum.leader().apply("y")).isEqualTo("1");
+        }
+    }
+
+    /** Ratis cannot tell a voter that has not received the first entry from one that has lost its disk. */
+    @Test
+    void voteOfAnEmptyLogElectsNoCandidateWithCommittedEntries() throws Exception {
+        try (NetworkFaults network = new NetworkFaults()) {
+            network.isolate(3);
+            try (Quorum quorum = Quorum.started(3, directory, RaftTuning.defaults())) {
+                Member first = quorum.leader();
+                Member survivor = quorum.member(3 - first.id());
+                first.apply("a");
+                Await.until("it is applied", () -> survivor.core().commands().equals(List.of("a")));
+                quorum.stop(first);
+                network.heal();
+
+                int before = network.voteRequestsOf(survivor.id());
+                // An election that succeeds takes two requests: the pre-vote and the vote.
+                Await.until("it campaigns again", Await.LONG, () -> network.voteRequestsOf(survivor.id()) > before + 2);
+                assertThat(survivor.raft().isLeader()).isFalse();
+
+                quorum.start(first.id());
+                quorum.leader();
+                Await.until(
+                        "the third voter has the entry",
+                        Await.LONG,
+                        () -> quorum.member(3).core().commands().equals(List.of("a")));
+            }
         }
     }
 

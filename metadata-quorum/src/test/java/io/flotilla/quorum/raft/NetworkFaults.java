@@ -1,6 +1,7 @@
 package io.flotilla.quorum.raft;
 
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,6 +18,7 @@ final class NetworkFaults implements AutoCloseable {
     private final Set<String> isolated = ConcurrentHashMap.newKeySet();
     private final CompletableFuture<String> losingCandidate = new CompletableFuture<>();
     private final CompletableFuture<Boolean> healed = new CompletableFuture<>();
+    private final Map<String, Integer> voteRequests = new ConcurrentHashMap<>();
     private volatile boolean dropsVoteRequests;
     private volatile boolean everywhere;
     private volatile String newVoter = "";
@@ -27,6 +29,9 @@ final class NetworkFaults implements AutoCloseable {
             CodeInjectionForTesting.put(call, (local, remote, args) -> {
                 if (everywhere || isolated.contains("" + local) != isolated.contains("" + remote)) {
                     throw new IllegalStateException("cut between " + local + " and " + remote);
+                }
+                if (call.endsWith("requestVote")) {
+                    voteRequests.merge("" + remote, 1, Integer::sum);
                 }
                 if (dropsVoteRequests && call.endsWith("requestVote")) {
                     losingCandidate.complete("" + remote);
@@ -50,6 +55,11 @@ final class NetworkFaults implements AutoCloseable {
     CompletableFuture<String> dropVoteRequestsOfNextCandidate() {
         dropsVoteRequests = true;
         return losingCandidate;
+    }
+
+    /** How many vote and pre-vote requests of this candidate have reached another node. */
+    int voteRequestsOf(int id) {
+        return voteRequests.getOrDefault(Integer.toString(id), 0);
     }
 
     /** Until {@link #heal}, the target of a leadership transfer does not start its election. */

@@ -38,11 +38,21 @@ public final class Quorum implements AutoCloseable {
         this.tuning = tuning;
     }
 
-    /** Started, with a leader that is ready. */
+    /** Started, with a leader that is ready, and able to survive its loss. */
     public static Quorum of(int size, Path directory, RaftTuning tuning) throws IOException {
         Quorum quorum = started(size, directory, tuning);
+        quorum.awaitFirstEntry();
         quorum.leader();
         return quorum;
+    }
+
+    /** Ratis does not count the vote of a voter whose log is empty. */
+    private void awaitFirstEntry() {
+        Await.until(
+                "every voter has the first entry",
+                Await.LONG,
+                () -> members().stream()
+                        .allMatch(member -> member.raft().status().commitIndex() >= 0));
     }
 
     /**
@@ -57,6 +67,7 @@ public final class Quorum implements AutoCloseable {
             try {
                 Await.until(
                         "the first vote elects a leader", () -> quorum.leaders().size() == 1);
+                quorum.awaitFirstEntry();
                 return quorum;
             } catch (AssertionError split) {
                 quorum.close();
@@ -67,7 +78,8 @@ public final class Quorum implements AutoCloseable {
         }
     }
 
-    private static Quorum started(int size, Path directory, RaftTuning tuning) throws IOException {
+    /** Started, perhaps without a leader. */
+    static Quorum started(int size, Path directory, RaftTuning tuning) throws IOException {
         Quorum quorum = new Quorum(freeVoters(size), directory, tuning);
         for (Voter voter : quorum.voters) {
             quorum.start(voter.id());
