@@ -14,6 +14,7 @@ import java.util.Objects;
 import java.util.Set;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
+import org.jspecify.annotations.Nullable;
 
 /** Converts one plain JSON value to Avro. Avro's own JSON decoder needs wrapped unions, and drops unknown fields. */
 final class AvroEncoder {
@@ -23,8 +24,22 @@ final class AvroEncoder {
     private static final int STEPS_PER_FAILED_BRANCH = 40;
     private static final int CHARS_PER_STEP = 16;
     private static final int DECIMAL_DIGITS_PER_STEP = 2;
-    private static final int RANKS = 3;
+    private static final List<Pass> PASSES = List.of(Pass.values());
     private static final Set<String> NOT_FINITE = Set.of("NaN", "Infinity", "-Infinity");
+
+    /** The order in which a union's branches are tried. Within a pass, the union's own order applies. */
+    private enum Pass {
+        /** The value is {@code {"type": value}}, and the decoder writes that branch in this form. */
+        WRAPPED_AS_DECODED,
+        /** Branches that take the value for what it is. */
+        EXACT,
+        /** A double may round an integer, a map also takes a record, and a decimal also takes text. */
+        AMBIGUOUS,
+        /** A float rounds more than a double, and bytes take text for base64. */
+        LAST_RESORT,
+        /** The value is {@code {"type": value}}, for a branch that the decoder writes without a wrapper. */
+        WRAPPED
+    }
 
     private final Output out = new Output(256, 2 * SchemaLimits.JSON_BYTES_MAX);
     private final Map<Schema, UnionWrapping> unions;
@@ -103,10 +118,7 @@ final class AvroEncoder {
         };
     }
 
-    /**
-     * Takes the first branch that holds the value. Avro's {@code {"type": value}} is tried first if the decoder writes
-     * it, and otherwise last.
-     */
+    /** Takes the first branch that holds the value, in the order of {@link Pass}. */
     private void union(Schema union, JsonNode value, int depth) throws Mismatch {
         List<Schema> branches = union.getTypes();
         String wrapper =
@@ -114,17 +126,19 @@ final class AvroEncoder {
         int start = out.size();
         Mismatch closest = null;
         Integer named = wrapper == null || inDefault ? null : union.getIndexNamed(wrapper);
-        int first = named != null && Objects.requireNonNull(unions.get(union)).wraps(named) ? named : -1;
-        for (int rank = first < 0 ? 0 : -1; rank <= RANKS; rank++) {
+        int decoderWraps =
+                named != null && Objects.requireNonNull(unions.get(union)).wraps(named) ? named : -1;
+        for (Pass pass : decoderWraps < 0 ? PASSES.subList(1, PASSES.size()) : PASSES) {
             for (int i = 0; i < branches.size(); i++) {
                 spend(1);
                 Schema branch = branches.get(i);
-                boolean wrapped = i == first
-                        ? rank < 0
-                        : rank == RANKS
-                                && (branch.getFullName().equals(wrapper)
-                                        || branch.getName().equals(wrapper));
-                if (wrapped || (rank(branch) == rank && hasShape(branch, value))) {
+                boolean tried = switch (pass) {
+                    case WRAPPED_AS_DECODED -> i == decoderWraps;
+                    case EXACT, AMBIGUOUS, LAST_RESORT -> passOf(branch) == pass && hasShape(branch, value);
+                    case WRAPPED -> i != decoderWraps && isNamed(branch, wrapper);
+                };
+                if (tried) {
+                    boolean wrapped = pass == Pass.WRAPPED_AS_DECODED || pass == Pass.WRAPPED;
                     try {
                         varint(i);
                         value(branch, wrapped ? value.get(wrapper) : value, depth);
@@ -141,13 +155,17 @@ final class AvroEncoder {
         throw closest != null ? closest : unexpected(union, value);
     }
 
-    /** Branches that could round a number, or take text for base64 or a record for a map, are tried last. */
-    private static int rank(Schema branch) {
+    private static boolean isNamed(Schema branch, @Nullable String name) {
+        return branch.getFullName().equals(name) || branch.getName().equals(name);
+    }
+
+    /** The pass in which a branch is tried with the value as it stands. */
+    private static Pass passOf(Schema branch) {
         return switch (branch.getType()) {
-            case FLOAT -> 2;
-            case DOUBLE, MAP -> 1;
-            case BYTES, FIXED -> branch.getLogicalType() == null ? 2 : 1;
-            default -> 0;
+            case FLOAT -> Pass.LAST_RESORT;
+            case DOUBLE, MAP -> Pass.AMBIGUOUS;
+            case BYTES, FIXED -> branch.getLogicalType() == null ? Pass.LAST_RESORT : Pass.AMBIGUOUS;
+            default -> Pass.EXACT;
         };
     }
 
