@@ -67,7 +67,10 @@ final class FeedDecoder {
         return added;
     }
 
-    /** Drops a large record, since it shares the memory of its batch. It is decoded again once that is refetched. */
+    /**
+     * Called when the stream releases its fetched batches to free memory. A large record is a view of its batch, and
+     * holding it would keep the whole batch on the heap. It is dropped too, and decoded again after the next fetch.
+     */
     void onBatchesDropped() {
         if (held != null && held.bytes() > ResponseArrays.ARRAY_BYTES) {
             close();

@@ -40,6 +40,18 @@ import org.jspecify.annotations.Nullable;
 /**
  * Copies one partition during one local leader epoch. After any failure or change of the source's leader, it starts a
  * new attempt from the local log, and checks that the source continues that log. Confined to the fetchers' loop.
+ *
+ * <p>An attempt goes through LOAD, PROBE, COMPARE and COPY. A failure in any of them returns to LOAD.
+ *
+ * <p>Invariant: a record has the same offset here as in the source. The copy therefore appends only in COPY, where
+ * {@code fetchOffset == logEnd}, and it never truncates. Between local steps, the offsets are ordered as follows:
+ *
+ * <pre>{@code
+ * this log:    logStart <= highWatermark <= logEnd
+ * next fetch:  fetchOffset < logEnd in COMPARE, and fetchOffset == logEnd in PROBE and COPY
+ * the source:  sourceStart <= sourceStableEnd
+ * deletion:    logStart advances to min(deletableEnd, highWatermark)
+ * }</pre>
  */
 final class PartitionCopy {
     private static final Backoff.Limits BACKOFF = new Backoff.Limits(100, 1_600);
@@ -55,15 +67,20 @@ final class PartitionCopy {
     private static final int EMPTY_READS_MIN = 3;
 
     enum Phase {
-        /** Reads the end of the local log, after a backoff. */
+        /** Waits for the backoff, and reads the end and the last records of the local log. Fetches nothing. */
         LOAD,
-        /** Fetches at the log end, which fails if the source does not have that offset. */
+        /** Fetches at logEnd and discards the records. The fetch fails if the source does not have that offset. */
         PROBE,
-        /** Asks for the source's log start, after an offset was out of range. */
+        /**
+         * Asks for the source's log start, after an offset was out of range. If the local log may skip to that offset,
+         * PROBE follows.
+         */
         FIND_START,
-        /** Fetches the last records again. */
+        /** Fetches the last records of the local log again, and stops the copy if the source now has others. */
         COMPARE,
+        /** Appends what it fetches. Only in this phase does a copying partition report the source's end offset. */
         COPY,
+        /** The source has diverged, or a batch cannot be copied. No attempt follows, and no record is deleted. */
         STOPPED
     }
 
@@ -90,17 +107,28 @@ final class PartitionCopy {
     /** Whether the log was started at the source's log start, and has no record yet. */
     private boolean startedEmpty;
 
+    /** Whether a step of {@link #maybeMaintain} is running. Unlike {@link #busy}, it does not delay a fetch. */
     private boolean maintaining;
+
+    /** This attempt's appends that await the followers. At UNCOMMITTED_APPENDS_MAX, nothing is fetched. */
     private int uncommittedAppends;
+
+    /** How many attempts have found the source diverged since the last one that reached COPY. */
     private int suspicions;
+
     private long retryAtNanos;
     private String error = "";
 
+    /** The local log's start, as last read. */
     private long logStart;
+
+    /** The local log's end, including an append that is still being written; -1 until the log has been read. */
     private long logEnd = -1;
+
+    /** The local high watermark, which is reported as the copy's progress. It never moves back; -1 if unknown. */
     private long highWatermark = -1;
 
-    /** Equals logEnd, except while the tail is compared. */
+    /** Where the next fetch starts. */
     private long fetchOffset;
 
     /** Null if it has not been read since the last append. */
@@ -109,13 +137,20 @@ final class PartitionCopy {
     private @Nullable BrokerFetcher sourceLeader;
     private Uuid sourceId = Uuid.ZERO_UUID;
     private int sourceLeaderEpoch = -1;
+
+    /** The source's log start in its last response. */
     private long sourceStart;
+
+    /** The source's last stable offset in its last response. A fetch returns no record from here on. */
     private long sourceStableEnd;
 
-    /** What a source that continued the log has deleted. It outlasts the attempt, so that it frees a full disk. */
+    /**
+     * The value of sourceStart when the copy was last in COPY, so that a source that has diverged deletes nothing here.
+     * It outlasts the attempt, because deleting these records may be what frees a full disk.
+     */
     private long deletableEnd;
 
-    /** The fetch offset at the last check for progress. */
+    /** The value of fetchOffset at the last {@link #checkStalled}. */
     private long checkedOffset = -1;
 
     /** How often the source had no batch between fetchOffset and sourceStableEnd, since either changed. */

@@ -24,9 +24,12 @@ public final class CertificateDates {
     public enum Kind {
         /** A certificate between the node's own and its root is expired or not yet valid. */
         INVALID,
-        /** One of those expires soon. */
+        /** A certificate between the node's own and its root expires within 30 days. */
         EXPIRING,
-        /** Either holds for a certificate on which the node's own does not depend. Some clients' may. */
+        /**
+         * Any other certificate in the stores is invalid or expires within 30 days. The node does not need it, but it
+         * may be the CA of some clients' certificates.
+         */
         OTHER
     }
 

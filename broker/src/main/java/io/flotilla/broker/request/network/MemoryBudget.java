@@ -29,6 +29,17 @@ import org.jspecify.annotations.Nullable;
  * <p>What a {@link Response} holds beyond its allowance is <em>growth</em>. It delays no other response and lowers no
  * allowance. If the limit is exceeded, its holders are evicted before all others that make progress.
  *
+ * <p>Every decision compares one sum, {@link #usedBytes}, or a part of it, with a share of the limit:
+ *
+ * <pre>{@code
+ * used = reserved + overdraft + charged + growth + pooled
+ *
+ * reserved nears 3/8 of the limit        a request waits if its connection would hold more than stays free
+ * charged > 3/8 and used - growth > 7/8  a new response waits (makeRoom)
+ * used > 7/8                             no growth is granted (spareBytes)
+ * charged > 3/8 and used > the limit     connections are evicted until one of the two no longer holds
+ * }</pre>
+ *
  * <p>While memory is plentiful, a request locks only its {@link Connection}, and updates the totals atomically. The
  * budget's own lock guards waiting, eviction and the set of connections. Lock order: response, budget, connection.
  */
@@ -55,6 +66,9 @@ public final class MemoryBudget {
 
     /** Three eighths of the limit each for reservations and charges; the rest absorbs guarantees and the overdraft. */
     private final long poolBytes;
+
+    /** Seven eighths of the limit. Responses pause here, so that stalled connections are found before it is full. */
+    private final long pauseBytes;
 
     private final long stallNanos;
     private final Clock clock;
@@ -116,6 +130,7 @@ public final class MemoryBudget {
     public MemoryBudget(long limitBytes, long stallMs, Clock clock) {
         this.limitBytes = limitBytes;
         this.poolBytes = limitBytes / 8 * 3;
+        this.pauseBytes = limitBytes / 8 * 7;
         this.stallNanos = TimeUnit.MILLISECONDS.toNanos(stallMs);
         this.clock = clock;
     }
@@ -171,9 +186,10 @@ public final class MemoryBudget {
 
     /** How much may go to uses that only save time, such as growth and idle buffers; 0 if memory is short. */
     public long spareBytes() {
-        return isShort() ? 0 : Math.max(0, limitBytes / 8 * 7 - usedBytes());
+        return isShort() ? 0 : Math.max(0, pauseBytes - usedBytes());
     }
 
+    /** Whether a request waits for memory, or charges exceed three quarters of their share. */
     private boolean isShort() {
         return (overdraft != null && waitingRequests() > 0) || chargedBytes.get() > poolBytes / 4 * 3;
     }
@@ -183,18 +199,19 @@ public final class MemoryBudget {
         pooledBytes.addAndGet(delta);
     }
 
-    /**
-     * Returns whether a response that will be buffered whole may be sent now; if not, the caller retries shortly.
-     * Pausing at 7/8 of the limit leaves time to detect stalled connections and evict them instead of busy ones.
-     */
+    /** Returns whether a response that will be buffered whole may be sent now; if not, the caller retries shortly. */
     public boolean makeRoom(int responseBytes) {
         return (fullSinceNanos == Long.MAX_VALUE && hasRoom(responseBytes)) || evictFor(responseBytes);
     }
 
     private boolean hasRoom(int responseBytes) {
-        long poolGrowthBytes = Math.max(0, limitBytes / 8 - pooledBytes.get()); // headroom, since pools grow unchecked
-        return chargedBytes.get() <= poolBytes
-                || usedBytes() - growthBytes.get() + poolGrowthBytes + responseBytes <= limitBytes / 8 * 7;
+        if (chargedBytes.get() <= poolBytes) {
+            return true;
+        }
+        // Buffer pools grow without asking, so they count as at least an eighth of the limit.
+        long poolHeadroomBytes = Math.max(0, limitBytes / 8 - pooledBytes.get());
+        long usedWithoutGrowthBytes = usedBytes() - growthBytes.get() + poolHeadroomBytes;
+        return usedWithoutGrowthBytes + responseBytes <= pauseBytes;
     }
 
     private synchronized boolean evictFor(int responseBytes) {
