@@ -59,12 +59,23 @@ export function stringify(json: unknown, isKey: boolean): string | undefined {
   return JSON.stringify(json, function (this: Record<string, unknown>, name: string, value: unknown) {
     if (typeof value === "bigint") return rawJSON(String(value));
     if (Object.is(value, -0) && !isKey) return rawJSON("-0");
+    if (isMisprinted(value)) {
+      if (!isKey) return rawJSON(String(BigInt(value)));
+      // Stored keys have the printed number, so the exact one would be another key.
+      throw new TypeError(`the number ${BigInt(value)} in a key would be stored as ${value}; pass a BigInt`);
+    }
     const given = value ?? this[name]; // The toJSON of an invalid Date has returned null.
     if (isLost(given)) {
       throw new TypeError(`JSON cannot hold the ${inspect(given, { depth: -1 })} in '${name}'; convert it first`);
     }
     return value;
   });
+}
+
+/** Up to 1e21, JavaScript prints a large number as its first digits and then zeros, which can be another integer. */
+function isMisprinted(value: unknown): value is number {
+  if (typeof value !== "number" || !(Math.abs(value) > 2 ** 53 && Math.abs(value) < 1e21)) return false;
+  return String(BigInt(value)) !== String(value);
 }
 
 /** JSON.stringify would write these as null or {}, which many schemas accept. */

@@ -218,6 +218,18 @@ test("a double stays a number, and keeps its sign", async () => {
   deepEqual((await decoded())[0].json, doubles);
 });
 
+test("a large number is published as its value, or refused in a key", async () => {
+  await register("key", '"long"');
+  const schemaId = await registerFields({ name: "id", type: "long" });
+
+  await publish({ id: 2 ** 60 }, { keyJson: 1e18, schemaId });
+  await publish({ id: -(2 ** 63) }, { keyJson: 1, schemaId });
+
+  const stored = (await decoded()).map(({ keyJson, json }) => [keyJson, json.id]);
+  deepEqual(stored, [[10n ** 18n, 2n ** 60n], [1, -(2n ** 63n)]]);
+  await rejects(publish({ id: 1 }, { keyJson: 2 ** 60 }), { name: "TypeError", message: /1152921504606846976/ });
+});
+
 test("a decimal keeps the digits that a number cannot hold", async () => {
   const schemaId = await register("any", "{}", "JSON");
   const texts = ["0.1234567890123456789012", "99999999999999.99", "9007199254740993.0", "-1E+400", "1E-400"];

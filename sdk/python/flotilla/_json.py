@@ -1,12 +1,15 @@
 """Reads and writes JSON without changing a number."""
 
 import json
+import re
 import uuid
 from decimal import Decimal
 
 # The encoder takes no verbatim text, so a decimal passes through it as a string between these marks.
 _MARK = uuid.uuid4().hex
 _START, _END = f'"{_MARK}<', f'>{_MARK}"'
+# A string, or a float from 1e16 to 1e21. That is an integer, of which Python prints only the first digits.
+_LARGE_FLOAT = re.compile(r'"(?:[^"\\]++|\\.)*+"|(\d(?:\.\d+)?e\+(?:1\d|20))\b')
 
 
 def _parse_number(text: str) -> float | Decimal:
@@ -31,6 +34,16 @@ parse = json.JSONDecoder(parse_float=_parse_number).decode
 _encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=_mark).encode
 
 
-def dump(value: object) -> str:
+def _exact(match: re.Match[str], is_key: bool) -> str:
+    if not match[1] or (exact := int(float(match[1]))) == Decimal(match[1]):
+        return match[0]
+    if is_key:  # Stored keys have the printed number, so the exact one would be another key.
+        raise ValueError(f"the float {exact} in a key would be stored as {int(Decimal(match[1]))}; pass an int")
+    return str(exact)
+
+
+def dump(value: object, is_key: bool = False) -> str:
     text = _encode(value)
+    if "e+" in text:
+        text = _LARGE_FLOAT.sub(lambda match: _exact(match, is_key), text)
     return text.replace(_START, "").replace(_END, "") if _MARK in text else text

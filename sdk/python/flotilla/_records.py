@@ -261,7 +261,7 @@ def _json_record(value: Value, key: Data | None, fields: JsonFields) -> PublishR
         value_json=dump(fields["json"]) if "json" in fields else None,
         schema_id=fields.get("schema_id"),
         message_name=fields.get("message_name"),
-        key_json=None if fields.get("key_json") is None else dump(fields["key_json"]),
+        key_json=None if fields.get("key_json") is None else dump(fields["key_json"], is_key=True),
         key_schema_id=fields.get("key_schema_id"),
         key_message_name=fields.get("key_message_name"),
     )

@@ -258,6 +258,18 @@ class SchemasTest(unittest.TestCase):
 
         self.assertEqual(repr(self.decoded()[0].json), repr(doubles))
 
+    def test_large_float_is_published_as_its_value_or_refused_in_a_key(self) -> None:
+        self.register("key", '"long"')
+        schema_id = self.register_fields({"name": "id", "type": "long"}, NOTE)
+        note = '\\"1.152921504606847e+18'
+
+        self.client.publish(self.name, json={"id": -(2.0**60), "note": note}, key_json=1e18, schema_id=schema_id)
+
+        stored = [(record.key_json, record.json) for record in self.decoded()]
+        self.assertEqual(stored, [(10**18, {"id": -(2**60), "note": note})])
+        with self.assertRaisesRegex(ValueError, "1152921504606846976"):
+            self.client.publish(self.name, json={"id": 1}, key_json=2.0**60)
+
     def test_decimal_is_published_as_a_number_if_it_is_finite(self) -> None:
         price = {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}
         schema_id = self.register("price", json.dumps(price))
