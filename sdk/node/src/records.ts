@@ -29,6 +29,11 @@ export interface RecordOptions {
 const JSON_OPTIONS = ["json", "schemaId", "messageName", "keyJson", "keySchemaId", "keyMessageName"];
 const OPTIONS = ["key", "headers", "partition", "timestampMs", "delayMs", ...JSON_OPTIONS];
 
+const NO_BYTES = Buffer.alloc(0);
+
+/** By the value of such a header, the bytes whose schema it names. Readers would apply it to any others too. */
+const described = new WeakMap<object, Buffer>();
+
 /** Where a record is stored. In a queue, this is the job's id. */
 export interface Published {
   topic: string;
@@ -74,6 +79,9 @@ export class ConsumedRecord implements Published {
     if (record.keyMessageName) this.keyMessageName = record.keyMessageName;
     if (record.decodeError) this.decodeError = record.decodeError;
     this.headers = headers.length ? Object.fromEntries(headers.map((each) => [each.key, each.value ?? null])) : {};
+    const { __key_schema_id: keySchema, __value_schema_id: valueSchema } = this.headers;
+    if (keySchema) described.set(keySchema, key ?? record.storedKey ?? NO_BYTES);
+    if (valueSchema) described.set(valueSchema, value ?? NO_BYTES);
   }
 
   /** The value as UTF-8, with U+FFFD for invalid bytes. Empty for a tombstone. */
@@ -148,10 +156,15 @@ export function newRecord(value: Data | null, options: RecordOptions = {}): Publ
   checkOptions(options, OPTIONS);
   const { key, headers } = options;
   const optional = (data: Data | null) => (data === null ? undefined : toBytes(data));
+  const [keyBytes, valueBytes] = [optional(key ?? null), optional(value)];
+  const applies = ([name, data]: readonly [string, Data | null]) => {
+    const own = name === "__key_schema_id" ? keyBytes : name === "__value_schema_id" ? valueBytes : null;
+    return own === null || (described.get(data as object)?.equals(own ?? NO_BYTES) ?? true);
+  };
   const record = {
-    key: optional(key ?? null),
-    value: optional(value),
-    headers: headers && entriesOf(headers).map(([name, data]) => ({ key: name, value: optional(data) })),
+    key: keyBytes,
+    value: valueBytes,
+    headers: headers && entriesOf(headers).filter(applies).map(([key, data]) => ({ key, value: optional(data) })),
     partition: checkRange("partition", options.partition, 0),
     timestampMs: checkRange("timestampMs", options.timestampMs, 0, Number.MAX_SAFE_INTEGER),
     delayMs: checkRange("delayMs", options.delayMs, 0, Number.MAX_SAFE_INTEGER),

@@ -230,6 +230,19 @@ test("a large number is published as its value, or refused in a key", async () =
   await rejects(publish({ id: 1 }, { keyJson: 2 ** 60 }), { name: "TypeError", message: /1152921504606846976/ });
 });
 
+test("a result keeps the header of a schema only with the bytes that it describes", async () => {
+  const named = encoded(0).subarray(0, 5);
+  await client.publish(name, "\x02", { key: "\x04", headers: { __key_schema_id: named, __value_schema_id: named } });
+  const [{ key, value, headers }] = await take(client.read(name));
+
+  await client.publish(name, "7", { key, headers: { ...headers, trace: "t" } });
+  await client.publish(name, value, { key: "8", headers });
+
+  const results = (await decoded()).slice(1);
+  deepEqual(results.map(({ keyJson, json }) => [keyJson, json]), [[{ id: 2 }, 7], [8, { id: 1 }]]);
+  equal(String(results[0].headers.trace), "t");
+});
+
 test("a decimal keeps the digits that a number cannot hold", async () => {
   const schemaId = await register("any", "{}", "JSON");
   const texts = ["0.1234567890123456789012", "99999999999999.99", "9007199254740993.0", "-1E+400", "1E-400"];

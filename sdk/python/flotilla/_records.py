@@ -45,6 +45,18 @@ class Published(NamedTuple):
     offset: int
 
 
+_KEY_SCHEMA, _VALUE_SCHEMA = "__key_schema_id", "__value_schema_id"
+
+
+class _SchemaHeader(bytes):
+    """The value of a header that names the schema of these bytes. Readers would apply it to any others too."""
+
+    described: bytes
+
+    def misdescribes(self, name: str, record: PublishRecord) -> bool:
+        return self.described != {_KEY_SCHEMA: record.key, _VALUE_SCHEMA: record.value}.get(name, self.described)
+
+
 class Record:
     """A record that was read. Its fields are decoded when they are used."""
 
@@ -131,7 +143,13 @@ class Record:
     @property
     def headers(self) -> dict[str, bytes | None]:
         """The last value of each header."""
-        return {header.key: header.value if header.HasField("value") else None for header in self._message.headers}
+        message = self._message
+        headers = {header.key: header.value if header.HasField("value") else None for header in message.headers}
+        for name in (_KEY_SCHEMA, _VALUE_SCHEMA):
+            if data := headers.get(name):
+                headers[name] = header = _SchemaHeader(data)
+                header.described = message.key or message.stored_key if name == _KEY_SCHEMA else message.value
+        return headers
 
     def __repr__(self) -> str:
         key = self._message.key_json or self.key
@@ -244,6 +262,8 @@ def new_record(
         record.key = to_bytes(key)
     if headers:
         for name, data in to_pairs("headers", headers):
+            if type(data) is _SchemaHeader and data.misdescribes(name, record):
+                continue
             record.headers.add(key=name, value=None if data is None else to_bytes(data))
     if partition is not None:
         record.partition = partition

@@ -270,6 +270,18 @@ class SchemasTest(unittest.TestCase):
         with self.assertRaisesRegex(ValueError, "1152921504606846976"):
             self.client.publish(self.name, json={"id": 1}, key_json=2.0**60)
 
+    def test_result_keeps_the_header_of_a_schema_only_with_the_bytes_that_it_describes(self) -> None:
+        named = struct.pack(">bi", 0, self.first_id)
+        self.client.publish(self.name, b"\2", key=b"\4", headers={"__key_schema_id": named, "__value_schema_id": named})
+        (record,) = self.client.read(self.name)
+
+        self.client.publish(self.name, "7", key=record.key, headers=record.headers | {"trace": "t"})
+        self.client.publish(self.name, record.value, key="8", headers=record.headers)
+
+        results = [(each.key_json, each.json) for each in self.decoded()[1:]]
+        self.assertEqual(results, [({"id": 2}, 7), (8, {"id": 1})])
+        self.assertEqual(self.decoded()[1].headers["trace"], b"t")
+
     def test_decimal_is_published_as_a_number_if_it_is_finite(self) -> None:
         price = {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}
         schema_id = self.register("price", json.dumps(price))
