@@ -7,7 +7,6 @@ import { Addresses } from "./addresses.js";
 import { Broker, CONNECT_MS, PROBE_MS, Patience, Silence, type Security, type Send } from "./broker.js";
 import { CONNECTION_FAILED, FlotillaError, checkOptions, closed, isUnanswered, known } from "./errors.js";
 import type { OnError } from "./records.js";
-import type { Sends } from "./sends.js";
 import { newStop, sleep } from "./timing.js";
 import type { Method } from "./wire.js";
 
@@ -38,11 +37,13 @@ export interface ConnectOptions {
   retryTimeoutMs?: number;
   bufferBytes?: number;
   onError?: OnError;
+  /** If set, no job or loop waits for this client's sends, or is repeated for their failures. */
+  detached?: boolean;
   logger?: { warn(message: string): void };
 }
 
 const OPTIONS =
-  "user password token ca cert key tls clientId connectTimeoutMs retryTimeoutMs bufferBytes onError logger";
+  "user password token ca cert key tls clientId connectTimeoutMs retryTimeoutMs bufferBytes onError detached logger";
 
 /** A worker or a loop. Closing the client stops it, and waits for it. */
 export interface Activity {
@@ -54,14 +55,13 @@ export interface Activity {
 export class Connection {
   readonly closed = newStop();
   readonly activities = new Set<Activity>();
-  /** The jobs and loops that have started and not ended. */
-  readonly senders = new Set<Sends>();
   readonly leases = new Set<{ revoke(): Promise<void> }>();
   /** By subject, the latest version at its first use; by id, those that are known to exist. */
   readonly schemaIds = new Map<number | string, number>();
   readonly streamPatience = new Patience();
   grantsLeases = true;
   readonly retryTimeoutMs: number;
+  readonly detached: boolean;
   readonly security: (host: string) => Security;
   readonly #addresses: Addresses;
   readonly #options: ConnectOptions;
@@ -78,6 +78,7 @@ export class Connection {
     this.#turn = randomInt(this.#addresses.length);
     this.#options = options;
     this.security = security(options);
+    this.detached = Boolean(options.detached);
     this.retryTimeoutMs = Number(options.retryTimeoutMs) || Infinity;
   }
 

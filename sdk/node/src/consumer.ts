@@ -223,7 +223,7 @@ abstract class Member<T> extends Resuming<Request, Delivery, T> {
   #first = 0;
   readonly #limit: string;
   readonly #idleTimeoutMs?: number;
-  readonly #sends = new Sends(this.connection.senders, this.stopped.signal, () => this.#first + this.processed);
+  readonly #sends = new Sends(this.stopped.signal, () => this.#first + this.processed);
   /** For each partition, the last offset that was repeated for sends whose owner was in doubt. */
   readonly #repeated = new Map<string, { offset: Consumed["offset"]; failures: Failure[] }>();
   #lastStream?: MemberStream;

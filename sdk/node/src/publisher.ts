@@ -49,7 +49,7 @@ export class Publisher {
 
   send(topic: string, record: Pending): Promise<void> | undefined {
     const owners = currentOwners();
-    this.#append(topic, record, undefined, owners ?? guessOwners(this.connection.senders), !owners);
+    this.#append(topic, record, undefined, this.connection.detached ? undefined : (owners ?? guessOwners()), !owners);
     this.#unawaited++;
     if (this.#usedBytes > this.bufferBytes) return this.#room.promise;
     // A loop that awaits only this method would otherwise allow no I/O until the buffer is full.

@@ -23,6 +23,9 @@ interface Link {
 
 const running = new AsyncLocalStorage<Link[]>();
 
+/** The jobs and loops of all clients that have started and not ended. */
+const senders = new Set<Sends>();
+
 /** The job and the loops whose code is the caller. They own its sends, through any client. */
 export function currentOwners(): Sends[] | undefined {
   let owners: Sends[] | undefined;
@@ -33,7 +36,7 @@ export function currentOwners(): Sends[] | undefined {
 }
 
 /** The owners of a record that is sent without a context: all that run, since a handler may use a pool of tasks. */
-export function guessOwners(senders: Set<Sends>): Sends[] | undefined {
+export function guessOwners(): Sends[] | undefined {
   if (senders.size === 0 || running.getStore()?.length === 0) return undefined;
   const owners = [...senders].filter((sends) => sends.active);
   return owners.length > 0 ? owners : undefined;
@@ -60,18 +63,14 @@ export class Sends {
   #entries = 0;
   #deadline?: number;
 
-  /**
-   * @param senders the jobs and loops of its client
-   * @param position returns that of the loop's current item, which is at least that of any unstored send
-   */
+  /** @param position returns that of the loop's current item, which is at least that of any unstored send */
   constructor(
-    private readonly senders: Set<Sends>,
     private readonly stopped: AbortSignal,
     private readonly position = () => 0,
   ) {}
 
   start(): void {
-    this.senders.add(this);
+    senders.add(this);
     this.active = true;
   }
 
@@ -98,7 +97,7 @@ export class Sends {
 
   /** Also withdraws the link, so that a context does not collect the loops that have ended. */
   end(): void {
-    this.senders.delete(this);
+    senders.delete(this);
     this.#link.sends = undefined;
   }
 

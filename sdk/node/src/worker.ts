@@ -185,7 +185,7 @@ export class Worker implements Activity {
   async #handle(record: Consumed, receipt: string, attempt: number): Promise<void> {
     const lost = new AbortController();
     const job = new Job(record, attempt, lost.signal);
-    const sends = new Sends(this.connection.senders, this.#stopping.signal);
+    const sends = new Sends(this.#stopping.signal);
     this.#running++;
     this.#renewed.set(receipt, { job, lost, lockedAt: performance.now() });
     try {

@@ -244,6 +244,29 @@ test("a job whose send fails in code without its context is retried", async () =
   await rejects(client.flush(), { message: /^3 records have failed/ });
 });
 
+test("a job whose send fails without its context and in another client is retried", async (context) => {
+  const other = await open();
+  context.after(() => other.close());
+
+  await workUntilEmpty((job) => inPool(() => sendResult(job, other)));
+
+  await assertOnlyOddJobsRanAgain();
+  await rejects(other.flush(), { message: /^3 records have failed/ });
+});
+
+test("a detached client sends for no job", async (context) => {
+  const other = await open({ detached: true });
+  context.after(() => other.close());
+
+  await workUntilEmpty(async (job) => {
+    await inPool(() => sendResult(job, other));
+    await other.send(out, job.value, { partition: INVALID });
+  });
+
+  deepEqual(attempts, NUMBERS);
+  await rejects(other.flush(), { message: /^9 records have failed/ });
+});
+
 test("a loop throws if a send without its context fails twice at a record", async () => {
   const records = client.consume(name, { group, idleTimeoutMs: 2_000 });
 

@@ -53,6 +53,7 @@ class Options(TypedDict, total=False):
     retry_timeout: float | None
     buffer_bytes: int | None
     on_error: OnError | None
+    detached: bool | None
 
 
 class Connection:
@@ -80,9 +81,8 @@ class Connection:
         self.closed = Flag()
         # The workers, loops, locks and leases that closing the client must end.
         self.resources: set[object] = set()
+        self.detached = bool(options.get("detached"))
         # By subject, the default version at its first use; by id, those that are known to exist.
-        # The Sends of the jobs and loops that have started and not ended.
-        self.senders: set[Any] = set()
         self.schema_ids: dict[int | str, int] = {}
         if any(other.pid != self.pid for other in self._open.copy()):  # gRPC would hang.
             cause = "the parent process was using gRPC when it forked, as for a loop, a worker or a lock"

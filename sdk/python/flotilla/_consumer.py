@@ -240,7 +240,7 @@ class _Member(Source[T]):
         self._previous: ConsumeResponse | None = None
         # The position of the delivery's first item. Those of the previous one are lower.
         self._first = 0
-        self._sends = Sends(connection.senders, self._stopped, lambda: self._first + self._processed)
+        self._sends = Sends(self._stopped, lambda: self._first + self._processed)
         # For each partition, the last offset that was repeated for a send whose owner was a guess.
         self._repeated: dict[tuple[str, int], int] = {}
         self._items: Iterator[T] = iter(())

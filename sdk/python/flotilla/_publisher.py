@@ -19,7 +19,7 @@ from ._errors import Error
 from ._lanes import RECORD_OVERHEAD_BYTES, Lane, Outgoing, Result, Topic
 from ._process import cached_pid
 from ._records import OnError, Published, unstored
-from ._sends import Guessed, Sends, raise_first, senders
+from ._sends import Guessed, Sends, raise_first, running, senders
 from ._threads import Runner, Waiters, log_aside, spawn
 
 _LOG_INTERVAL_SECONDS = 1
@@ -192,11 +192,12 @@ class Publisher:
         delivery._awaited = awaited
         delivery._results = None
         delivery._seen = False
-        owners: Sequence[Sends] = () if awaited else senders.get()
+        tracked = not (awaited or connection.detached)
+        owners: Sequence[Sends] = senders.get() if tracked else ()
         if owners and (len(owners) > 1 or not owners[0].active):
             owners = [owner for owner in owners if owner.active]
-        if not owners and connection.senders and not awaited and not _reporting.get():
-            owners = Guessed(connection.senders)
+        if not owners and running and tracked and not _reporting.get():
+            owners = Guessed()
         delivery._owners = owners
         lane = topic.lane
         lane.queue.append(delivery)
@@ -291,6 +292,6 @@ class Publisher:
             raise Error("REQUEST_TIMED_OUT", f"{message}; {failure.message}" if failure else message, True, True)
         if failure:
             self.failures.reported = True
-            for sends in self._connection.senders.copy():
+            for sends in running.copy():
                 sends.on_flush_failed()
             raise failure

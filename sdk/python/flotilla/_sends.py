@@ -19,12 +19,14 @@ _POLL_SECONDS = 0.2
 
 # Of the job and the loops that run in this thread or task. They own its sends, through any client.
 senders: ContextVar[tuple["Sends", ...]] = ContextVar("senders", default=())
+# The jobs and loops of all clients that have started and not ended.
+running: set["Sends"] = set()
 
 
 class Guessed(list["Sends"]):
     """The owners of a record that was sent without a context: all that ran, since a handler may use a thread pool."""
 
-    def __init__(self, running: set["Sends"]) -> None:
+    def __init__(self) -> None:
         super().__init__([each for each in running.copy() if each.active])
         self.thread = threading.get_ident()
 
@@ -32,9 +34,8 @@ class Guessed(list["Sends"]):
 class Sends:
     """The sends of one job, or of one loop. Like the publisher, it takes no lock."""
 
-    def __init__(self, running: set["Sends"], stopped: Flag, position: Callable[[], int] = int) -> None:
-        """`running` has the jobs and loops of its client. `position` returns that of the loop's current item."""
-        self._running = running
+    def __init__(self, stopped: Flag, position: Callable[[], int] = int) -> None:
+        """`position` returns that of the loop's current item."""
         self._stopped = stopped
         self._deadline = math.inf
         self._position = position
@@ -49,11 +50,11 @@ class Sends:
         senders.set((*[each for each in senders.get() if not each._ended and each is not self], self))
 
     def start(self) -> None:
-        self._running.add(self)
+        running.add(self)
         self.active = True
 
     def end(self) -> None:
-        self._running.discard(self)
+        running.discard(self)
         self._ended = True
 
     def add(self, delivery: "Delivery") -> None:

@@ -203,7 +203,7 @@ class Worker:
 
     def _run_and_store(self, handler: Callable[[Job], object], job: Job) -> object:
         """Returns once the handler's sends are stored."""
-        sends, started = Sends(self._connection.senders, self._stopping), time.monotonic()
+        sends, started = Sends(self._stopping), time.monotonic()
         sends.start()
         outer = senders.set((sends,))
         try:

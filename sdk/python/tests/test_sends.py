@@ -332,6 +332,29 @@ class SendsTest(unittest.TestCase):
         # They may have been a bystander's, who must also learn of them.
         self.assertRaisesRegex(flotilla.Error, "3 records have failed", self.client.flush)
 
+    def test_job_whose_send_fails_on_another_thread_and_client_is_retried(self) -> None:
+        other = self.enterContext(flotilla.connect(SERVERS))
+
+        def handle(job: flotilla.Job) -> None:
+            self.threads.submit(other.send, self.out, job.value, partition=self.partition_for(job)).result()
+
+        self.work(handle)
+
+        self.assert_only_odd_jobs_ran_again()
+        self.assertRaisesRegex(flotilla.Error, "3 records have failed", other.flush)
+
+    def test_detached_client_sends_for_no_job(self) -> None:
+        other = self.enterContext(flotilla.connect(SERVERS, detached=True))
+
+        def handle(job: flotilla.Job) -> None:
+            self.threads.submit(other.send, self.out, job.value, partition=self.partition_for(job)).result()
+            other.send(self.out, job.value, partition=INVALID)
+
+        self.work(handle)
+
+        self.assertEqual(self.attempts, NUMBERS)
+        self.assertRaisesRegex(flotilla.Error, "9 records have failed", other.flush)
+
     def test_loop_raises_if_a_send_without_its_context_fails_twice_at_a_record(self) -> None:
         with self.assertRaisesRegex(flotilla.Error, "has failed"):
             for record in self.client.consume(self.name, group=self.group, idle_timeout=2):
