@@ -58,6 +58,10 @@ export class Connection {
   readonly leases = new Set<{ revoke(): Promise<void> }>();
   /** By subject, the latest version at its first use; by id, those that are known to exist. */
   readonly schemaIds = new Map<number | string, number>();
+  /** By id, the schema of each such version that may have a float. */
+  readonly floatSchemas = new Map<number, { text: string; references: object[] }>();
+  /** By subject, the ids of the last version that was taken for its doubles, and of the one that it replaced. */
+  readonly widened = new Map<string, [number, number]>();
   readonly streamPatience = new Patience();
   grantsLeases = true;
   readonly retryTimeoutMs: number;

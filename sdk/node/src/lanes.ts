@@ -9,7 +9,7 @@ import { Retry, type Connection } from "./connection.js";
 import { FlotillaError, REFUSED, fromMessage, known } from "./errors.js";
 import { hasJson } from "./records.js";
 import { Token } from "./routing.js";
-import { adopt, isMismatch, pin, pinLatest } from "./schemas.js";
+import { adopt, isMismatch, pin, pinLatest, widen } from "./schemas.js";
 import { withoutOwners, type Sends } from "./sends.js";
 import { fieldsOf, method, publish, streams, type Pending, type ResponseOf } from "./wire.js";
 
@@ -71,6 +71,8 @@ export class Topic {
 
   /** If a schema is not found, removes its record and those after it from the array, and throws if it is first. */
   async pin(records: Outgoing[]): Promise<void> {
+    const fields = records.values().map(({ record }) => (Buffer.isBuffer(record) ? {} : record));
+    await widen(this.connection, this.name, fields);
     for (let index = 0; index < records.length; index++) {
       const { record, deadline = Infinity } = records[index];
       if (Buffer.isBuffer(record) || !hasJson(record)) continue;

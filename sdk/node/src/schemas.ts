@@ -1,20 +1,25 @@
 /**
  * Gives the JSON of a record its schema id, so that a retry stores the same bytes.
  *
- * A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record.
+ * A client keeps the version of TOPIC-value that it found first, until only a later one accepts a record, or may keep
+ * digits that a float would round.
  */
+import { isDeepStrictEqual } from "node:util";
 import type { Connection, Retry } from "./connection.js";
 import { FlotillaError, known } from "./errors.js";
 import { hasJson } from "./records.js";
 import { method, type PublishRecord } from "./wire.js";
 
 const OLDEST = -2;
+/** A float keeps six digits, so a number that it rounds has at least four on one side of its point. */
+const LONG_FRACTION = /\.\d{4}|\d{4}\./;
+const WIDEN_MS = 1_000;
 
 const defaultOf = (subject: string) => ({ subject, version: subject.endsWith("-key") ? OLDEST : 0 });
 
-type Found = { id: number };
-const getSchema = method<Found>("SchemaService", "GetSchema");
-const getVersion = method<{ version: Found }>("SchemaService", "GetSchemaVersion");
+type Version = { id: number; schema: { text: string; references: object[] } };
+const getSchema = method<{ id: number }>("SchemaService", "GetSchema");
+const getVersion = method<{ version: Version }>("SchemaService", "GetSchemaVersion");
 
 /** Without `version`, the program gave the id. A record gets the latest version once the client's has refused it. */
 export type Pinned = PublishRecord & { version?: "client's" | "latest" };
@@ -28,6 +33,22 @@ export async function pin(connection: Connection, topic: string, record: Pinned,
   if (record.keyJson) record.keySchemaId = await lookUp(connection, record.keySchemaId || `${topic}-key`, retry);
 }
 
+/** Moves to the latest version if it may have a double for a float. A float rounds, so no refusal shows that. */
+export async function widen(connection: Connection, topic: string, records: Iterable<PublishRecord>): Promise<void> {
+  const subject = `${topic}-value`;
+  const ownId = connection.schemaIds.get(subject) ?? 0;
+  const own = connection.floatSchemas.get(ownId);
+  if (!own || !Iterator.from(records).some(({ valueJson }) => valueJson && LONG_FRACTION.test(valueJson))) return;
+  // An outage of the registry must not stop a publisher whose schema the brokers have cached.
+  const latest = (await connection.attempt(getVersion, { subject }, WIDEN_MS).catch(() => undefined))?.version;
+  if (!latest || connection.widened.get(subject)?.includes(latest.id)) return;
+  const { text, references } = latest.schema;
+  if (text.split("double").length > own.text.split("double").length || !isDeepStrictEqual(references, own.references)) {
+    connection.widened.set(subject, [latest.id, ownId]);
+    connection.schemaIds.set(subject, remember(connection, latest));
+  }
+}
+
 /** Returns whether refused records have another version to try. */
 export async function pinLatest(
   connection: Connection,
@@ -37,7 +58,10 @@ export async function pinLatest(
 ): Promise<boolean> {
   const own = records.filter((record) => record.version === "client's");
   // If the look-up fails, the caller reports why the records were refused.
-  const schemaId = own.length > 0 && (await fetchId(connection, `${topic}-value`, retry).catch(() => 0));
+  const latest = own.length > 0 && (await fetchId(connection, `${topic}-value`, retry).catch(() => 0));
+  const [wider, replaced] = connection.widened.get(`${topic}-value`) ?? [];
+  // The version with the doubles may lack a field that the program still sends.
+  const schemaId = latest === wider && own[0].schemaId === wider ? replaced : latest;
   if (!schemaId || own.every((record) => record.schemaId === schemaId)) return false;
   for (const record of own) [record.schemaId, record.version] = [schemaId, "latest"];
   return true;
@@ -58,6 +82,7 @@ export async function commitPinned(
 ): Promise<void> {
   const pinning = retry();
   for (const { topic, records } of topics) {
+    await widen(connection, topic, records);
     for (const record of records.filter(hasJson)) await pin(connection, topic, record, pinning);
   }
   for (;;) {
@@ -84,12 +109,16 @@ async function lookUp(connection: Connection, schema: number | string, retry: Re
 async function fetchId(connection: Connection, schema: number | string, retry: Retry): Promise<number> {
   try {
     // Keys take the oldest version, so that their bytes stay the same.
-    const { id } = typeof schema === "string"
-      ? (await connection.call(getVersion, defaultOf(schema), { retry })).version
-      : await connection.call(getSchema, { id: schema }, { retry });
-    return id;
+    return typeof schema === "string"
+      ? remember(connection, (await connection.call(getVersion, defaultOf(schema), { retry })).version)
+      : (await connection.call(getSchema, { id: schema }, { retry })).id;
   } catch (error) {
     const { reason, message, retriable } = known(error);
     throw new FlotillaError(reason, message, retriable);
   }
+}
+
+function remember(connection: Connection, { id, schema }: Version): number {
+  if (schema.references.length > 0 || schema.text.includes("float")) connection.floatSchemas.set(id, schema);
+  return id;
 }

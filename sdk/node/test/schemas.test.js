@@ -10,6 +10,7 @@ import { ConsumedRecord } from "../dist/records.js";
 
 const ID = { name: "id", type: "int" };
 const NOTE = { name: "note", type: "string", default: "" };
+const real = (name, type) => ({ name, type, default: 0 });
 let client, name, id;
 
 async function register(part, text, type = "AVRO") {
@@ -241,6 +242,40 @@ test("a result keeps the header of a schema only with the bytes that it describe
   const results = (await decoded()).slice(1);
   deepEqual(results.map(({ keyJson, json }) => [keyJson, json]), [[{ id: 2 }, 7], [8, { id: 1 }]]);
   equal(String(results[0].headers.trace), "t");
+});
+
+test("a running publisher uses a float that has become a double", async () => {
+  await registerFields(ID, real("ratio", "float"));
+  await publish({ id: 1, ratio: 1 / 3 });
+  await registerFields(ID, real("ratio", "double"));
+
+  await publish({ id: 2, ratio: 1 / 3 });
+
+  deepEqual((await decoded()).map((record) => record.json.ratio), [0.33333334, 1 / 3]);
+});
+
+test("a transaction uses a double, unless its version lacks a field", async () => {
+  const ratio = real("ratio", "double");
+  await registerFields(ID, real("ratio", "float"), real("other", "float"));
+  await publish({ id: 1 });
+  for (const fields of [[ID, ratio, real("other", "float")], [ratio, real("other", "double")]]) {
+    await registerFields(...fields);
+    await client.transaction((transaction) => transaction.publish(name, null, { json: { id: 2, ratio: 1 / 3 } }));
+  }
+
+  const stored = await take(client.read(name, { follow: true, decode: true }), 3);
+  deepEqual(stored.slice(1).map((record) => record.json), Array(2).fill({ id: 2, ratio: 1 / 3, other: 0 }));
+});
+
+test("a running publisher keeps its float if the version with a double lacks a field", async () => {
+  const own = await registerFields(ID, real("ratio", "float"));
+  await publish({ id: 0 });
+  await registerFields(real("ratio", "double"));
+
+  const numbers = Array.from({ length: 20 }, (_, index) => index);
+  await Promise.all(numbers.slice(1).map((number) => publish({ id: number, ratio: 1 / 3 })));
+
+  deepEqual((await decoded()).map(({ json, schemaId }) => [json.id, schemaId]), numbers.map((number) => [number, own]));
 });
 
 test("a decimal keeps the digits that a number cannot hold", async () => {

@@ -84,6 +84,10 @@ class Connection:
         self.detached = bool(options.get("detached"))
         # By subject, the default version at its first use; by id, those that are known to exist.
         self.schema_ids: dict[int | str, int] = {}
+        # By id, the Schema of each such version that may have a float.
+        self.float_schemas: dict[int, Any] = {}
+        # By subject, the ids of the last version that was taken for its doubles, and of the one that it replaced.
+        self.widened: dict[str, tuple[int, int]] = {}
         if any(other.pid != self.pid for other in self._open.copy()):  # gRPC would hang.
             cause = "the parent process was using gRPC when it forked, as for a loop, a worker or a lock"
             advice = "end those first, drop gunicorn's --preload, or use multiprocessing's start method 'spawn'"

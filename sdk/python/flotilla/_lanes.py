@@ -18,7 +18,7 @@ from ._connection import Connection, Retry
 from ._errors import Error
 from ._records import FieldPrefixes, Unpinned
 from ._routing import Token, parse_token
-from ._schemas import adopt, has_default_schema, is_mismatch, pin, pin_latest
+from ._schemas import adopt, has_default_schema, is_mismatch, pin, pin_latest, widen
 from ._threads import Runner
 from .v1.error_pb2 import OUTCOME_NOT_APPLIED
 from .v1.log_pb2 import TopicRef
@@ -48,7 +48,7 @@ class _DefaultSchema(bytes):
 
 
 class _LatestSchema(bytes):
-    """Such a record after it was refused, with the id of a later version."""
+    """Such a record after it was refused, with the id of another version."""
 
 
 class Outgoing:
@@ -99,7 +99,10 @@ class Topic(ABC):
 
     def pin(self, records: list[Outgoing]) -> None:
         """If a schema is not found, removes its record and those after it from the list, and raises if it is first."""
-        for index in [index for index, each in enumerate(records) if type(each._data) in (Unpinned, _DefaultSchema)]:
+        indexes = [index for index, each in enumerate(records) if type(each._data) in (Unpinned, _DefaultSchema)]
+        if indexes:
+            widen(self.connection, self.name, (records[index]._data for index in indexes))
+        for index in indexes:
             record = records[index]
             message = PublishRecord.FromString(record._data)
             if type(record._data) is _DefaultSchema:

@@ -282,6 +282,40 @@ class SchemasTest(unittest.TestCase):
         self.assertEqual(results, [({"id": 2}, 7), (8, {"id": 1})])
         self.assertEqual(self.decoded()[1].headers["trace"], b"t")
 
+    def test_running_publisher_uses_a_float_that_has_become_a_double(self) -> None:
+        ratio = {"name": "ratio", "type": "float", "default": 0}
+        self.register_fields(ID, ratio)
+        self.client.publish(self.name, json={"id": 1, "ratio": 1 / 3})
+        self.register_fields(ID, ratio | {"type": "double"})
+
+        self.client.publish(self.name, json={"id": 2, "ratio": 1 / 3})
+
+        self.assertEqual([record.json["ratio"] for record in self.decoded()], [0.33333334, 1 / 3])
+
+    def test_transaction_uses_a_double_unless_its_version_lacks_a_field(self) -> None:
+        ratio, other = ({"name": name, "type": "float", "default": 0} for name in ("ratio", "other"))
+        wide = {"type": "double"}
+        self.register_fields(ID, ratio, other)
+        self.client.publish(self.name, json={"id": 1})
+        for fields in ((ID, ratio | wide, other), (ratio | wide, other | wide)):
+            self.register_fields(*fields)
+            with self.client.transaction() as transaction:
+                transaction.publish(self.name, json={"id": 2, "ratio": 1 / 3})
+
+        stored = itertools.islice(self.client.read(self.name, follow=True, decode=True), 1, 3)
+        self.assertEqual([record.json for record in stored], [{"id": 2, "ratio": 1 / 3, "other": 0}] * 2)
+
+    def test_running_publisher_keeps_its_float_if_the_version_with_a_double_lacks_a_field(self) -> None:
+        ratio = {"name": "ratio", "type": "float", "default": 0}
+        own = self.register_fields(ID, ratio)
+        self.client.publish(self.name, json={"id": 0})
+        self.register_fields(ratio | {"type": "double"})
+
+        for each in [self.client.send(self.name, json={"id": n, "ratio": 1 / 3}) for n in range(1, 20)]:
+            each.result()
+
+        self.assertEqual([(each.json["id"], each.schema_id) for each in self.decoded()], [(n, own) for n in range(20)])
+
     def test_decimal_is_published_as_a_number_if_it_is_finite(self) -> None:
         price = {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}
         schema_id = self.register("price", json.dumps(price))
