@@ -278,6 +278,14 @@ test("a running publisher keeps its float if the version with a double lacks a f
   deepEqual((await decoded()).map(({ json, schemaId }) => [json.id, schemaId]), numbers.map((number) => [number, own]));
 });
 
+// Any other order would move the keys that are stored to other partitions.
+test("a key keeps the order of its entries, in which JavaScript puts integers first", async () => {
+  await register("key", '{"type": "map", "values": "int"}');
+  await publish({ id: 1 }, { keyJson: { b: 1, 2: 2, a: 3 } });
+
+  equal((await decoded())[0].key.toString("hex", 5), "0602320402620202610600");
+});
+
 test("a decimal keeps the digits that a number cannot hold", async () => {
   const schemaId = await register("any", "{}", "JSON");
   const texts = ["0.1234567890123456789012", "99999999999999.99", "9007199254740993.0", "-1E+400", "1E-400"];

@@ -316,6 +316,13 @@ class SchemasTest(unittest.TestCase):
 
         self.assertEqual([(each.json["id"], each.schema_id) for each in self.decoded()], [(n, own) for n in range(20)])
 
+    def test_key_keeps_the_order_of_its_entries(self) -> None:
+        """Any other order would move the keys that are stored to other partitions."""
+        self.register("key", '{"type": "map", "values": "int"}')
+        self.client.publish(self.name, json={"id": 1}, key_json={"b": 1, "2": 2, "a": 3})
+
+        self.assertEqual((self.decoded()[0].key or b"")[5:], b"\6\2b\2\x022\4\2a\6\0")
+
     def test_decimal_is_published_as_a_number_if_it_is_finite(self) -> None:
         price = {"type": "bytes", "logicalType": "decimal", "precision": 30, "scale": 2}
         schema_id = self.register("price", json.dumps(price))
