@@ -196,6 +196,25 @@ class TypedFieldsTest {
         assertSelects(encode(Schemas.parse(SchemaFormat.PROTOBUF, ORDER_PROTO, List.of()), json), filter);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "double, 9223372036854775808, 9223372036854776000, 9223372036854774784",
+        "double, -1152921504606846976, -1152921504606847000, -1152921504606847232",
+        "float, 1073741824, 1073741800, 1073741760"
+    })
+    void largeRealEqualsItsValueAndTheNumberThatItPrintsAs(String type, String exact, String printed, String lower) {
+        String proto = "syntax = \"proto3\"; message R { " + type + " x = 1; }";
+        for (var schema :
+                List.of(avroField('"' + type + '"'), Schemas.parse(SchemaFormat.PROTOBUF, proto, List.of()))) {
+            EncodedRecord record = encode(schema, "{\"x\":" + exact + "}");
+
+            for (String number : List.of(exact, printed, "'" + exact + "'")) {
+                assertSelects(record, "$value.x = # AND $value.x <= # AND $value.x IN (#, #)".replace("#", number));
+            }
+            assertSelects(record, "$value.x > " + lower);
+        }
+    }
+
     @Test
     void valueIsReadWhateverTheSizeOfItsJson() {
         ParsedSchema schema = Schemas.parse(SchemaFormat.AVRO, """

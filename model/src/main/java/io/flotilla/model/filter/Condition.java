@@ -117,9 +117,8 @@ sealed interface Condition {
                     return record.unreadable(operand, NO_TIME);
                 }
             } else if (literal.number != null && value.type == Type.NUMBER) {
-                Decimal own = value.number();
-                if (own != null) {
-                    return Truth.of(order.test(own.compare(literal.number)));
+                if (value.number() != null) {
+                    return Truth.of(order.test(value.compare(literal.number)));
                 }
             }
             return value.isContainer() ? Truth.UNKNOWN : Truth.of(holdsFor(value.text));
@@ -147,9 +146,8 @@ sealed interface Condition {
         @Override
         public Truth test(Evaluation record) {
             return record.compare(operand, value -> {
-                Decimal number = value.number();
-                if (number != null) {
-                    return Truth.of(order.test(number.compare(literal)));
+                if (value.number() != null) {
+                    return Truth.of(order.test(value.compare(literal)));
                 }
                 return mayBeOtherNumber(value) || record.isBinary(operand, value)
                         ? record.unreadable(operand, "is not a decimal number")

@@ -1,7 +1,9 @@
 package io.flotilla.model.filter;
 
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.util.Base64;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** What a record has under one name of a filter. The buffers are not copied, and never changed. Thread-safe. */
@@ -12,6 +14,9 @@ public final class FieldValue {
     static final FieldValue JSON_CONTAINER = new FieldValue(Type.JSON_CONTAINER, ByteBuffer.allocate(0), null);
 
     private static final int BINARY_BYTES_MAX = 3 << 20;
+
+    /** Every integer up to this one is a float, and prints as itself. */
+    private static final int FLOAT_INTEGER_MAX = 1 << 24;
 
     enum Type {
         /** A header, a key, a JSON string or binary data. It may stand for a value of any type. */
@@ -41,6 +46,9 @@ public final class FieldValue {
 
     /** Null until {@link #number} is called, since most filters compare only texts. */
     private @Nullable Decimal number;
+
+    /** The value of a large float or double, whose text has only its first digits. */
+    private @Nullable Decimal exact;
 
     private FieldValue(Type type, ByteBuffer text, @Nullable Decimal number) {
         this.type = type;
@@ -72,6 +80,15 @@ public final class FieldValue {
         return new FieldValue(Type.NUMBER, Operands.utf8(decimal), null);
     }
 
+    /** @param printed the fewest digits that identify this float or double */
+    public static FieldValue real(String printed, double value) {
+        FieldValue real = number(printed);
+        if (Math.abs(value) > FLOAT_INTEGER_MAX && Double.isFinite(value) && value == Math.rint(value)) {
+            real.exact = Decimal.parseNumber(Operands.utf8(new BigDecimal(value).toString()));
+        }
+        return real;
+    }
+
     /** @param stored the days or fractions of a second that the record holds */
     public static FieldValue time(String iso8601, long stored) {
         return new FieldValue(Type.TIME, Operands.utf8(iso8601), Decimal.parse(Operands.utf8(Long.toString(stored))));
@@ -100,6 +117,15 @@ public final class FieldValue {
 
     boolean isNumber() {
         return type == Type.NUMBER || type == Type.JSON_NUMBER;
+    }
+
+    /**
+     * Compares the value, which must have a number. A float or double equals both its value and the number that it
+     * prints as, since either may have been published, and so also those in between.
+     */
+    int compare(Decimal literal) {
+        int order = Integer.signum(Objects.requireNonNull(number()).compare(literal));
+        return exact == null || order == Integer.signum(exact.compare(literal)) ? order : 0;
     }
 
     /** Null if the value cannot be read as a number. */

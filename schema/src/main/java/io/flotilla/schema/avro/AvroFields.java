@@ -155,8 +155,14 @@ final class AvroFields {
             case BOOLEAN -> FieldValue.string(Boolean.toString(in.readBoolean()));
             case INT, LONG -> integer(ConnectTimes.of(type), in.integer(type));
             case ENUM -> FieldValue.string(in.symbol(type));
-            case FLOAT -> FieldValue.number(NumberOutput.toString(in.readFloat(), true));
-            case DOUBLE -> FieldValue.number(NumberOutput.toString(in.readDouble(), true));
+            case FLOAT -> {
+                float value = in.readFloat();
+                yield FieldValue.real(NumberOutput.toString(value, true), value);
+            }
+            case DOUBLE -> {
+                double value = in.readDouble();
+                yield FieldValue.real(NumberOutput.toString(value, true), value);
+            }
             case STRING -> {
                 ByteBuffer text = since(in.skip(in.varint()));
                 yield ConnectTimes.isZoned(type) ? FieldValue.time(text) : FieldValue.string(text);

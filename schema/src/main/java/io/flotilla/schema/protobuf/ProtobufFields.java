@@ -131,6 +131,8 @@ final class ProtobufFields {
 
     private static @Nullable FieldValue scalar(FieldDescriptor type, Object value) {
         return switch (value) {
+            case Float real -> FieldValue.real(real.toString(), real);
+            case Double real -> FieldValue.real(real.toString(), real);
             case Number _ -> FieldValue.number(text(type, value));
             case ByteString bytes -> FieldValue.binary(bytes.asReadOnlyByteBuffer());
             case EnumValueDescriptor symbol when symbol.getFullName().equals("google.protobuf.NULL_VALUE") -> null;
