@@ -48,6 +48,7 @@ import io.flotilla.proto.v1.Subject;
 import io.flotilla.proto.v1.SubjectMode;
 import io.flotilla.proto.v1.SubjectSettings;
 import io.flotilla.schema.api.ParsedSchema;
+import io.flotilla.schema.api.SchemaFormat;
 import io.flotilla.schema.api.SchemaLimits;
 import java.util.List;
 import java.util.Locale;
@@ -182,7 +183,7 @@ public final class SchemaApi {
                     Compatibility level = writable ? settings.getCompatibility() : Compatibility.COMPATIBILITY_NONE;
                     return checker.compare(candidate.parsed(), SchemaChecker.toCompare(subject, level), level, caller)
                             .thenCompose(conflicts -> conflicts.isEmpty()
-                                    ? firstMessage.conflicts(subject, level, candidate.parsed(), caller)
+                                    ? changedMeanings(subject, level, candidate.parsed(), caller)
                                     : CompletableFuture.completedFuture(conflicts))
                             .thenCompose(conflicts -> {
                                 if (!conflicts.isEmpty()) {
@@ -375,11 +376,19 @@ public final class SchemaApi {
                 : SchemaChecker.toCompare(subject, level);
         return checker.compare(schema, versions, level, caller)
                 .thenCompose(conflicts -> conflicts.isEmpty() && !registered && version <= 0
-                        ? firstMessage.conflicts(subject, level, schema, caller)
+                        ? changedMeanings(subject, level, schema, caller)
                         : CompletableFuture.completedFuture(conflicts))
                 .thenCompose(conflicts -> conflicts.isEmpty() && !registered && version <= 0
                         ? filters.conflicts(subject, schema, caller)
                         : CompletableFuture.completedFuture(conflicts));
+    }
+
+    /** What a compatible version would change without failing a reader. */
+    private CompletableFuture<List<String>> changedMeanings(
+            Subject subject, Compatibility level, ParsedSchema schema, CallContext caller) {
+        return schema.format() == SchemaFormat.AVRO
+                ? checker.unitConflicts(subject, level, schema, caller)
+                : firstMessage.conflicts(subject, level, schema, caller);
     }
 
     /** Chooses the versions once, so that a retry deletes no others. */

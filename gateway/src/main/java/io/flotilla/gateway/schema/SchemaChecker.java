@@ -20,15 +20,18 @@ import io.flotilla.proto.v1.SchemaType;
 import io.flotilla.proto.v1.SchemaVersion;
 import io.flotilla.proto.v1.Subject;
 import io.flotilla.schema.Schemas;
+import io.flotilla.schema.api.Incompatibility;
 import io.flotilla.schema.api.ParsedSchema;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.schema.api.SchemaLimits;
+import io.flotilla.schema.avro.AvroSchema;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -204,9 +207,39 @@ final class SchemaChecker {
                 ? CompletableFuture.completedFuture(schema.defect().isEmpty())
                 : resolver.load(versions.getFirst().getId(), caller)
                         .thenApply(latest -> latest.parsed().defect().isPresent());
+        List<SchemaVersion> compared = level == Compatibility.COMPATIBILITY_NONE ? List.of() : versions;
         return tolerated.thenCompose(valid -> valid
-                ? conflicts(schema, versions, level, caller)
+                ? conflicts(compared, caller, (old, version) -> differences(schema, old, version, level))
                 : CompletableFuture.failedFuture(invalid(schema.defect().orElseThrow())));
+    }
+
+    /**
+     * The units that a new Avro schema changes against a version before the latest, which may have dropped the unit or
+     * its field. A change that the latest version has already made was allowed, and blocks no later one.
+     */
+    CompletableFuture<List<String>> unitConflicts(
+            Subject subject, Compatibility level, ParsedSchema schema, CallContext caller) {
+        List<SchemaVersion> live = Lists.reverse(Subjects.live(subject));
+        if (!(schema instanceof AvroSchema next)
+                || level == Compatibility.COMPATIBILITY_NONE
+                || toCompare(subject, level).size() == live.size()
+                || !next.mayHaveUnits()) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        return resolver.load(live.getFirst().getId(), caller)
+                .thenCompose(latest -> conflicts(live.subList(1, live.size()), caller, (old, version) -> {
+                    List<String> changes = unitChanges(next, old, version, level);
+                    if (!changes.isEmpty()) {
+                        changes.removeAll(unitChanges(latest.parsed(), old, version, level));
+                    }
+                    return changes;
+                }));
+    }
+
+    private static List<String> unitChanges(ParsedSchema schema, ParsedSchema old, int version, Compatibility level) {
+        return schema instanceof AvroSchema next && old instanceof AvroSchema earlier
+                ? differences(next, earlier, version, level, AvroSchema::checkUnits)
+                : new ArrayList<>();
     }
 
     /**
@@ -214,10 +247,7 @@ final class SchemaChecker {
      * before its turn, and be parsed whole for every registration.
      */
     private CompletableFuture<List<String>> conflicts(
-            ParsedSchema schema, List<SchemaVersion> versions, Compatibility level, CallContext caller) {
-        if (level == Compatibility.COMPATIBILITY_NONE) {
-            return CompletableFuture.completedFuture(List.of());
-        }
+            List<SchemaVersion> versions, CallContext caller, BiFunction<ParsedSchema, Integer, List<String>> check) {
         var byCached =
                 versions.stream().collect(Collectors.partitioningBy(version -> resolver.isCached(version.getId())));
         List<SchemaVersion> ordered =
@@ -231,8 +261,8 @@ final class SchemaChecker {
                                         .thenAcceptAsync(
                                                 old -> {
                                                     calls.checkDeadline(caller);
-                                                    List<String> differences = differences(
-                                                            schema, old.parsed(), version.getVersion(), level);
+                                                    List<String> differences =
+                                                            check.apply(old.parsed(), version.getVersion());
                                                     if (!differences.isEmpty()) {
                                                         found.put(version.getVersion(), differences);
                                                     }
@@ -253,15 +283,21 @@ final class SchemaChecker {
             return List.of("version " + version + " has type " + old.format() + ", and the new schema "
                     + schema.format() + "; use another subject, or set the compatibility to NONE");
         }
+        return differences(schema, old, version, level, ParsedSchema::checkReads);
+    }
+
+    /** @param check takes the reader and the writer */
+    private static <S> List<String> differences(
+            S schema, S old, int version, Compatibility level, BiFunction<S, S, List<Incompatibility>> check) {
         List<String> found = new ArrayList<>();
         try {
             if (!level.name().contains("FORWARD")) {
-                schema.checkReads(old)
+                check.apply(schema, old)
                         .forEach(
                                 one -> found.add("the new schema cannot read data of version " + version + ": " + one));
             }
             if (!level.name().contains("BACKWARD")) {
-                old.checkReads(schema)
+                check.apply(old, schema)
                         .forEach(
                                 one -> found.add("version " + version + " cannot read data of the new schema: " + one));
             }

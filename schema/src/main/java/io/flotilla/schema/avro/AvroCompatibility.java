@@ -32,16 +32,19 @@ final class AvroCompatibility {
     /** The problems of pairs of records, by reader and writer. A pair in progress has none, which ends recursion. */
     private final Map<Schema, Map<Schema, List<Incompatibility>>> records = new IdentityHashMap<>();
 
+    private final boolean onlyUnits;
     private long steps;
     private int pairs;
 
-    private AvroCompatibility() {}
+    private AvroCompatibility(boolean onlyUnits) {
+        this.onlyUnits = onlyUnits;
+    }
 
-    static List<Incompatibility> check(Schema reader, Schema writer) {
+    static List<Incompatibility> check(Schema reader, Schema writer, boolean onlyUnits) {
         String root = Mismatch.rootName(reader);
-        AvroCompatibility comparison = new AvroCompatibility();
+        AvroCompatibility comparison = new AvroCompatibility(onlyUnits);
         List<Incompatibility> found = new ArrayList<>();
-        add(found, root, comparison.compare(reader, writer, 0));
+        comparison.add(found, root, comparison.compare(reader, writer, 0));
         if (comparison.exhausted()) {
             return List.of(new Incompatibility(
                     root,
@@ -261,10 +264,12 @@ final class AvroCompatibility {
         return List.of(new Incompatibility("", problem, remedy));
     }
 
-    private static List<Incompatibility> add(List<Incompatibility> found, String prefix, List<Incompatibility> more) {
+    private List<Incompatibility> add(List<Incompatibility> found, String prefix, List<Incompatibility> more) {
         for (int i = 0; i < more.size() && found.size() < SchemaLimits.INCOMPATIBILITIES_MAX; i++) {
             Incompatibility one = more.get(i);
-            found.add(new Incompatibility(Mismatch.shortenPath(prefix + one.path()), one.problem(), one.remedy()));
+            if (!onlyUnits || one.remedy().equals(KEEP_UNIT)) {
+                found.add(new Incompatibility(Mismatch.shortenPath(prefix + one.path()), one.problem(), one.remedy()));
+            }
         }
         return found;
     }

@@ -10,6 +10,7 @@ import io.flotilla.schema.api.SchemaFormat;
 import io.flotilla.schema.text.CanonicalJson;
 import io.flotilla.schema.text.JsonReader;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -84,7 +85,18 @@ public final class AvroSchema extends AbstractSchema {
 
     @Override
     public List<Incompatibility> checkReads(ParsedSchema writer) {
-        return AvroCompatibility.check(root, ((AvroSchema) writer).root);
+        return AvroCompatibility.check(root, ((AvroSchema) writer).root, /* onlyUnits= */ false);
+    }
+
+    /** The part of {@link #checkReads} that fails no reader, but changes what a time or a decimal means. */
+    public List<Incompatibility> checkUnits(AvroSchema writer) {
+        return AvroCompatibility.check(root, writer.root, /* onlyUnits= */ true);
+    }
+
+    /** If false, {@link #checkUnits} finds nothing with this schema on either side. */
+    public boolean mayHaveUnits() {
+        String form = new String(canonicalForm(), StandardCharsets.US_ASCII);
+        return !references().isEmpty() || form.contains("logicalType") || form.contains(ConnectTimes.NAME);
     }
 
     @Override

@@ -61,6 +61,37 @@ class RegistryRestTest {
         assertThat(registry.ok("POST", "/subjects/:.:a%2Fb%20c", saved)).isEqualTo(version);
     }
 
+    @ParameterizedTest
+    @CsvSource({"BACKWARD, at", "FORWARD, at", "FULL, at", "BACKWARD, other"})
+    void aUnitCannotChangeByWayOfAVersionWithoutOne(String level, String between) {
+        String subject = "unit-" + level + "-" + between;
+        String versions = "/subjects/" + subject + "/versions";
+        registry.ok("PUT", "/config/" + subject, json("{'compatibility':'" + level + "'}"));
+        registry.register(subject, time("at", "millis"));
+        registry.register(subject, time(between, "none"));
+
+        assertThat(registry.fails(409, "POST", versions, avro(time("at", "micros"))))
+                .contains("version 1", "Event.at", "micros", "millis", "--compatibility NONE");
+        assertThat(registry.ok("POST", "/compatibility" + versions + "/latest", avro(time("at", "micros"))))
+                .hasToString("{\"is_compatible\":false}");
+        registry.register(subject, time("at", "millis").replace("0", "1"));
+    }
+
+    @Test
+    void aChangeOfAUnitThatWasAllowedBlocksNoLaterVersion() {
+        registry.ok("PUT", "/config/forced-unit", json("{'compatibility':'NONE'}"));
+        registry.register("forced-unit", time("at", "millis"));
+        registry.register("forced-unit", time("at", "micros"));
+        registry.ok("PUT", "/config/forced-unit", json("{'compatibility':'BACKWARD'}"));
+
+        registry.register("forced-unit", time("at", "micros").replace("0", "1"));
+    }
+
+    private static String time(String field, String unit) {
+        String type = unit.equals("none") ? "'long'" : "{'type':'long','logicalType':'timestamp-" + unit + "'}";
+        return record("Event", "{'name':'" + field + "','type':" + type + ",'default':0}");
+    }
+
     /** Version 1 has field a. Version 2 makes it optional, and adds the optional field b. */
     @ParameterizedTest
     @CsvSource({
