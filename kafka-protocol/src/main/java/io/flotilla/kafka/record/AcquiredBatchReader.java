@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the batches that hold the locked records of one ShareFetch response, up to its size limit. The client skips
- * their other records. They are copied to the heap, since redelivered records can be anywhere in the log. Used by one
- * thread, which it blocks.
+ * their other records. They are copied to the heap, since redelivered records can be anywhere in the log. They lose
+ * their delay header, which would delay a result that copies it. Used by one thread, which it blocks.
  */
 public final class AcquiredBatchReader {
     private final SliceReader.Options options;
@@ -40,7 +40,7 @@ public final class AcquiredBatchReader {
 
     /** @param bytesMax at least 1; the response's first batch may exceed it */
     public AcquiredBatchReader(boolean recompress, int bytesMax, long nowNanos) {
-        this.options = new SliceReader.Options(recompress, true);
+        this.options = new SliceReader.Options(recompress, /* zstdAllowed= */ true, /* omitsDelays= */ true);
         this.bytesMax = bytesMax;
         this.step = new SliceReader.Step(Long.MAX_VALUE, false, nowNanos);
     }

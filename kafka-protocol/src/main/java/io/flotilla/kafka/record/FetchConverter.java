@@ -5,6 +5,7 @@ import io.flotilla.model.record.BatchLayout;
 import io.flotilla.model.record.BatchView;
 import io.flotilla.model.record.Codec;
 import io.flotilla.model.record.payload.BatchRewrite;
+import io.flotilla.model.record.payload.RecordDelay;
 import io.flotilla.model.record.payload.RecordReader;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -46,6 +47,7 @@ public final class FetchConverter {
     private int sizeBytes;
 
     private int headerBytes;
+    private int headerCount;
 
     /**
      * @param recompress whether a converted batch keeps its codec instead of being sent uncompressed
@@ -72,9 +74,14 @@ public final class FetchConverter {
                 : batch.sizeBytes();
     }
 
-    /** A batch that expands to megabytes stays compressed, or a few of them would exhaust the heap. */
+    /**
+     * A batch that expands to megabytes stays compressed, or a few of them would exhaust the heap. So does one whose
+     * {@link #estimate} is its stored size.
+     */
     private CompressionType compression(BatchView batch) {
-        if (!recompress && batch.uncompressedSize() <= DecompressionLimit.SMALL_BYTES_MAX) {
+        if (!recompress
+                && !passesThrough(batch, zstdAllowed)
+                && batch.uncompressedSize() <= DecompressionLimit.SMALL_BYTES_MAX) {
             return CompressionType.NONE;
         }
         CompressionType stored = CompressionType.forId(batch.attributes() & BatchLayout.CODEC_MASK);
@@ -87,15 +94,30 @@ public final class FetchConverter {
      * @throws CorruptBatchException if its payload is invalid; earlier batches stay, and no more may be added
      */
     public void add(BatchView batch) {
+        add(batch, /* omitsDelays= */ false);
+    }
+
+    void add(BatchView batch, boolean omitsDelays) {
         if (batches.remaining() < estimate(batch)) { // by itself the stream grows by only a tenth
             batches.ensureRemaining(Math.max(estimate(batch), sizeBytes));
         }
-        if (passesThrough(batch, zstdAllowed)) {
+        if (passesThrough(batch, zstdAllowed) && !(omitsDelays && hasDelay(onHeap(batch)))) {
             batches.write(batch.payload());
             sizeBytes = batches.position();
         } else {
-            convert(onHeap(batch));
+            convert(onHeap(batch), omitsDelays);
         }
+    }
+
+    private static boolean hasDelay(BatchView batch) {
+        return DecompressionLimit.run(batch, () -> {
+            for (RecordReader record = RecordReader.of(batch); record.next(); ) {
+                if (RecordDelay.of(record) != RecordDelay.NONE) {
+                    return true;
+                }
+            }
+            return false;
+        });
     }
 
     /**
@@ -131,10 +153,10 @@ public final class FetchConverter {
         return BatchView.at(copy.put(batch.entry()).flip(), 0);
     }
 
-    private void convert(BatchView batch) {
+    private void convert(BatchView batch, boolean omitsDelays) {
         CompressionType compression = compression(batch);
         batches.position(sizeBytes + DefaultRecordBatch.RECORD_BATCH_OVERHEAD);
-        int count = DecompressionLimit.run(batch, () -> writeRecords(batch, compression));
+        int count = DecompressionLimit.run(batch, () -> writeRecords(batch, compression, omitsDelays));
         int size = batches.position() - sizeBytes;
         DefaultRecordBatch.writeHeader(
                 batches.buffer().slice(sizeBytes, size),
@@ -162,7 +184,7 @@ public final class FetchConverter {
         return Math.max(RecordBatch.NO_TIMESTAMP, batch.baseTimestampMs());
     }
 
-    private int writeRecords(BatchView batch, CompressionType compression) {
+    private int writeRecords(BatchView batch, CompressionType compression, boolean omitsDelays) {
         try (OutputStream output =
                 Compression.of(compression).build().wrapForOutput(batches, RecordBatch.MAGIC_VALUE_V2)) {
             RecordReader record = RecordReader.of(batch);
@@ -171,6 +193,7 @@ public final class FetchConverter {
                         record,
                         (int) (record.offset() - batch.baseOffset()),
                         record.timestampMs() - baseTimestampMs(batch),
+                        omitsDelays,
                         output);
             }
             return batch.recordCount();
@@ -179,16 +202,24 @@ public final class FetchConverter {
         }
     }
 
-    private void writeRecord(RecordReader record, int offsetDelta, long timestampDeltaMs, OutputStream output) {
+    private void writeRecord(
+            RecordReader record, int offsetDelta, long timestampDeltaMs, boolean omitsDelays, OutputStream output) {
         ByteBuffer key = record.key();
         ByteBuffer value = record.value();
-        headerBytes = ByteUtils.sizeOfVarint(record.headerCount());
-        record.forEachHeader((name, content) -> headerBytes += sizeOf(name) + sizeOf(content));
+        headerBytes = 0;
+        headerCount = 0;
+        record.forEachHeader((name, content) -> {
+            if (!(omitsDelays && RecordDelay.isKey(name))) {
+                headerBytes += sizeOf(name) + sizeOf(content);
+                headerCount++;
+            }
+        });
         int length = 1
                 + ByteUtils.sizeOfVarlong(timestampDeltaMs)
                 + ByteUtils.sizeOfVarint(offsetDelta)
                 + sizeOf(key)
                 + sizeOf(value)
+                + ByteUtils.sizeOfVarint(headerCount)
                 + headerBytes;
         ByteUtils.writeVarint(length, scratch);
         scratch.put((byte) 0); // attributes
@@ -196,10 +227,12 @@ public final class FetchConverter {
         ByteUtils.writeVarint(offsetDelta, scratch);
         write(lengthOf(key), key, output);
         write(lengthOf(value), value, output);
-        write(record.headerCount(), null, output);
+        write(headerCount, null, output);
         record.forEachHeader((name, content) -> {
-            write(lengthOf(name), name, output);
-            write(lengthOf(content), content, output);
+            if (!(omitsDelays && RecordDelay.isKey(name))) {
+                write(lengthOf(name), name, output);
+                write(lengthOf(content), content, output);
+            }
         });
     }
 

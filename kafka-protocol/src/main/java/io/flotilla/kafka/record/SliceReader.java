@@ -81,8 +81,17 @@ public final class SliceReader {
      *
      * @param recompress whether converted batches keep their codec
      * @param zstdAllowed whether the client can read zstd
+     * @param omitsDelays whether records lose their delay header, for which every batch must be read
      */
-    public record Options(boolean recompress, boolean zstdAllowed) {}
+    public record Options(boolean recompress, boolean zstdAllowed, boolean omitsDelays) {
+        public Options(boolean recompress, boolean zstdAllowed) {
+            this(recompress, zstdAllowed, false);
+        }
+
+        private boolean passesThrough(BatchView batch) {
+            return !omitsDelays && FetchConverter.passesThrough(batch, zstdAllowed);
+        }
+    }
 
     /**
      * A limit on bytes in Kafka's format.
@@ -200,7 +209,7 @@ public final class SliceReader {
                     return false;
                 }
                 BatchView header = Objects.requireNonNull(cursor.next());
-                if (isOmitted(header) || !FetchConverter.passesThrough(header, options.zstdAllowed)) {
+                if (isOmitted(header) || !options.passesThrough(header)) {
                     return false;
                 }
                 cursor.checkFields(); // the consumer's CRC check does not cover the offsets
@@ -254,7 +263,7 @@ public final class SliceReader {
         int room = expectedBytes(size, memory);
         while (true) {
             BatchView batch = cursor.nextVerified((int) Math.min(Math.min(room, REGION_BYTES_MIN), step.bytesLeft));
-            if (batch == null || isOmitted(batch) || !FetchConverter.passesThrough(batch, options.zstdAllowed)) {
+            if (batch == null || isOmitted(batch) || !options.passesThrough(batch)) {
                 return;
             }
             lastBatchBytes = batch.end() - batch.payloadPosition();
@@ -275,7 +284,7 @@ public final class SliceReader {
         long appendTimeMs = header.appendTimeMs();
         int payloadBytes = header.end() - header.payloadPosition();
         boolean omitted = isOmitted(header);
-        boolean converts = !omitted && !FetchConverter.passesThrough(header, options.zstdAllowed);
+        boolean converts = !omitted && !options.passesThrough(header);
         boolean inFile = !omitted && !converts && payloadBytes >= REGION_BYTES_MIN && records.tryPin(slice);
         lastBatchBytes = omitted ? FetchConverter.PLACEHOLDER_BYTES_MAX : converts ? estimate(header) : payloadBytes;
         full = exceeds(size, records.sizeInBytes()) || (!inFile && exceeds(memory, copiedBytes));
@@ -349,7 +358,7 @@ public final class SliceReader {
         boolean hasRegions = copiedBytes < records.sizeInBytes();
         int expected = hasRegions ? Math.min(expectedBytes, expectedRunBytes()) : expectedBytes;
         if (converts) {
-            converter().add(batch);
+            converter().add(batch, options.omitsDelays);
             addConverted(expected);
         } else {
             records.addCopy(batch.buffer(), batch.end() - lastBatchBytes, lastBatchBytes, expected);

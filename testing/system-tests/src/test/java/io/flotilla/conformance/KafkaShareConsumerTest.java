@@ -15,6 +15,7 @@ import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -38,6 +39,7 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
@@ -53,6 +55,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Kafka's share consumer against a broker in this process. */
 @Timeout(180)
@@ -109,6 +113,37 @@ class KafkaShareConsumerTest {
         send("last");
         try (var consumer = consumer(Map.of())) {
             assertThat(describe(poll(consumer, 1))).containsExactly("last#1");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"none", "zstd"})
+    void recordLacksItsDelaySoThatAResultCanCopyItsHeaders(String codec) throws Exception {
+        create(1);
+        try (var producer = producer(Map.of("linger.ms", 60_000, "compression.type", codec))) {
+            for (String header : List.of("other", "flotilla.delay.ms")) {
+                var job = new ProducerRecord<>(name, 0, 5L, "key", "job");
+                job.headers().add(header, new byte[] {'1'}).add("trace", null);
+                var unused = producer.send(job);
+            }
+        }
+        send("plain");
+        try (var producer = new io.flotilla.client.Producer(Map.of("bootstrap.servers", NODE.address(1)))) {
+            var job = new io.flotilla.client.ProducerRecord(name, null, "own".getBytes(StandardCharsets.UTF_8));
+            producer.send(job.withDelay(Duration.ofMillis(1))).get();
+        }
+
+        try (var consumer = consumer(Map.of())) {
+            assertThat(poll(consumer, 4))
+                    .map(job -> job.offset() + " " + job.key() + " " + job.value() + " " + (job.timestamp() == 5) + " "
+                            + Stream.of(job.headers().toArray())
+                                    .map(Header::key)
+                                    .toList())
+                    .containsExactlyInAnyOrder(
+                            "0 key job true [other, trace]",
+                            "1 key job true [trace]",
+                            "2 null plain false []",
+                            "3 null own false []");
         }
     }
 

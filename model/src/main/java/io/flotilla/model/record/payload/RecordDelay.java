@@ -57,11 +57,15 @@ public final class RecordDelay {
         }
         long[] delayMs = {NONE};
         record.forEachHeader((key, value) -> {
-            if (value != null && isKey(key, key.position(), key.limit())) {
+            if (value != null && isKey(key)) {
                 delayMs[0] = parse(value, value.position(), value.limit());
             }
         });
         return delayMs[0];
+    }
+
+    public static boolean isKey(ByteBuffer name) {
+        return isKey(name, name.position(), name.limit());
     }
 
     static boolean isKey(ByteBuffer bytes, int from, int to) {
