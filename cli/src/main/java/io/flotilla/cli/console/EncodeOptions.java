@@ -1,14 +1,23 @@
 package io.flotilla.cli.console;
 
+import com.google.common.base.Stopwatch;
 import io.flotilla.cli.common.ClusterOptions;
 import io.flotilla.cli.common.CommandFailure;
 import io.flotilla.cli.console.RecordSchemas.Registered;
+import io.flotilla.client.ClientConfig;
 import io.flotilla.client.ProducerRecord;
+import io.flotilla.model.error.FlotillaException;
 import io.flotilla.model.id.SchemaKey;
+import io.flotilla.model.record.RecordHeader;
+import io.flotilla.schema.api.ParsedSchema;
+import io.flotilla.schema.api.Reference;
 import io.flotilla.schema.api.SchemaException;
 import io.flotilla.server.input.ErrorMessages;
 import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -40,6 +49,8 @@ final class EncodeOptions {
     private @Nullable Registered valueSchema;
     private @Nullable Registered keySchema;
 
+    private final Stopwatch sinceWidening = Stopwatch.createStarted();
+
     boolean encodesValues() {
         return values || valueId != null || !valueMessage.isEmpty();
     }
@@ -70,6 +81,7 @@ final class EncodeOptions {
     ProducerRecord encode(ProducerRecord record, long line, ClusterOptions cluster, Map<String, String> properties)
             throws IOException, CommandFailure {
         byte[] key = encode(record.key(), keySchema, keyMessage, line, "key");
+        widen(record, cluster, properties);
         byte[] value;
         try {
             value = encode(record.value(), valueSchema, valueMessage, line, "value");
@@ -83,7 +95,48 @@ final class EncodeOptions {
             }
             value = encode(record.value(), valueSchema, valueMessage, line, "value");
         }
-        return new ProducerRecord(record.topic(), null, null, key, value, record.headers());
+        // Readers would prefer a copied header that names a schema to the new id.
+        List<RecordHeader> headers = record.headers().stream()
+                .filter(header -> keySchema == null || !header.key().equals(SchemaKey.KEY_HEADER))
+                .filter(header -> valueSchema == null || !header.key().equals(SchemaKey.VALUE_HEADER))
+                .toList();
+        return new ProducerRecord(record.topic(), null, null, key, value, headers);
+    }
+
+    /**
+     * Moves to the latest version if that keeps a number which a float would round, and so not refuse. Looks once a
+     * second, since a request for each line would be slow.
+     */
+    private void widen(ProducerRecord record, ClusterOptions cluster, Map<String, String> properties)
+            throws IOException, CommandFailure {
+        byte[] json = record.value();
+        if (valueId != null
+                || valueSchema == null
+                || json == null
+                || sinceWidening.elapsed().toSeconds() < 1) {
+            return;
+        }
+        ParsedSchema own = valueSchema.schema();
+        if (own.text().contains("float") || !own.references().isEmpty()) {
+            Map<String, String> impatient = new HashMap<>(properties);
+            impatient.put(ClientConfig.DEFAULT_API_TIMEOUT_MS, "1000");
+            try (var schemas = new RecordSchemas(cluster, impatient)) {
+                Registered latest = schemas.version(record.topic() + "-value", RecordSchemas.LATEST);
+                if (doubles(latest.schema()) > doubles(own)) {
+                    var unused = latest.encode(json, valueMessage);
+                    valueSchema = latest;
+                }
+            } catch (FlotillaException | SchemaException _) {
+                // The registry is unavailable, or the latest version lacks a field of the line.
+            }
+        }
+        sinceWidening.reset().start();
+    }
+
+    private static long doubles(ParsedSchema schema) {
+        return Stream.concat(Stream.of(schema), schema.references().stream().map(Reference::schema))
+                .mapToLong(each -> each.text().split("double", -1).length - 1)
+                .sum();
     }
 
     private static byte @Nullable [] encode(

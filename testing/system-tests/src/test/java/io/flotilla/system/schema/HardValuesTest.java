@@ -30,6 +30,7 @@ import java.util.UUID;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 import org.assertj.core.api.SoftAssertions;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -263,6 +264,33 @@ class HardValuesTest {
         }
 
         assertThat(registry.get(records).findValues("value_json")).hasToString("[{}, {\"v\":7}]");
+    }
+
+    @Test
+    void aRunningConsoleProducerUsesAFloatThatHasBecomeADouble() throws IOException {
+        CLUSTER.createTopic(topic, 1, 1);
+        registry.register(topic + "-value", "float");
+        String command = "scripts/flotilla console-producer --encode --sync --topic " + topic;
+        try (var producer =
+                new ClientProcess(command + " --bootstrap-server " + CLUSTER.client(1), folder.resolve(topic))) {
+            sendUntilStoredAs(producer, "0.33333334");
+            registry.register(topic + "-value", "double");
+
+            sendUntilStoredAs(producer, "0.3333333333333333");
+            producer.finish();
+        }
+    }
+
+    private void sendUntilStoredAs(ClientProcess producer, String stored) {
+        try (var client = new JsonClient(CLUSTER.client(1))) {
+            Awaitility.await("a third is stored as " + stored)
+                    .atMost(ClientProcess.TIMEOUT)
+                    .until(() -> {
+                        producer.send(1.0 / 3);
+                        return client.read(topic, true).stream()
+                                .anyMatch(record -> record.getValueJson().equals(stored));
+                    });
+        }
     }
 
     private void assertReads(Row row, ObjectNode request, List<Client> writers, SoftAssertions softly)

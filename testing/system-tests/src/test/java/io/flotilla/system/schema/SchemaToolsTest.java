@@ -159,6 +159,18 @@ class SchemaToolsTest {
     }
 
     @Test
+    void copiedHeaderCannotNameAnotherSchemaThanTheEncodedValue() throws IOException {
+        CLUSTER.createTopic(new NewTopic("copied", 1, 1));
+        register("copied-value", V1);
+
+        ok(
+                "trace:t,__value_schema_id:\0\0\0\0\7\t{\"id\":1}\n",
+                "console-producer --topic copied --encode --property parse.headers=true");
+
+        assertThat(consume("copied", 1, " --property print.headers=true")).startsWith("trace:t\t{\"id\":1}\n");
+    }
+
+    @Test
     void importedSchemaWithAnInvalidNameConvertsRecords() {
         CLUSTER.createTopic(new NewTopic("legacy", 1, 1));
         new Subjects(CLUSTER.admin().schemas())
