@@ -2,6 +2,9 @@
 
 /** @typedef {Node | string | number | false | null | undefined} Child */
 /** @typedef {"good" | "warn" | "bad" | "muted"} Tone */
+/** @typedef {string | ((result: any) => string)} Done confirms an action; a function is given the action's result */
+
+const CONFIRMATION_MS = 15_000;
 
 /**
  * @template {keyof HTMLElementTagNameMap} K
@@ -77,10 +80,23 @@ export class Alert {
 }
 
 /**
- * Opens a modal form. It stays open if `submit` throws or returns false.
+ * Shows how an action ended, on whichever page is open. A failure stays until it is dismissed.
+ * @param {string} text @param {"good" | "bad"} tone
+ */
+export function announce(text, tone = "good") {
+  const notice = h("p", { className: `notice ${tone}`, role: tone === "bad" ? "alert" : "status" }, h("span", {}, text));
+  notice.append(button("Dismiss", () => notice.remove(), "link"));
+  document.querySelector("#outcomes .good")?.remove();
+  document.querySelector("#outcomes")?.append(notice);
+  if (tone === "good") setTimeout(() => notice.remove(), CONFIRMATION_MS);
+}
+
+/**
+ * Opens a modal form. It stays open if `submit` throws or returns false; otherwise the page shows `done`.
+ * If the form is closed before `submit` throws, the page shows the error.
  * @param {string} title
  * @param {Child[]} content
- * @param {{label: string, className?: string, submit: (submitter: HTMLElement | null) => Promise<unknown>}} [action]
+ * @param {{label: string, className?: string, submit: (submitter: HTMLElement | null) => Promise<unknown>, done?: Done}} [action]
  * @returns the submit button
  */
 export function dialog(title, content, action) {
@@ -95,9 +111,14 @@ export function dialog(title, content, action) {
     alert.show(null);
     confirm.disabled = true;
     try {
-      if ((await action?.submit(event.submitter)) !== false) modal.close();
+      const result = await action?.submit(event.submitter);
+      if (result !== false) {
+        modal.close();
+        if (action?.done) announce(typeof action.done === "string" ? action.done : action.done(result));
+      }
     } catch (error) {
       alert.show(error);
+      if (!modal.open || !modal.isConnected) announce(`${title}: ${alert.element.textContent}`, "bad");
     }
     confirm.disabled = false;
   };
@@ -111,7 +132,7 @@ export function dialog(title, content, action) {
  * @template Plan
  * @param {string} title
  * @param {Child[]} content
- * @param {{preview: () => Promise<Plan>, show: (plan: Plan | undefined) => void, apply: (plan: Plan) => Promise<unknown>}} steps
+ * @param {{preview: () => Promise<Plan>, show: (plan: Plan | undefined) => void, apply: (plan: Plan) => Promise<unknown>, done?: Done}} steps
  */
 export function previewDialog(title, content, steps) {
   /** @type {Plan | undefined} */
@@ -128,6 +149,7 @@ export function previewDialog(title, content, steps) {
   const preview = dialog(title, content, {
     label: "Preview",
     className: "",
+    done: steps.done,
     async submit(submitter) {
       apply.disabled = true;
       if (submitter === apply && plan !== undefined) return steps.apply(plan).finally(() => show(plan));
@@ -154,15 +176,17 @@ export function confirmByName(kind, name, loss, remove) {
 /**
  * Opens a form that runs a destructive action once its target's name is typed.
  * @param {string} verb @param {string} kind @param {string} name @param {Child[]} warning @param {() => Promise<unknown>} remove
+ * @param {Done} [done]
  */
-export function confirmLoss(verb, kind, name, warning, remove) {
+export function confirmLoss(verb, kind, name, warning, remove, done) {
   const typed = h("input", { autocomplete: "off", autocapitalize: "off" });
   dialog(`${verb} ${kind}`, [h("p", {}, ...warning), field(`Type the ${kind}'s name to confirm`, typed)], {
     label: verb,
     className: "danger",
+    done,
     async submit() {
       if (typed.value !== name) throw new Error("The name does not match; nothing was deleted.");
-      await remove();
+      return remove();
     },
   });
 }
